@@ -64,9 +64,9 @@ void check_array_for_list(const untyped_handle& at, const value& array) {
     visit_object(at, [&](const found_object& found) {
         auto elements = found.type.kind == type_kind::list ? elements_of_json(array) : std::nullopt;
         if (!elements) return;
-        const bool holds_objects = object_names(found.there, found.type).has_value();
+        const bool has_objects = holds_objects(found.there, found.type);
         for (const value& one : *elements) {
-            if (!to_string(one).starts_with('{') || (one.as_json() && !holds_objects)) continue;
+            if (!to_string(one).starts_with('{') || (one.as_json() && !has_objects)) continue;
             throw error{errc::wrong_type,
                         fmt::format("{} is a list, and would not take {:.80} as {}: write its "
                                     "elements one by one, or delete it first",

@@ -2,24 +2,21 @@
 
 #include "base/reserved_key.hpp"
 #include "c_api/calls.hpp"
-#include "replica/state/field_value.hpp"
+#include "replica/state/shown_objects.hpp"
 
 namespace weft::c {
 namespace {
 
-void for_each_name(const state_view& now, const map_store& in, std::vector<std::string_view> path,
-                   std::string_view prefix, const member_visitor& visit) {
-    path.emplace_back();
+void for_each_name(const state_view& now, const map_store& in,
+                   std::span<const std::string_view> path, std::string_view prefix,
+                   const member_visitor& visit) {
     std::optional<std::string_view> last;
     for (auto at = in.children().lower_bound(child_ref{prefix, before_all_types});
          at != in.children().end() && at->key.name().starts_with(prefix); ++at) {
-        std::string_view name = path.back() = at->key.name();
-        if (!at->value.live() || name == last || (path.size() == 1 && is_reserved(name))) continue;
+        std::string_view name = at->key.name();
+        if (name == last || (path.empty() && is_reserved(name))) continue;
+        if (!is_shown(*at, path, is_member_name(name) ? nullptr : &now.conflicts)) continue;
         last = name;
-        if (is_register(at->key.type().kind)) { // a rule may read it as removed
-            auto ruled = now.conflicts.read(path, at->key.type(), *at->value.writes());
-            if (ruled && ruled->values.empty()) continue;
-        }
         visit(value::lent(value_kind::text, as_bytes(member_in(name))));
     }
 }
@@ -44,7 +41,10 @@ finding visit_object(const untyped_handle& at,
     finding out = finding::found;
     must(at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
         const map_store* around = now.objects.around(path);
-        const child_entry* there = around == nullptr ? nullptr : first_live(*around, path.back());
+        const child_entry* there =
+            around == nullptr
+                ? nullptr
+                : first_shown(*around, path.first(path.size() - 1), path.back(), &now.conflicts);
         if (there == nullptr) out = now.awaits_state ? finding::not_here_yet : finding::absent;
         try {
             if (there != nullptr) visit({now, path, *around, there->value, there->key.type()});
@@ -62,7 +62,7 @@ void for_each_key(const state_view& now, std::string_view prefix, const member_v
 
 void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit) {
     if (const auto* map = std::get_if<map_store>(&of.there.data())) {
-        for_each_name(of.now, *map, {of.path.begin(), of.path.end()},
+        for_each_name(of.now, *map, of.path,
                       of.type.kind == type_kind::sorted_set ? member_name(prefix)
                                                             : std::string(prefix),
                       visit);

@@ -5,7 +5,7 @@
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "json/values.hpp"
-#include "replica/state/field_value.hpp"
+#include "replica/state/shown_objects.hpp"
 
 namespace weft::c {
 namespace {
@@ -19,7 +19,14 @@ weft_value named(value_tree& tree, weft_value container, type_id type) {
 
 // `shown` is what json_of gave for the object. Only the object tells {"time":5} from a map with that field.
 weft_value typed(value_tree& tree, const boost::json::value& shown, const listed_object& of,
-                 std::string_view name) {
+                 std::vector<std::string_view>& path, const conflict_index& rules) {
+    auto below = [&](const boost::json::value& one, const listed_object& child,
+                     std::string_view name) {
+        path.push_back(name);
+        weft_value out = typed(tree, one, child, path, rules);
+        path.pop_back();
+        return out;
+    };
     auto leaf = [&](const boost::json::value& one) {
         return one.is_object() ? tree.scalar(must(value_of(one))) : tree.plain(one);
     };
@@ -28,21 +35,21 @@ weft_value typed(value_tree& tree, const boost::json::value& shown, const listed
     if (const auto* map = std::get_if<map_store>(&of.there->data())) {
         auto field = [&](std::string_view called, const auto& one) {
             if (of.type.kind == type_kind::sorted_set) return leaf(one);
-            const child_entry* child = first_live(*map, called);
-            return child == nullptr
-                       ? tree.plain(one)
-                       : typed(tree, one, {map, &child->value, child->key.type()}, called);
+            const child_entry* child = first_shown(*map, path, called, &rules);
+            return child == nullptr ? tree.plain(one)
+                                    : below(one, {map, &child->value, child->key.type()}, called);
         };
         return named(tree, tree.fields(shown.as_object(), field), of.type);
     }
     if (!shown.is_array()) return leaf(shown);
-    std::optional<boost::json::array> names = object_names(*of.there, of.type);
+    std::optional<boost::json::array> names =
+        object_names(*of.around, *of.there, of.type, path, rules);
     std::size_t at = 0;
     auto element = [&](const auto& one) {
         const boost::json::string* inner = names ? names->at(at++).if_string() : nullptr;
         return inner == nullptr
                    ? leaf(one)
-                   : typed(tree, one, object_in_list(*of.around, name, *inner), *inner);
+                   : below(one, object_in_list(*of.around, path, *inner, rules), *inner);
     };
     return named(tree, tree.array(shown.get_array(), element), of.type);
 }
@@ -51,10 +58,10 @@ std::optional<weft_value> content_of(value_tree& tree, const found_object& of, b
     bool is_map = std::holds_alternative<map_store>(of.there.data());
     if (!with_items && (is_map || is_set(of.type.kind) || of.type.kind == type_kind::list))
         return named(tree, tree.text({}, is_map ? WEFT_OBJECT : WEFT_ARRAY), of.type);
-    auto shown =
-        json_of(of.around, of.there, of.type, {of.path.begin(), of.path.end()}, of.now.conflicts);
+    std::vector<std::string_view> path(of.path.begin(), of.path.end());
+    auto shown = json_of(of.around, of.there, of.type, path, of.now.conflicts);
     if (!shown) return std::nullopt;
-    return typed(tree, *shown, {&of.around, &of.there, of.type}, of.path.back());
+    return typed(tree, *shown, {&of.around, &of.there, of.type}, path, of.now.conflicts);
 }
 
 [[noreturn]] void refuse_early(const std::string& what) {
@@ -131,14 +138,8 @@ private:
             if (!found.is_value) {
                 out = content_of(tree, one, with_items);
             } else if (one.type.kind == type_kind::list) {
-                const sequence& items = one.there.as<sequence_store>().items();
-                if (*found.position >= items.size().points) return;
-                items.for_each_shown(
-                    static_cast<std::uint32_t>(*found.position),
-                    [&](item_id, std::string_view character, const value* element) {
-                        out = element == nullptr ? tree.text(character) : tree.scalar(*element);
-                        return false;
-                    });
+                if (auto element = content_of_list(one.now, one.path).at(*found.position))
+                    out = tree.scalar(*element);
             }
         });
         if (out || !found.position || found.is_value) return out;
@@ -207,7 +208,9 @@ extern "C" weft_code weft_count(weft_replica* replica, weft_names path, uint64_t
             read.visit_keys("", take);
         } else {
             read.visit([&](const found_object& one) {
-                if (is_sequence(one.type.kind)) {
+                if (one.type.kind == type_kind::list) {
+                    count = content_of_list(one.now, one.path).size();
+                } else if (one.type.kind == type_kind::text) {
                     count = one.there.as<sequence_store>().items().size().points;
                 } else if (one.type.kind == type_kind::add_wins_set) {
                     count = one.there.as<add_wins_store<value>>().size();

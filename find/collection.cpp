@@ -39,6 +39,7 @@ result<void> find_objects(const weak_replica& in, object_query asked, const obje
     } else if (!found.unreadable().empty()) {
         touch_feed::warn(**open, found.asked().prefix, found.unreadable().front());
     }
+    touch_feed::warn(**open, std::exchange(*found.asked().left_out, {}));
     if (visit) visit_rows(*state, *found.shown(), visit);
     return {};
 }
@@ -84,6 +85,7 @@ public:
         read(*objects);
         if (!found_.unreadable().empty())
             touch_feed::warn(**open, prefix(), found_.unreadable().front());
+        touch_feed::warn(**open, std::exchange(*found_.asked().left_out, {}));
         return moment{found_.shown(), *objects, {found_.unreadable(), touched_.is_complete()}};
     }
 

@@ -129,9 +129,9 @@ public:
         result_gaps* gaps = nullptr;
         (take_gaps(gaps, parts), ...);
         object_query asked = query_of(std::move(parts)...);
-        asked.check = [&](const frozen_object& one) {
+        asked.check = [&out, left_out = asked.left_out](const frozen_object& one) {
             out.push_back({std::string(one.key()), Struct{}});
-            auto failure = one.read_into(out.back().content);
+            auto failure = one.read_into(out.back().content, left_out.get());
             if (failure) out.pop_back();
             return failure;
         };
@@ -143,9 +143,9 @@ public:
     [[nodiscard]] live_result<Struct> live(Parts... parts) const {
         static_assert(!(std::is_pointer_v<Parts> || ...), "a live result has gaps() and on_gaps()");
         object_query asked = query_of(std::move(parts)...);
-        asked.check = [](const frozen_object& one) {
+        asked.check = [left_out = asked.left_out](const frozen_object& one) {
             Struct content{};
-            return one.read_into(content);
+            return one.read_into(content, left_out.get());
         };
         return live_result<Struct>({of_, std::move(asked)});
     }

@@ -5,6 +5,7 @@
 #include <compare>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -177,6 +178,9 @@ struct object_query {
     std::size_t count = SIZE_MAX;
     // Is asked about each object before it enters the result, in order.
     std::function<std::optional<unreadable_object>(const frozen_object&)> check = {};
+    // Where `check` notes an element that a vector leaves out. The query reports it.
+    std::shared_ptr<std::optional<element_fragment>> left_out =
+        std::make_shared<std::optional<element_fragment>>();
 };
 
 } // namespace weft

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/api/weak_replica.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -102,12 +103,14 @@ result<sql_answer> replica::sql(std::string_view query) const { return sql(query
 std::vector<std::string> table_names(const frozen_state& of, std::string_view prefix,
                                      std::size_t steps_max) {
     std::vector<std::string> out;
-    const auto& all = of.view().objects.root().children();
+    const state_view state = of.view();
+    const auto& all = state.objects.root().children();
     auto at = all.lower_bound(child_ref{prefix, before_all_types});
     for (; steps_max > 0 && at != all.end() && at->key.name().starts_with(prefix); --steps_max) {
         std::string_view key = at->key.name();
         std::size_t colon = key.find(':');
-        if (!at->value.live() || colon == key.npos || colon == 0 || is_reserved(key)) {
+        if (!is_shown(*at, {}, &state.conflicts) || colon == key.npos || colon == 0 ||
+            is_reserved(key)) {
             ++at;
             continue;
         }

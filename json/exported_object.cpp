@@ -120,7 +120,7 @@ json::array elements_of_list(const map_store& around, const object& list,
                              std::vector<std::string_view>& path, const conflict_index& conflicts) {
     static const map_store nothing;
     json::array out;
-    auto add = [&](item_id, std::string_view character, const value* element) {
+    auto add = [&](item_id item, std::string_view character, const value* element) {
         json::object one;
         auto name = element == nullptr ? std::nullopt : element->as_object();
         if (!name) { // a character is there if a peer put it there
@@ -129,9 +129,10 @@ json::array elements_of_list(const map_store& around, const object& list,
             out.push_back(std::move(one));
             return true;
         }
-        listed_object found = object_in_list(around, path.back(), *name);
+        listed_object found = object_in_list(around, path, *name, conflicts);
         path.push_back(*name);
         one["type"] = to_string(found.type);
+        if (is_moved(item, element)) one["moved"] = true;
         if (found.there != nullptr) {
             (void)describe(one, *found.around, *found.there, found.type, path, conflicts);
         } else if (!is_register(found.type.kind)) {
@@ -142,7 +143,7 @@ json::array elements_of_list(const map_store& around, const object& list,
         out.push_back(std::move(one));
         return true;
     };
-    list.as<sequence_store>().items().for_each_shown(0, add);
+    content_of_list(around, list, path, &conflicts).for_each(0, add);
     return out;
 }
 
@@ -152,7 +153,7 @@ bool describe(json::object& out, const map_store& around, const object& there, t
     if (const auto* map = std::get_if<map_store>(&there.data())) {
         json::array fields;
         for (const auto& child : map->children()) {
-            if (!child.value.live()) continue;
+            if (!is_shown(child, path, &conflicts)) continue;
             path.push_back(child.key.name());
             json::object one{{"field", member_in(child.key.name())}};
             if (describe(one, *map, child.value, child.key.type(), path, conflicts))
@@ -262,6 +263,7 @@ private:
         const json::array* all = from.if_array();
         if (all == nullptr) return unfit(list.place() + ": \"elements\" must be an array");
         if (auto done = list.add({}); !done) return done;
+        std::vector<std::uint32_t> moved;
         for (const json::value& one : *all) {
             const json::object* element = one.if_object();
             if (element == nullptr) return unfit(list.place() + ": each element must be an object");
@@ -277,12 +279,15 @@ private:
             if (!named) return unfit(list.place() + ": an element needs \"value\" or a \"type\"");
             auto object = list.insert_object({}, named->kind);
             if (!object) return fail(object.error());
+            if (const json::value* flag = element->if_contains("moved");
+                flag != nullptr && *flag == true)
+                moved.push_back(static_cast<std::uint32_t>(&one - all->data()));
             if (is_register(named->kind) && content == nullptr) continue; // never written
             names_.push_back(object->name());
             if (auto done = write(*object, *element); !done) return done;
             names_.pop_back();
         }
-        return {};
+        return list.mark_as_moved(moved);
     }
 
     static result<std::vector<value>> elements_of(const json::value& content) {
@@ -413,7 +418,9 @@ std::optional<json::object> exported(const map_store& around, const object& ther
                                      std::string_view key, const conflict_index& conflicts) {
     json::object out{{"weft", export_format}, {"key", key}};
     std::vector<std::string_view> path{key};
-    if (!describe(out, around, there, type, path, conflicts)) return std::nullopt;
+    if (is_ruled_out(there, type, {}, key, conflicts) ||
+        !describe(out, around, there, type, path, conflicts))
+        return std::nullopt;
     add_expiry(out, around, key, type);
     return out;
 }

@@ -214,31 +214,28 @@ bool holds_objects(const object& there, type_id type) {
     return out;
 }
 
-std::optional<json::array> object_names(const object& there, type_id type) {
+std::optional<json::array> object_names(const map_store& around, const object& there, type_id type,
+                                        std::span<const std::string_view> path,
+                                        const conflict_index& conflicts) {
     if (!holds_objects(there, type)) return std::nullopt;
     json::array out;
-    there.as<sequence_store>().items().for_each_shown(
-        0, [&](item_id, std::string_view, const value* element) {
-            auto name = element == nullptr ? std::nullopt : element->as_object();
-            out.push_back(name ? json::value(json::string(*name)) : json::value());
-            return true;
-        });
+    for (const value& element : content_of_list(around, there, path, &conflicts).elements()) {
+        auto name = element.as_object();
+        out.push_back(name ? json::value(json::string(*name)) : json::value());
+    }
     return out;
 }
 
-listed_object object_in_list(const map_store& around, std::string_view list,
-                             std::string_view name) {
+listed_object object_in_list(const map_store& around, std::span<const std::string_view> path,
+                             std::string_view name, const conflict_index& conflicts) {
     listed_object out;
     out.type = {static_cast<type_kind>(type_in_object_name(name))};
-    const object* objects = around.find({list, {type_kind::list_objects}});
+    const object* objects = around.find({path.back(), {type_kind::list_objects}});
     if (objects == nullptr) return out;
     out.around = &objects->as<map_store>();
-    const auto& all = out.around->children();
-    for (auto at = all.lower_bound(child_ref{name, before_all_types});
-         at != all.end() && at->key.name() == name && out.there == nullptr; ++at) {
-        if (!at->value.live()) continue;
-        out.there = &at->value;
-        out.type = at->key.type();
+    if (const child_entry* found = shown_object_in(objects, path, name, &conflicts)) {
+        out.there = &found->value;
+        out.type = found->key.type();
     }
     return out;
 }
@@ -255,7 +252,7 @@ json::value json_of_element(const map_store& around, const value& element,
                             std::vector<std::string_view>& path, const conflict_index& conflicts) {
     auto name = element.as_object();
     if (!name) return json_of(element);
-    listed_object found = object_in_list(around, path.back(), *name);
+    listed_object found = object_in_list(around, path, *name, conflicts);
     if (found.there == nullptr) { // as it is without content
         if (is_register(found.type.kind)) return nullptr;
         return *json_of(map_store(), object::of_type(found.type.kind), found.type, {*name},
@@ -297,8 +294,8 @@ std::optional<json::value> json_of(const map_store& around, const object& there,
         case type_kind::text: return json::string(there.as<sequence_store>().items().text());
         case type_kind::list: {
             json::array out;
-            there.as<sequence_store>().items().for_each_shown(
-                0, [&](item_id, std::string_view character, const value* element) {
+            content_of_list(around, there, path, &conflicts)
+                .for_each(0, [&](item_id, std::string_view character, const value* element) {
                     out.push_back(element == nullptr
                                       ? json::value(character)
                                       : json_of_element(around, *element, path, conflicts));
@@ -317,6 +314,9 @@ std::optional<json::value> json_of(const map_store& around, const object& there,
         case type_kind::remove_wins_map:
         case type_kind::list_objects: break;
     }
+    if (there.live() &&
+        is_ruled_out(there, type, std::span(path).first(path.size() - 1), path.back(), conflicts))
+        return std::nullopt;
     json::object out;
     const auto& fields = there.as<map_store>();
     for (const auto& child : fields.children()) {

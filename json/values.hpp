@@ -1,6 +1,6 @@
 #pragma once
 #include "json/text.hpp"
-#include "replica/state/conflicts.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <boost/json.hpp>
 
@@ -22,7 +22,7 @@ namespace weft {
 
 // What a reader sees of an object: a scalar, a number, a bool, an array (sets, mv_register) or an object
 // (map). If a map has two objects under one field, the result has the one that a read without a type gives.
-// Registers follow the replica's rules; the result is nothing if the rules say that the register is absent.
+// Registers follow the replica's rules; the result is nothing if the rules say that the object is absent.
 // `around` is the parent of the object: a map, or the whole keyspace. The object's name there is the last of
 // `path`.
 [[nodiscard]] std::optional<boost::json::value> json_of(const map_store& around,
@@ -33,15 +33,19 @@ namespace weft {
 [[nodiscard]] bool holds_objects(const object& there, type_id type);
 // For a list that holds objects: the name of each element that is an object, and null for each other element.
 // The path of a change below such an element begins with its name.
-[[nodiscard]] std::optional<boost::json::array> object_names(const object& there, type_id type);
-// The object of that name that stands in a list, and its type; null if it holds nothing yet.
+[[nodiscard]] std::optional<boost::json::array> object_names(const map_store& around,
+                                                             const object& there, type_id type,
+                                                             std::span<const std::string_view> path,
+                                                             const conflict_index& conflicts);
+// The object of that name that stands in the list at `path`, and its type; null if it holds nothing yet.
 struct listed_object {
     const map_store* around = nullptr; // the objects of that list
     const object* there = nullptr;
     type_id type;
 };
-[[nodiscard]] listed_object object_in_list(const map_store& around, std::string_view list,
-                                           std::string_view name);
+[[nodiscard]] listed_object object_in_list(const map_store& around,
+                                           std::span<const std::string_view> path,
+                                           std::string_view name, const conflict_index& conflicts);
 
 // The names below a key. The member of a sorted set appears without its mark.
 [[nodiscard]] boost::json::array json_of_fields(std::span<const std::string> names);

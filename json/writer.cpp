@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <deque>
 #include <map>
 #include <unordered_map>
 
@@ -74,6 +75,7 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"add", {"members"}},
         {"remove", {"members", "at", "count"}},
         {"insert", {"at", "values", "as"}},
+        {"move", {"at", "to"}},
         {"convert", {}},
         {"edit", {"items", "changes"}},
         {"put", {"value"}},
@@ -387,6 +389,16 @@ result<void> erase_at(const untyped_handle& target, const json::object& operatio
     return target.erase(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*count));
 }
 
+result<void> move_in_list(const untyped_handle& list, const json::object& operation) {
+    auto at = integer_at(operation, "at", -1);
+    auto to = integer_at(operation, "to", -1);
+    if (!at || !to) return fail(at ? to.error() : at.error());
+    if (*at < 0 || *to < 0)
+        return bad("\"move\" needs \"at\", the element's position, and \"to\", its position "
+                   "afterwards; both count from 0");
+    return list.move(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*to));
+}
+
 // The elements for setting a list to `content`. An element that equals an object in the list is replaced by
 // that object, so the object survives. Nothing for other types, and for lists without objects.
 result<std::optional<std::vector<value>>> elements_with_objects(const untyped_handle& list,
@@ -394,30 +406,26 @@ result<std::optional<std::vector<value>>> elements_with_objects(const untyped_ha
     std::optional<std::vector<value>> out;
     if (!content.as_json()) return out;
     auto reparsed = [](const json::value& one) { return *parse_json(to_text(one)); };
-    std::unordered_multimap<json::value, value> objects;
+    std::unordered_map<json::value, std::deque<value>> objects; // equal ones in their order
     auto was_read = list.look([&](const state_view& now, std::span<const std::string_view> path) {
         const object* there = now.objects.find(path, {type_kind::list});
         if (there == nullptr || !holds_objects(*there, {type_kind::list})) return;
         json::array all = json_of(*now.objects.around(path), *there, {type_kind::list},
                                   {path.begin(), path.end()}, now.conflicts)
                               ->as_array();
-        std::size_t at = 0;
-        there->as<sequence_store>().items().for_each_shown(
-            0, [&](item_id, std::string_view, const value* element) {
-                if (element != nullptr && element->as_object())
-                    objects.emplace(reparsed(all[at]), *element);
-                ++at;
-                return true;
-            });
+        for (std::size_t at = 0; value & element : content_of_list(now, path).elements()) {
+            if (element.as_object()) objects[reparsed(all[at])].push_back(std::move(element));
+            ++at;
+        }
     });
     if (!was_read) return fail(was_read.error());
     if (!objects.empty()) out = elements_of_json(content);
     if (!out) return out;
     for (value& one : *out) {
         auto object = objects.find(reparsed(json_of(one)));
-        if (object == objects.end()) continue;
-        one = object->second;
-        objects.erase(object);
+        if (object == objects.end() || object->second.empty()) continue;
+        one = std::move(object->second.front());
+        object->second.pop_front();
     }
     return out;
 }
@@ -439,7 +447,7 @@ result<void> json_writer::expect(const untyped_handle& target, std::optional<typ
     const transaction::blind_reads decides(change_, false);
     std::optional<json::value> found;
     auto was_read = target.look([&](const state_view& now, std::span<const std::string_view> path) {
-        std::vector<type_id> there = now.objects.types_at(path);
+        std::vector<type_id> there = shown_types(now, path);
         if (type) std::erase_if(there, [&](type_id t) { return t != stored_type(*type); });
         if (there.empty()) return;
         const map_store& around = *now.objects.around(path);
@@ -548,6 +556,8 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         }
     } else if (what == "insert") {
         done = insert_values(target, operation);
+    } else if (what == "move") {
+        done = move_in_list(target, operation);
     } else if (what == "edit") {
         done = merge_changes(target, operation);
     } else if (what == "convert") {

@@ -28,8 +28,8 @@ programs = {
   'recovery': [unit['tests/recovery_disk'], unit['tests/recovery_archive']],
   'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_recovery']],
 }
-foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'replica',
-    'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links', 'replica/presence',
+foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
+    'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links', 'replica/presence',
     'replica/primary', 'replica/runtime', 'replica/state']
   programs += {folder: unit['tests' / folder.underscorify()]}
 endforeach

@@ -1,5 +1,7 @@
 #include "crdt/sequence/edit_history.hpp"
 
+#include "crdt/sequence/list_edits.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -19,6 +21,9 @@ public:
         return {};
     }
     result<void> create() override { return to_.create(); }
+    [[nodiscard]] bool has_content(std::string_view object) const override {
+        return to_.has_content(object);
+    }
     result<void> erase(const std::vector<item_range>& ranges) override {
         step gone;
         // Run by run, so that each part returns to its side of the marks and deleted items between them.
@@ -50,6 +55,9 @@ private:
                     out.push_back({{item.author, item.clock, item.clock}, {}, {}, kind});
                 erased_part& last = out.back();
                 last.text += character;
+                auto object = element == nullptr ? std::nullopt : element->as_object();
+                if (object && !is_moved(item, element) && !has_content(*object))
+                    last.empty_objects.push_back(last.elements.size());
                 if (element != nullptr) last.elements.push_back(*element);
                 last.items.end = item.clock + (character.size() == 4 ? 2 : 1);
                 return true;
@@ -121,7 +129,13 @@ result<bool> edit_history::take_back(std::vector<steps>& from, std::vector<steps
             run.before = where.before;
             run.kind = part.kind;
             run.text = part.text;
-            run.values = part.elements;
+            std::vector<value> elements = part.elements;
+            for (std::size_t at :
+                 part.empty_objects) { // at a new place they would count as deleted
+                if (!to.has_content(elements[at].as_object().value_or("")))
+                    name_anew(to, elements, at);
+            }
+            run.values = elements;
             std::uint64_t first = noting.items().next_clock(to.author());
             if (auto done = insert_in_gap(noting, run); !done) return fail(done.error());
             successors_.emplace_back(

@@ -45,6 +45,7 @@ private:
         std::string text;
         std::vector<value> elements;
         item_kind kind = item_kind::text;
+        std::vector<std::size_t> empty_objects = {}; // the elements that were shown without content
     };
     struct step { // either an insertion or a deletion
         std::vector<item_range> inserted;

@@ -2,6 +2,9 @@
 
 #include "base/check.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace weft {
 namespace {
 
@@ -19,10 +22,21 @@ void add_digits(std::string& out, std::uint64_t number, std::size_t digits_min) 
         out += name_digits[number % name_digits.size()];
 }
 
+// The value of each character as a digit; name_digits.size() for other characters.
+constexpr auto digit_values = [] {
+    std::array<std::uint8_t, 256> out{};
+    out.fill(name_digits.size());
+    for (std::size_t at = 0; at < name_digits.size(); ++at)
+        out.at(static_cast<unsigned char>(name_digits[at])) = static_cast<std::uint8_t>(at);
+    return out;
+}();
+
+std::size_t digit_value(char digit) { return digit_values[static_cast<unsigned char>(digit)]; }
+
 std::uint64_t number_of_digits(std::string_view digits) {
     std::uint64_t out = 0;
     for (auto one = digits.rbegin(); one != digits.rend(); ++one)
-        out = out * name_digits.size() + name_digits.find(*one);
+        out = out * name_digits.size() + digit_value(*one);
     return out;
 }
 
@@ -39,7 +53,9 @@ std::string object_name(std::uint8_t type, item_id first) {
 bool is_object_name(std::string_view name) {
     return name.size() > name_clock_at && name[0] == name_lead &&
            name.size() <= name_clock_at + name_clock_digits_max && name[1] >= type_base &&
-           name[1] <= 'z' && name.find_first_not_of(name_digits, 2) == std::string_view::npos;
+           name[1] <= 'z' && std::ranges::all_of(name.substr(2), [](char one) {
+               return digit_value(one) < name_digits.size();
+           });
 }
 
 std::uint8_t type_in_object_name(std::string_view name) {

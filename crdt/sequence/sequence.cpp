@@ -1,6 +1,7 @@
 #include "crdt/sequence/sequence.hpp"
 
 #include "base/check.hpp"
+#include "crdt/sequence/list_content.hpp"
 
 namespace weft {
 namespace {
@@ -364,6 +365,10 @@ void sequence::write(const item_run& what, std::uint32_t in_front_of) {
         fresh.units = static_cast<std::uint32_t>(what.items());
         fresh.at = static_cast<std::uint32_t>(by.values.size());
         fresh.bytes = static_cast<std::uint32_t>(what.values.size());
+        for (item_id item = what.first; const value& one : what.values) {
+            has_moved_objects_ = has_moved_objects_ || is_moved(item, &one);
+            ++item.clock;
+        }
         append_to(by.values, what.values);
         typed_ = add(fresh, in_front_of);
     } else {

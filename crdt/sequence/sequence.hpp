@@ -78,6 +78,9 @@ public:
     template <class Visit>
     void for_each_shown(std::uint32_t at, Visit visit) const;
 
+    // Whether an item ever named the object of another item. Then readers need list_content.
+    [[nodiscard]] bool has_moved_objects() const { return has_moved_objects_; }
+
     // ---- positions
 
     // The neighbours of items that are inserted at `position`. `position` is at most the size.
@@ -297,6 +300,7 @@ private:
     std::uint64_t dead_bytes_ = 0;     // memory for the content of deleted items
     std::uint64_t live_bytes_ = 0;     // memory for the content of the other items
     std::uint32_t marks_ = 0;          // how many runs of marks there are, deleted ones too
+    bool has_moved_objects_ = false;   // kept in memory only, and never unset
     // Lets typing continue without a search. `typed_` is the run that was written last, or `none`. It is set
     // only while the item behind that run is its `before`, and no other run has been added, removed or
     // changed. `typed_at_` is its place in `order_`, and `typed_end_` the visible position of its end.

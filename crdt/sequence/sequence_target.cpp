@@ -1,11 +1,11 @@
 #include "crdt/sequence/sequence_target.hpp"
 
+#include "crdt/sequence/list_edits.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "crdt/sequence/text_difference.hpp"
 
 #include <algorithm>
 #include <optional>
-#include <set>
 
 namespace weft {
 namespace {
@@ -17,12 +17,16 @@ std::string_view unit_of(text_index at) {
     return at.measure == &extent::units ? "UTF-16 unit " : "position ";
 }
 
+auto past_the_end(text_index at, std::uint64_t size) {
+    return fail(errc::invalid_argument, std::string(unit_of(at)) + std::to_string(at.number) +
+                                            " is past the end, which is at " +
+                                            std::to_string(size));
+}
+
 result<std::uint32_t> checked(const sequence& in, text_index at) {
     std::uint64_t size = in.size().*at.measure;
     auto where = [&] { return std::string(unit_of(at)) + std::to_string(at.number); };
-    if (at.number > size)
-        return fail(errc::invalid_argument,
-                    where() + " is past the end, which is at " + std::to_string(size));
+    if (at.number > size) return past_the_end(at, size);
     auto position = static_cast<std::uint32_t>(at.number);
     if (!in.is_cut(position, at.measure))
         return fail(errc::invalid_argument,
@@ -61,7 +65,29 @@ result<void> insert_mark(sequence_target& to, std::uint32_t at, std::string_view
     return to.insert(mark);
 }
 
+result<void> insert_among_items(sequence_target& to, text_index place,
+                                std::span<const value> what) {
+    auto position = checked(to.items(), place);
+    if (!position) return fail(position.error());
+    item_run run = run_in(to.items(), *position, place.measure, item_kind::element);
+    run.values = what;
+    return insert_in_gap(to, run);
+}
+
+result<void> erase_shown(sequence_target& to, std::uint64_t at, std::uint64_t count) {
+    std::uint64_t size = to.content().size();
+    if (at > size || count > size - at)
+        return past_the_end(at > size ? at : at + std::min(count, UINT64_MAX - at), size);
+    rearrangement how;
+    for (; count > 0; --count) how.erased.push_back(static_cast<std::uint32_t>(at++));
+    return rearrange(to, how);
+}
+
 } // namespace
+
+list_content sequence_target::content() const {
+    return {items(), [this](std::string_view name) { return has_content(name); }};
+}
 
 result<void> insert_in_gap(sequence_target& to, item_run run) {
     std::string_view text = run.text;
@@ -87,14 +113,18 @@ result<void> insert_text(sequence_target& to, text_index at, std::string_view wh
 }
 
 result<void> insert_elements(sequence_target& to, text_index at, std::span<const value> what) {
-    auto position = checked(to.items(), at);
-    if (!position) return fail(position.error());
-    item_run run = run_in(to.items(), *position, at.measure, item_kind::element);
-    run.values = what;
-    return insert_in_gap(to, run);
+    if (!to.items().has_moved_objects()) return insert_among_items(to, at, what);
+    const list_content list = to.content();
+    if (at.number > list.size()) return past_the_end(at, list.size());
+    return insert_among_items(to, list.place_of(static_cast<std::uint32_t>(at.number)), what);
+}
+
+result<void> append_elements(sequence_target& to, std::span<const value> what) {
+    return insert_among_items(to, to.items().size().points, what);
 }
 
 result<void> erase_items(sequence_target& to, text_index at, std::uint64_t count) {
+    if (to.items().has_moved_objects()) return erase_shown(to, at.number, count);
     auto part = checked(to.items(), at, count);
     if (!part) return fail(part.error());
     if (count == 0) return {};
@@ -167,35 +197,27 @@ result<void> assign_parts(sequence_target& to, const std::vector<text_part>& wan
 
 result<void> assign_elements(sequence_target& to, std::span<const value> wanted) {
     if (auto there = to.create(); !there) return there;
-    std::vector<value> now;
-    std::vector<item_id> items;
-    to.items().for_each_shown(0,
-                              [&](item_id item, std::string_view character, const value* element) {
-                                  now.push_back(element == nullptr ? value(character) : *element);
-                                  items.push_back(item);
-                                  return true;
-                              });
-    auto steps = element_difference(now, wanted);
-    // Objects that only change their places.
-    std::set<value> moved;
-    for (const replacement& each : steps) {
-        for (const value& one : wanted.subspan(each.new_first, each.new_end - each.new_first)) {
-            if (one.as_object()) moved.insert(one);
+    auto steps = element_difference(to.content().elements(), wanted);
+    auto fresh = [&](const replacement& of) {
+        return wanted.subspan(of.new_first, of.new_end - of.new_first);
+    };
+    if (to.items().has_moved_objects() ||
+        std::ranges::any_of(wanted, [](const value& one) { return one.as_object().has_value(); })) {
+        rearrangement how;
+        for (const replacement& each : steps) {
+            for (const value& one : fresh(each))
+                how.inserted[static_cast<std::uint32_t>(each.first)].push_back(one);
+            for (std::size_t at = each.first; at < each.end; ++at)
+                how.erased.push_back(static_cast<std::uint32_t>(at));
         }
+        return rearrange(to, how);
     }
-    std::vector<item_range> from;
-    for (std::size_t i = 0; i < now.size() && !moved.empty(); ++i) {
-        if (moved.contains(now[i]))
-            from.push_back({items[i].author, items[i].clock, items[i].clock + 1});
-    }
-    auto kept = to.keep_objects(from);
     // From the end on, so that the positions in front stay what they are.
     for (auto each = steps.rbegin(); each != steps.rend(); ++each) {
         if (auto done = erase_items(to, each->first, each->end - each->first); !done) return done;
-        auto fresh = wanted.subspan(each->new_first, each->new_end - each->new_first);
-        if (auto done = insert_elements(to, each->first, fresh); !done) return done;
+        if (auto done = insert_elements(to, each->first, fresh(*each)); !done) return done;
     }
-    return to.bring_back(kept);
+    return {};
 }
 
 result<void> merge_edits(sequence_target& to, const std::vector<item_range>& shown,

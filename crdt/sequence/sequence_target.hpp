@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "crdt/sequence/sequence.hpp"
+#include "crdt/sequence/list_content.hpp"
 
 #include <map>
 #include <memory>
@@ -23,7 +23,12 @@ public:
     virtual result<void> erase(const std::vector<item_range>& items) = 0;
     virtual result<void> create() { return {}; } // the object, also if it is to hold nothing
 
-    // `erase` also removes the objects that stand among the items. `keep_objects` saves them first, and
+    // Whether an object of this list holds anything that readers see.
+    [[nodiscard]] virtual bool has_content(std::string_view /*object*/) const { return true; }
+    // The elements that readers see, until the next edit. All positions of edits count these.
+    [[nodiscard]] list_content content() const;
+
+    // `erase` also removes the objects that no other item names. `keep_objects` saves them first, and
     // `bring_back` restores them. A target whose elements are only values saves nothing.
     using kept_objects = std::shared_ptr<const void>;
     [[nodiscard]] virtual kept_objects
@@ -70,6 +75,8 @@ struct text_part {
 result<void> insert_text(sequence_target& to, text_index at, std::string_view what);
 // Inserts values in front of `at`: elements of a list, or things that are embedded in a text.
 result<void> insert_elements(sequence_target& to, text_index at, std::span<const value> what);
+// Inserts values at the end.
+result<void> append_elements(sequence_target& to, std::span<const value> what);
 // Inserts a run of any length in its gap.
 result<void> insert_in_gap(sequence_target& to, item_run run);
 // `count` is in the unit of `at`.
@@ -78,7 +85,7 @@ result<void> erase_items(sequence_target& to, text_index at, std::uint64_t count
 result<void> assign_text(sequence_target& to, std::string_view wanted);
 // Like assign_text, with formatting and embedded values. If anything differs, the whole text is written anew.
 result<void> assign_parts(sequence_target& to, const std::vector<text_part>& wanted);
-// Changes the list to `wanted`, and writes only what differs.
+// Changes the list to `wanted`, and writes only what differs. Objects that change their order are moved.
 result<void> assign_elements(sequence_target& to, std::span<const value> wanted);
 // An edit that was made on an older state of a text. Positions count UTF-16 units of that state.
 struct older_edit {

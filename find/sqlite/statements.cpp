@@ -27,8 +27,10 @@ bool some_row_has(const sql_table& table, std::string_view field, const query_co
     keys.only_prefix(context.scope);
     return std::ranges::any_of(context.parts_of(table), [&](const table_part& part) {
         row_reader rows;
-        rows.begin(part.state.objects.root(), keys, false);
-        while (rows.row() != nullptr && field_in(*rows.row(), field) == nullptr) rows.next();
+        rows.begin(part.state, keys, false);
+        while (rows.row() != nullptr &&
+               field_in(*rows.row(), field, part.state.conflicts) == nullptr)
+            rows.next();
         return rows.row() != nullptr;
     });
 }

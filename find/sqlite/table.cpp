@@ -22,12 +22,12 @@ public:
         for (const std::string& name : table.fields) taken_.insert(name);
     }
 
-    void sample(const map_store& root, std::string_view scope, std::size_t rows_max) {
+    void sample(const state_view& state, std::string_view scope, std::size_t rows_max) {
         key_range keys;
         keys.only_prefix(table_.prefix);
         keys.only_prefix(scope);
         row_reader rows;
-        rows.begin(root, std::move(keys), false);
+        rows.begin(state, std::move(keys), false);
         table_.has_rows = table_.has_rows || rows.row() != nullptr;
         for (; rows_max > 0 && rows.row() != nullptr; --rows_max, rows.next()) {
             if (const auto* map = std::get_if<map_store>(&rows.row()->value.data()))
@@ -70,7 +70,7 @@ void find_fields(sql_table& table, const query_context& in) {
     std::span<const table_part> parts = in.parts_of(table);
     field_sampler sampler(table);
     for (const table_part& one : parts) {
-        sampler.sample(one.state.objects.root(), in.scope,
+        sampler.sample(one.state, in.scope,
                        std::max(limits::sql_objects_sampled / parts.size(), rows_min));
     }
 }

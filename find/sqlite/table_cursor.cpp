@@ -169,11 +169,11 @@ const ranked_keys* order_for(table_cursor& at) {
 // Goes to the first row of the first area that has one.
 int begin_part(table_cursor& at) {
     for (; !at.parts.empty(); at.parts = at.parts.subspan(1)) {
-        const map_store& root = at.parts.front().state.objects.root();
+        const state_view& state = at.parts.front().state;
         if (const ranked_keys* order = order_for(at)) {
-            at.rows.begin(root, at.keys, at.access->backwards, *order, at.ranks);
+            at.rows.begin(state, at.keys, at.access->backwards, *order, at.ranks);
         } else {
-            at.rows.begin(root, at.keys, at.access->backwards, at.table.is_function());
+            at.rows.begin(state, at.keys, at.access->backwards, at.table.is_function());
         }
         if (at.rows.row() != nullptr) break;
     }
@@ -263,7 +263,7 @@ const value* field_content(table_cursor& at, const child_entry& row, int column,
     column_findings& found = findings_of(at, column);
     found.is_read = true;
     const std::string& name = at.table.field_at(column);
-    const child_entry* field = field_in(row, name);
+    const child_entry* field = field_in(row, name, at.parts.front().state.conflicts);
     if (field == nullptr) {
         if (found.other_spelling.empty()) note_other_spelling(found, row, name);
         return &made;

@@ -10,9 +10,10 @@
 namespace weft {
 namespace {
 
-const child_entry* row_at(const map_store& root, std::string_view key) {
+const child_entry* row_at(const map_store& root, std::string_view key,
+                          const conflict_index* rules) {
     const child_entry* map = root.children().find_entry(child_ref{key, {type_kind::map}});
-    return map != nullptr && map->value.live() ? map : first_live(root, key);
+    return map != nullptr && is_shown(*map, {}, rules) ? map : first_shown(root, {}, key, rules);
 }
 
 const value* json_text(const map_store& around, const child_entry& one,
@@ -49,14 +50,15 @@ void rank_range::only_below(end bound) {
 
 // ---- rows
 
-void row_reader::begin(const map_store& root, key_range keys, bool backwards, bool each_object) {
-    root_ = &root;
+void row_reader::begin(const state_view& state, key_range keys, bool backwards, bool each_object) {
+    root_ = &state.objects.root();
+    rules_ = &state.conflicts;
     keys_ = std::move(keys);
     backwards_ = backwards;
     each_object_ = each_object;
     index_ = nullptr;
     if (backwards) return key_before(keys_.end);
-    at_ = root.children().lower_bound(child_ref{keys_.first, before_all_types});
+    at_ = root_->children().lower_bound(child_ref{keys_.first, before_all_types});
     next_key();
 }
 
@@ -66,10 +68,10 @@ void row_reader::next_key() {
         std::string_view key = at_->key.name();
         if (row_ != nullptr) {
             if (each_object_ || !same_name(key, row_->key.name())) return;
-            if (at_->value.live() && at_->key.type().kind == type_kind::map) row_ = &*at_;
+            if (is_shown(*at_, {}, rules_) && at_->key.type().kind == type_kind::map) row_ = &*at_;
         } else if (key >= keys_.end) {
             return;
-        } else if (at_->value.live() && !is_reserved(key)) {
+        } else if (is_shown(*at_, {}, rules_) && !is_reserved(key)) {
             row_ = &*at_;
         }
     }
@@ -80,13 +82,14 @@ void row_reader::key_before(std::string_view key) {
         const child_entry* last = root_->children().last_below(child_ref{key, before_all_types});
         if (last == nullptr || last->key.name() < keys_.first) return;
         key = last->key.name();
-        if (!is_reserved(key)) row_ = row_at(*root_, key);
+        if (!is_reserved(key)) row_ = row_at(*root_, key, rules_);
     }
 }
 
-void row_reader::begin(const map_store& root, key_range keys, bool backwards,
+void row_reader::begin(const state_view& state, key_range keys, bool backwards,
                        const ranked_keys& index, rank_range ranks) {
-    root_ = &root;
+    root_ = &state.objects.root();
+    rules_ = &state.conflicts;
     keys_ = std::move(keys);
     backwards_ = backwards;
     index_ = &index;
@@ -126,7 +129,7 @@ void row_reader::next() {
         const ranked_key* found = next_ranked();
         if (found == nullptr) return;
         if (keys_.holds(found->key.name())) {
-            row_ = row_at(*root_, found->key.name());
+            row_ = row_at(*root_, found->key.name(), rules_);
         } else if (has_one_rank_) {
             return;
         }
@@ -135,9 +138,11 @@ void row_reader::next() {
 
 // ---- cells
 
-const child_entry* field_in(const child_entry& row, std::string_view field) {
+const child_entry* field_in(const child_entry& row, std::string_view field,
+                            const conflict_index& rules) {
+    std::string_view key = row.key.name();
     const auto* fields = std::get_if<map_store>(&row.value.data());
-    return fields == nullptr ? nullptr : first_live(*fields, field);
+    return fields == nullptr ? nullptr : first_shown(*fields, {&key, 1}, field, &rules);
 }
 
 const value* cell_reader::json(const child_entry& row, value& made) const {
@@ -159,7 +164,7 @@ const value* cell_reader::content(const child_entry& row, const child_entry& fie
 }
 
 value cell_reader::rank_of(const child_entry& row, std::string_view field) const {
-    const child_entry* there = field_in(row, field);
+    const child_entry* there = field_in(row, field, state.conflicts);
     value made;
     const value* found = there == nullptr ? nullptr : content(row, *there, made);
     return found == nullptr ? value() : comparable(*found);
@@ -169,7 +174,7 @@ ranked_keys cell_reader::order_by(const key_range& keys, std::string_view field,
                                   const growth& may_grow) const {
     ranked_keys out;
     row_reader rows;
-    for (rows.begin(state.objects.root(), keys, false); rows.row() != nullptr; rows.next()) {
+    for (rows.begin(state, keys, false); rows.row() != nullptr; rows.next()) {
         value rank = rank_of(*rows.row(), field);
         if (!may_grow(rank)) break;
         (void)out.find_or_insert(ranked_key{std::move(rank), rows.row()->key},
@@ -182,7 +187,8 @@ ranked_keys cell_reader::complete(const field_index& index, const growth& may_gr
     ranked_keys out = index.keys();
     for (const auto& unknown : index.keys()) {
         if (!unknown.key.rank.is_absent()) break;
-        const child_entry* row = row_at(state.objects.root(), unknown.key.key.name());
+        const child_entry* row =
+            row_at(state.objects.root(), unknown.key.key.name(), &state.conflicts);
         if (row == nullptr) continue;
         value rank = rank_of(*row, index.field());
         if (!may_grow(rank)) break;

@@ -1,6 +1,6 @@
 #pragma once
-#include "replica/state/conflicts.hpp"
 #include "replica/state/field_index.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <functional>
 #include <optional>
@@ -39,9 +39,9 @@ struct rank_range {
 class row_reader {
 public:
     // In the order of the keys. With `each_object` each object of a key is a row; not backwards.
-    void begin(const map_store& root, key_range keys, bool backwards, bool each_object = false);
+    void begin(const state_view& state, key_range keys, bool backwards, bool each_object = false);
     // In the order of an index that knows all its ranks, and that outlives the reading.
-    void begin(const map_store& root, key_range keys, bool backwards, const ranked_keys& index,
+    void begin(const state_view& state, key_range keys, bool backwards, const ranked_keys& index,
                rank_range ranks);
     void next();
     [[nodiscard]] const child_entry* row() const { return row_; } // null behind the last one
@@ -52,6 +52,7 @@ private:
     [[nodiscard]] const ranked_key* next_ranked();
 
     const map_store* root_ = nullptr;
+    const conflict_index* rules_ = nullptr;
     key_range keys_;
     bool backwards_ = false;
     bool each_object_ = false;
@@ -87,6 +88,7 @@ private:
 };
 
 // Null if the row is no map, or lacks the field.
-[[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field);
+[[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field,
+                                          const conflict_index& rules);
 
 } // namespace weft

@@ -232,8 +232,19 @@ class List(Place, MutableSequence[Any]):
         self._store.atomically(lambda: self.__delitem__(self.read().index(value)))
 
     def reverse(self) -> None:
-        """Writes the elements again, in the opposite order."""
-        self._store.atomically(super().reverse)
+        """Puts the elements in the opposite order. Maps, sets and lists are moved; values are written again."""
+        def write() -> None:
+            positions = range(len(self))
+            if not any(type(peek(self._store.handle, self._at(at))) is tuple for at in positions):
+                return MutableSequence.reverse(self)
+            self._store.write(*(operation("move", self._path, at=at, to=0) for at in positions))
+
+        self._store.atomically(write)
+
+    def move(self, index: int, to: int) -> None:
+        """Moves an object, so that it stands at `to` afterwards. It keeps concurrent edits. WrongType for a value."""
+        self._store.atomically(lambda: self._store.write(
+            operation("move", self._path, at=self._positions(index)[0], to=self._positions(to)[0])))
 
     def clear(self) -> None:
         """Removes all elements."""

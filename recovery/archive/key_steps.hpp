@@ -13,11 +13,12 @@ class key_steps {
 public:
     key_steps() = default;
     // Puts increments, insertions and the moment of expiry behind all else: they must not run twice.
+    // Writes into an object go with the insertion that puts it back into its list.
     explicit key_steps(undo_plan plan) : plan_(std::move(plan)) {
         auto& all = plan_.steps;
         auto first = std::stable_partition(all.begin(), all.end(), [](const back_step& s) {
             bool expires = s.type.kind == type_kind::expiry && s.what == action::write;
-            return !s.adds_up() && !expires;
+            return !s.adds_up() && !expires && !s.needs_insertion;
         });
         repeatable_ = static_cast<std::size_t>(first - all.begin());
     }

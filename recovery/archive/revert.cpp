@@ -372,8 +372,8 @@ private:
                 begun != nullptr && begun->live() && !earlier_.history.is_deleted(key, type);
             if (record_.deleted && survived) continue;
             if (undoes() && earlier_.history.came_back(key, type)) continue;
-            make_undo_plan({key}, type, {find(then_), begun, find(now)}, begun_at(), rules_, out,
-                           record_.deleted);
+            make_undo_plan({key}, type, {find(then_), begun, find(now), &then_.root(), &now.root()},
+                           begun_at(), rules_, out, record_.deleted);
         }
         bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;
         if (!is_anew && (moved || out.steps.size() > first))
@@ -499,7 +499,7 @@ private:
 
     static result<void> apply(locked_state& locked, const back_step& step) {
         std::vector<std::string_view> path(step.path.begin(), step.path.end());
-        return locked.apply(step.at(path));
+        return locked.apply(step.at(path, locked.objects(), locked.self()));
     }
 
     void clean_up() {

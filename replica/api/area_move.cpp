@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
 
@@ -105,12 +106,17 @@ private:
             return copy_child(objects->as<map_store>(), *name, *fresh);
         };
         result<void> done = made.add({}); // also an empty list is made
-        list.as<sequence_store>().items().for_each_shown(
-            0, [&](item_id, std::string_view character, const value* element) {
+        std::vector<std::uint32_t> moved;
+        std::uint32_t position = 0;
+        content_of_list(&list, objects, path_views(old_path_), &from_.conflicts)
+            .for_each(0, [&](item_id item, std::string_view character, const value* element) {
+                if (is_moved(item, element)) moved.push_back(position);
+                ++position;
                 if (done) done = copy_element(element == nullptr ? value(character) : *element);
                 return done.has_value();
             });
-        return done ? insert_waiting() : done;
+        if (done) done = insert_waiting();
+        return done ? made.mark_as_moved(moved) : done;
     }
 
     // A register, counter, flag or set.
@@ -229,8 +235,8 @@ private:
             for (auto at = all.lower_bound(child_ref{first, before_all_types});
                  at != all.end() && !out && at->key.name().starts_with(what_.prefix); ++at) {
                 std::string_view key = at->key.name();
-                bool is_object = at->key.type().kind != type_kind::list_objects;
-                if (is_object && at->value.live() && !is_reserved(key) && key > last) out = key;
+                if (is_shown(*at, {}, &state.conflicts) && !is_reserved(key) && key > last)
+                    out = key;
             }
         });
         return out;
@@ -261,7 +267,7 @@ private:
             if (!unheard_.of_new.empty() && state.objects.is_hidden(path[0]))
                 out = waits_for(unheard_.of_new,
                                 "the other area hides an expired or moved object of that name");
-            if (state.objects.types_at(path).empty()) return;
+            if (shown_types(state, path).empty()) return;
             out = {errc::outdated, "the other area has the key '" + std::string(path[0]) +
                                        "' already: delete one of the two"};
         });

@@ -31,6 +31,10 @@ public:
     [[nodiscard]] result<void> check_known(const object_path& where) const override {
         return to_->check_known(where);
     }
+    void warn(const char* event, const std::string& subject,
+              const std::string& text) const override {
+        to_->warn(event, subject, text);
+    }
 
 private:
     access_ref to_;

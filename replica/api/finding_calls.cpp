@@ -3,6 +3,7 @@
 #include "replica/api/subscribing.hpp"
 #include "replica/api/weak_replica.hpp"
 #include "replica/core.hpp"
+#include "replica/state/shown_objects.hpp"
 
 namespace weft {
 
@@ -39,6 +40,30 @@ result<scoped_subscription> replica::on_touch(std::string prefix,
     });
     if (!made) return fail(made.error());
     return scoped_subscription(*this, *made);
+}
+
+void replica::warn(const char* event, const std::string& subject, const std::string& text) const {
+    (void)driver_->with_open_core([&](core& c) {
+        c.basics.step.report_rate_limited(severity::warning, event, subject, text);
+        return result<void>{};
+    });
+}
+
+result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
+    if (auto whole = check_synced(); !whole) return fail(whole.error());
+    std::vector<std::string> out;
+    auto done = read([&](const state_view& now) {
+        const auto& children = now.objects.root().children();
+        for (auto at = children.lower_bound(child_ref{prefix, before_all_types});
+             at != children.end() && at->key.name().starts_with(prefix); ++at) {
+            std::string_view name = at->key.name();
+            if (is_reserved(name)) continue;
+            if (is_shown(*at, {}, &now.conflicts) && (out.empty() || out.back() != name))
+                out.emplace_back(name);
+        }
+    });
+    if (!done) return fail(done.error());
+    return out;
 }
 
 } // namespace weft

@@ -5,6 +5,7 @@
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
 #include "replica/state/object_content.hpp"
+#include "replica/state/shown_objects.hpp"
 
 namespace weft {
 
@@ -47,7 +48,7 @@ bool frozen_range::ends(const frozen_part& of, const iterator::place& at) {
 }
 
 void frozen_range::pass_over(const frozen_part& of, iterator::place& at) {
-    while (at != of.all->end() && !at->value.live()) ++at;
+    while (at != of.all->end() && !is_shown(*at, {}, of.ruled)) ++at;
 }
 
 struct frozen_state::content final : store_access, std::enable_shared_from_this<content> {
@@ -103,7 +104,8 @@ frozen_range frozen_state::between(std::string_view first, std::string_view end)
 std::optional<frozen_object> frozen_state::find_map(std::string_view key) const {
     const child_entry* found =
         content_->objects.root().children().find_entry(child_ref{key, {type_kind::map}});
-    if (found == nullptr || !found->value.live() || is_reserved(key)) return std::nullopt;
+    if (found == nullptr || !is_shown(*found, {}, &content_->conflicts) || is_reserved(key))
+        return std::nullopt;
     return frozen_object(std::make_shared<const frozen_part>(part({}, {})), found);
 }
 
@@ -114,8 +116,8 @@ std::size_t frozen_state::size() const {
     const auto& all = content_->objects.root().children();
     for (auto at = all.lower_bound(child_ref{reserved_prefix, before_all_types});
          at != all.end() && is_reserved(at->key.name()); ++at)
-        reserved += at->value.live() ? 1 : 0;
-    return content_->objects.objects() - reserved;
+        reserved += is_shown(*at, {}, &content_->conflicts) ? 1 : 0;
+    return count_shown(content_->objects.root(), {}, &content_->conflicts) - reserved;
 }
 
 const version_vector& frozen_state::applied() const& { return content_->applied; }

@@ -44,18 +44,23 @@ public:
             return content == nullptr ? std::nullopt : value_traits<T>::unwrap(*content);
         }
     }
-    // Fills a struct from a map. Gives the field that cannot be read, if there is one.
+    // Fills a struct from a map. Gives the field that cannot be read, if there is one. `left_out`, if given,
+    // gets the first element that a vector leaves out.
     template <has_fields Struct>
-    [[nodiscard]] std::optional<unreadable_object> read_into(Struct& out) const {
-        return with_fields([&](const stored_fields& all) { struct_codec::read_map(all, out); });
+    [[nodiscard]] std::optional<unreadable_object>
+    read_into(Struct& out, std::optional<element_fragment>* left_out = nullptr) const {
+        return with_fields([&](const stored_fields& all) { struct_codec::read_map(all, out); },
+                           left_out);
     }
     // Calls `visit` with the fields of a map, and gives what it could not read.
     template <class Visit>
-    std::optional<unreadable_object> with_fields(Visit visit) const {
+    std::optional<unreadable_object>
+    with_fields(Visit visit, std::optional<element_fragment>* left_out = nullptr) const {
         std::optional<unreadable_object> failure;
         std::string_view name = key();
         bool is_map = std::holds_alternative<map_store>(entry_->value.data());
-        visit(stored_fields(is_map ? &entry_->value : nullptr, {&name, 1}, of_->ruled, failure));
+        visit(stored_fields(is_map ? &entry_->value : nullptr, {&name, 1}, of_->ruled, failure,
+                            left_out));
         return failure;
     }
     // As `get`, for a field of a map.

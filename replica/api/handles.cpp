@@ -1,5 +1,7 @@
 #include "replica/api/handles.hpp"
 
+#include "replica/state/shown_objects.hpp"
+
 namespace weft {
 
 result<void> object_handle::change(action what, value argument, std::int64_t amount,
@@ -22,7 +24,7 @@ result<void> object_handle::find(const std::function<void(const object&)>& see) 
     std::optional<type_id> other_set;
     auto look = [&](const state_view& now) {
         other_set.reset();
-        if (const object* there = now.objects.find(path, type_)) return see(*there);
+        if (const object* there = find_shown(now, path, type_)) return see(*there);
         if (!is_set(type_.kind)) return;
         for (type_id one : now.objects.types_at(path)) {
             if (is_set(one.kind)) other_set = one;
@@ -64,7 +66,7 @@ result<std::optional<std::int64_t>> object_handle::expires_at() const {
     std::int64_t at_ms = never_ms;
     object_path::parts path(path_);
     auto was_read = access_->read_at(path_, [&](const state_view& now) {
-        if (type_.kind != type_kind::bounded_counter && now.objects.find(path, type_) != nullptr)
+        if (type_.kind != type_kind::bounded_counter && find_shown(now, path, type_) != nullptr)
             at_ms = now.objects.moment_of(path_.key());
     });
     if (!was_read) return fail(was_read.error());
@@ -278,10 +280,15 @@ result<void> map_handle::put_members(const member_tree& content) {
 
 result<std::vector<std::string>> map_handle::names() const {
     std::vector<std::string> out;
-    auto was_read = find([&](const object& found) {
-        for (const auto& child : found.as<map_store>().children()) {
+    object_path::parts path(path_);
+    auto was_read = access_->read_at(path_, [&](const state_view& now) {
+        out.clear();
+        const object* map = now.objects.find(path, type_);
+        if (map == nullptr) return;
+        for (const auto& child : map->as<map_store>().children()) {
             std::string_view name = child.key.name();
-            if (child.value.live() && (out.empty() || out.back() != name)) out.emplace_back(name);
+            if (is_shown(child, path, &now.conflicts) && (out.empty() || out.back() != name))
+                out.emplace_back(name);
         }
     });
     if (!was_read) return fail(was_read.error());

@@ -646,9 +646,11 @@ public:
     template <has_fields Struct>
     [[nodiscard]] result<std::optional<Struct>> get() const {
         result<std::optional<Struct>> out;
+        std::optional<element_fragment> left_out;
         auto done = access_->read_at(path_, [&](const state_view& now) {
-            out = struct_codec::read_struct<Struct>(now, path_);
+            out = struct_codec::read_struct<Struct>(now, path_, &left_out);
         });
+        struct_codec::report(*access_, left_out);
         if (!done) return fail(done.error());
         return out;
     }

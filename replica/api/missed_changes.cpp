@@ -25,6 +25,7 @@ result<void> take_run(byte_view run, const subscription_filter& wanted, missed_c
             if (wanted.matches(op.path[0])) describe(op, objects);
         }
         if (objects.empty()) continue;
+        for (object_change& one : objects) one.may_change_list = true; // the log does not tell
         change_event event;
         event.first = {header->origin, change.first};
         event.end = change.end;

@@ -302,22 +302,6 @@ result<void> replica::read(const std::function<void(const keyspace&)>& visitor) 
     return read([&](const state_view& now) { visitor(now.objects); });
 }
 
-result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
-    if (auto whole = check_synced(); !whole) return fail(whole.error());
-    std::vector<std::string> out;
-    auto done = read([&](const state_view& now) {
-        const auto& children = now.objects.root().children();
-        for (auto at = children.lower_bound(child_ref{prefix, before_all_types});
-             at != children.end() && at->key.name().starts_with(prefix); ++at) {
-            std::string_view name = at->key.name();
-            if (is_reserved(name)) continue;
-            if (at->value.live() && (out.empty() || out.back() != name)) out.emplace_back(name);
-        }
-    });
-    if (!done) return fail(done.error());
-    return out;
-}
-
 result<subscription_id> replica::subscribe_key(std::string key, change_callback callback,
                                                start_with first) {
     return subscribe(std::move(callback), [&](core& c, change_callback pass) {

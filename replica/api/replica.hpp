@@ -608,6 +608,8 @@ private:
     friend class scoped_subscription;
     friend class touch_feed;
     friend class weak_replica;
+    void warn(const char* event, const std::string& subject,
+              const std::string& text) const override;
 
     // The constructor for `area`. The new replica keeps `kept` alive, and its handles use `objects`.
     replica(const std::shared_ptr<replica>& kept, const access_ref& objects);

@@ -1,8 +1,12 @@
 #include "replica/api/sequence_handles.hpp"
 
+#include "crdt/sequence/list_edits.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/state/shown_objects.hpp"
+
+#include <map>
 
 namespace weft {
 namespace {
@@ -26,19 +30,10 @@ public:
     }
     result<void> create() override { return there_ ? result<void>() : insert({}); }
     result<void> erase(const std::vector<item_range>& ranges) override {
-        std::vector<found_object> objects = objects_among(ranges);
+        std::vector<found_object> objects = objects_going_with(ranges);
         byte_writer out;
         encode_ranges(out, ranges, author_);
         if (auto done = write(action::erase, out.view()); !done) return done;
-        // An object stands twice in a list if two members brought it back. It goes with its last element.
-        if (!objects.empty()) {
-            items_->for_each_shown(0, [&](item_id, std::string_view, const value* element) {
-                if (auto name = element == nullptr ? std::nullopt : element->as_object())
-                    std::erase_if(objects,
-                                  [&](const found_object& one) { return one.name == *name; });
-                return !objects.empty();
-            });
-        }
         for (const found_object& each : objects) {
             if (!each.content.live()) continue; // the objects of an inner list go with that list
             operation removal;
@@ -48,11 +43,17 @@ public:
             removal.what = action::remove;
             if (auto done = all_.write(std::move(removal)); !done) return done;
         }
+        if (!objects.empty()) look();
         return {};
     }
 
+    [[nodiscard]] bool has_content(std::string_view object) const override {
+        return type_.kind != type_kind::list ||
+               shown_object_in(objects_, path_, object, rules_) != nullptr;
+    }
+
     [[nodiscard]] kept_objects keep_objects(const std::vector<item_range>& among) const override {
-        std::vector<found_object> found = objects_among(among);
+        std::vector<found_object> found = objects_going_with(among);
         if (found.empty()) return nullptr;
         return std::make_shared<const std::vector<found_object>>(std::move(found));
     }
@@ -70,9 +71,13 @@ public:
             if (!was_read) return was_read;
             for (const back_step& step : steps.steps) {
                 std::vector<std::string_view> at(step.path.begin(), step.path.end());
-                if (auto done = all_.write(step.at(at)); !done) return done;
+                operation op;
+                was_read = all_.read(
+                    [&](const state_view& now) { op = step.at(at, now.objects, now.self); });
+                if (auto done = was_read ? all_.write(std::move(op)) : was_read; !done) return done;
             }
         }
+        look();
         return {};
     }
 
@@ -82,27 +87,32 @@ private:
         type_id type;
         object content;
     };
-    // The objects that stand among some items.
+    // The objects that these items name, and no others. A moved object goes with its last item.
     [[nodiscard]] std::vector<found_object>
-    objects_among(const std::vector<item_range>& ranges) const {
+    objects_going_with(const std::vector<item_range>& ranges) const {
         std::vector<found_object> out;
-        if (type_.kind != type_kind::list) return out;
-        (void)all_.read([&](const state_view& now) {
-            const object* all = now.objects.find_record(path_, {type_kind::list_objects});
-            if (all == nullptr) return;
-            std::string text;
-            std::vector<value> elements;
-            for (const item_range& part : items_->shown_in(ranges))
-                items_->content_of(part, text, elements);
-            const auto& children = all->as<map_store>().children();
-            for (const value& each : elements) {
-                if (!each.as_object()) continue;
-                std::string name(*each.as_object());
-                for (auto at = children.lower_bound(child_ref{name, before_all_types});
-                     at != children.end() && at->key.name() == name; ++at)
-                    out.push_back({name, at->key.type(), at->value});
-            }
-        });
+        if (objects_ == nullptr) return out;
+        std::string text;
+        std::vector<value> elements;
+        for (const item_range& part : items_->shown_in(ranges))
+            items_->content_of(part, text, elements);
+        std::map<std::string_view, std::int64_t> others; // how many other items name each object
+        for (const value& each : elements) {
+            if (auto name = each.as_object()) others[*name] -= items_->has_moved_objects() ? 1 : 0;
+        }
+        if (items_->has_moved_objects() && !others.empty()) {
+            items_->for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+                auto name = element == nullptr ? std::nullopt : element->as_object();
+                if (auto one = others.find(name.value_or("")); one != others.end()) ++one->second;
+                return true;
+            });
+        }
+        const auto& children = objects_->as<map_store>().children();
+        for (const auto& [name, count] : others) {
+            for (auto at = children.lower_bound(child_ref{name, before_all_types});
+                 count == 0 && at != children.end() && at->key.name() == name; ++at)
+                out.push_back({std::string(name), at->key.type(), at->value});
+        }
         return out;
     }
     [[nodiscard]] std::vector<std::string_view> below(std::string_view name) const {
@@ -126,6 +136,9 @@ private:
             items_ = &sequence_items_in(there);
             there_ = there != nullptr && there->live();
             author_ = author_of(now.self);
+            if (type_.kind != type_kind::list) return;
+            objects_ = now.objects.find_record(path_, {type_kind::list_objects});
+            rules_ = &now.conflicts;
         });
     }
 
@@ -133,6 +146,8 @@ private:
     std::span<const std::string_view> path_;
     type_id type_;
     const sequence* items_ = nullptr;
+    const object* objects_ = nullptr; // of a list, if it has any
+    const conflict_index* rules_ = nullptr;
     bool there_ = false; // for readers
     author_id author_{};
 };
@@ -163,31 +178,27 @@ result<void> edit_object(store_access& all, std::span<const std::string_view> pa
     return how(to);
 }
 
-result<std::string> object_in(const sequence& list, std::uint64_t at) {
-    std::uint32_t size = list.size().points;
+result<std::string> object_in(const list_content& list, std::uint64_t at) {
     std::string place = "element " + std::to_string(at);
-    if (at >= size)
+    std::optional<value> element = list.at(at);
+    if (!element)
         return fail(errc::invalid_argument, place + " is past the end of a list of " +
-                                                std::to_string(size) + ", counted from 0");
-    result<std::string> out = fail(
-        errc::wrong_type, place + " is a value, not an object: it is only replaced as a whole");
-    list.for_each_shown(static_cast<std::uint32_t>(at),
-                        [&](item_id, std::string_view, const value* element) {
-                            auto name = element == nullptr ? std::nullopt : element->as_object();
-                            if (name) out = std::string(*name);
-                            return false;
-                        });
-    return out;
+                                                std::to_string(list.size()) + ", counted from 0");
+    if (auto name = element->as_object()) return std::string(*name);
+    return fail(errc::wrong_type,
+                place + " is a value, not an object: it is only replaced as a whole");
 }
 
-result<std::string> insert_object(sequence_target& list, std::uint64_t at, type_kind type) {
+result<std::string> insert_object(sequence_target& list, std::optional<std::uint64_t> at,
+                                  type_kind type) {
     if (type == type_kind::bounded_counter || type >= type_kind::list_objects)
         return fail(errc::invalid_argument, "a list cannot hold a " + to_string(type_id{type}));
-    item_id first{list.author(), list.items().next_clock(list.author())};
-    std::string name = object_name(static_cast<std::uint8_t>(type), first);
-    value element = value::of_object(name);
-    if (auto done = insert_elements(list, at, {&element, 1}); !done) return fail(done.error());
-    return name;
+    value element = unnamed_object(static_cast<std::uint8_t>(type));
+    name_anew(list, {&element, 1}, 0);
+    auto done =
+        at ? insert_elements(list, *at, {&element, 1}) : append_elements(list, {&element, 1});
+    if (!done) return fail(done.error());
+    return std::string(element.as_object().value_or(""));
 }
 
 result<void> sequence_handle::edit(const edit_history::edit& how) {
@@ -212,6 +223,14 @@ result<void> sequence_handle::see(const std::function<void(const sequence&)>& wh
     return find([&](const object& there) { what(there.as<sequence_store>().items()); });
 }
 
+result<void>
+sequence_handle::see_shown(const std::function<void(const list_content&)>& what) const {
+    if (type_.kind != type_kind::list) return see([&](const sequence& items) { what(items); });
+    object_path::parts path(path_);
+    return access_->read_alone_at(path_,
+                                  [&](const state_view& now) { what(content_of_list(now, path)); });
+}
+
 result<void> sequence_handle::create() {
     return edit([](sequence_target& to) { return to.create(); });
 }
@@ -222,14 +241,14 @@ result<void> sequence_handle::erase(text_index at, std::uint64_t count) {
 
 result<std::size_t> sequence_handle::size() const {
     std::size_t out = 0;
-    auto done = see([&](const sequence& items) { out = items.size().points; });
+    auto done = see_shown([&](const list_content& shown) { out = shown.size(); });
     if (!done) return fail(done.error());
     return out;
 }
 
 result<list_element> sequence_handle::object_at(std::uint64_t at) const {
-    result<std::string> name = object_in({}, at);
-    auto done = see([&](const sequence& items) { name = object_in(items, at); });
+    result<std::string> name = object_in(sequence(), at);
+    auto done = see_shown([&](const list_content& list) { name = object_in(list, at); });
     if (!done || !name) return fail(done ? name.error() : done.error());
     return list_element(access_, path_, std::move(*name));
 }
@@ -248,14 +267,31 @@ result<list_element> sequence_handle::insert_object(std::uint64_t at, type_kind 
 
 result<text_anchor> sequence_handle::anchor(text_index at, bool behind) const {
     result<text_anchor> out = anchor_at({}, at, behind);
-    auto done = see([&](const sequence& items) { out = anchor_at(items, at, behind); });
+    auto done = see_shown([&](const list_content& shown) {
+        const sequence& items = shown.items();
+        if (shown.size() == items.size().points) {
+            out = anchor_at(items, at, behind);
+        } else if (at.number > shown.size()) {
+            out = fail(errc::invalid_argument, "position " + std::to_string(at.number) +
+                                                   " is past the end, which is at " +
+                                                   std::to_string(shown.size()));
+        } else { // it sticks to an element that is shown
+            auto position = static_cast<std::uint32_t>(at.number);
+            std::uint32_t place = !behind         ? shown.place_of(position)
+                                  : position == 0 ? 0
+                                                  : shown.place_of(position - 1) + 1;
+            out = anchor_at(items, place, behind);
+        }
+    });
     if (!done) return fail(done.error());
     return out;
 }
 
 result<std::size_t> sequence_handle::index(text_anchor anchor) const {
     std::size_t out = 0;
-    auto done = see([&](const sequence& items) { out = index_of(items, anchor); });
+    auto done = see_shown([&](const list_content& shown) {
+        out = shown.position_of(static_cast<std::uint32_t>(index_of(shown.items(), anchor)));
+    });
     if (!done) return fail(done.error());
     return out;
 }
@@ -327,7 +363,7 @@ result<std::vector<text_part>> text_handle::parts() const {
 
 result<void> sequence_handle::insert_all(std::uint64_t at, const std::vector<value>& what) {
     return edit([&](sequence_target& to) {
-        return insert_elements(to, at == UINT64_MAX ? to.items().size().points : at, what);
+        return at == UINT64_MAX ? append_elements(to, what) : insert_elements(to, at, what);
     });
 }
 
@@ -336,6 +372,10 @@ result<void> sequence_handle::replace_one(std::uint64_t at, const value& what) {
         if (auto done = erase_items(to, at, 1); !done) return done;
         return insert_elements(to, at, {&what, 1});
     });
+}
+
+result<void> sequence_handle::move(std::uint64_t from, std::uint64_t to) {
+    return edit([&](sequence_target& list) { return move_element(list, from, to); });
 }
 
 result<void> sequence_handle::assign_all(const std::vector<value>& wanted) {

@@ -19,9 +19,10 @@ result<void> edit_object(store_access& all, std::span<const std::string_view> pa
 
 // The name of the object at a position of a list. invalid_argument if the position is behind the end;
 // wrong_type if a value stands there.
-[[nodiscard]] result<std::string> object_in(const sequence& list, std::uint64_t at);
-// Puts a new object there, still without content, and gives its name.
-result<std::string> insert_object(sequence_target& list, std::uint64_t at, type_kind type);
+[[nodiscard]] result<std::string> object_in(const list_content& list, std::uint64_t at);
+// Puts a new object there, still without content, and gives its name. Without a position it goes to the end.
+result<std::string> insert_object(sequence_target& list, std::optional<std::uint64_t> at,
+                                  type_kind type);
 
 class list_element;
 
@@ -67,11 +68,16 @@ protected:
                             const std::vector<value>& what); // UINT64_MAX: at the end
     // Deletes the element at that position, and inserts `what` in its place.
     result<void> replace_one(std::uint64_t at, const value& what);
+    // Of a list: moves the object at `from`, so that it stands at `to` afterwards.
+    result<void> move(std::uint64_t from, std::uint64_t to);
     // Changes the list to `wanted`, and writes only what differs.
     result<void> assign_all(const std::vector<value>& wanted);
 
 private:
     result<bool> take_back(result<bool> (edit_history::*which)(sequence_target&));
+    // As `see`, with the elements or characters that readers see.
+    [[nodiscard]] result<void>
+    see_shown(const std::function<void(const list_content&)>& what) const;
 
     edit_history* history_ = nullptr;
 };
@@ -197,6 +203,9 @@ public:
     using sequence_handle::insert_object; // (std::uint64_t at, type_kind type)
     // The object at a position; wrong_type if there is a value.
     using sequence_handle::object_at; // (std::uint64_t at)
+    // Moves the object at `from`, so that it stands at `to` afterwards. It keeps concurrent edits, and stands
+    // once after concurrent moves. wrong_type for a plain value, which has no identity.
+    using sequence_handle::move; // (std::uint64_t from, std::uint64_t to)
     // The elements that are a T. Objects, and values of another kind, are left out.
     [[nodiscard]] result<std::vector<T>> elements() const {
         std::vector<T> out;

@@ -42,6 +42,11 @@ public:
         return fail(errc::invalid_argument, "a bounded counter cannot be in a map");
     }
 
+    // Reports a warning of the replica, unless the same one was reported shortly before. It must not be
+    // called inside a read. A frozen state reports nothing.
+    virtual void warn(const char* /*event*/, const std::string& /*subject*/,
+                      const std::string& /*text*/) const {}
+
     // What handles read by: `check_known`, and then `read_object`, or `read_locked` for `read_alone_at`.
     result<void> read_at(const object_path& where,
                          const std::function<void(const state_view&)>& visitor) const {

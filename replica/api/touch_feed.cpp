@@ -30,12 +30,12 @@ result<frozen_state> touch_feed::freeze(replica& of, bool& is_complete) {
 }
 
 void touch_feed::warn(replica& of, const std::string& prefix, const unreadable_object& left_out) {
-    (void)of.engine().with_open_core([&](core& c) {
-        c.basics.step.report_rate_limited(severity::warning, "collection.unreadable",
-                                          "a query of '" + prefix + "' leaves objects out",
-                                          left_out.why().detail);
-        return result<void>{};
-    });
+    of.warn("collection.unreadable", "a query of '" + prefix + "' leaves objects out",
+            left_out.why().detail);
+}
+
+void touch_feed::warn(replica& of, const std::optional<element_fragment>& left_out) {
+    struct_codec::report(of, left_out);
 }
 
 bool touch_feed::is_inside_call(replica& of) {

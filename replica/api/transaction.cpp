@@ -93,4 +93,9 @@ result<void> transaction::check_known(const object_path& where) const {
     return fail(why);
 }
 
+void transaction::warn(const char* event, const std::string& subject,
+                       const std::string& text) const {
+    core_.basics.step.report_rate_limited(severity::warning, event, subject, text);
+}
+
 } // namespace weft

@@ -77,6 +77,8 @@ private:
     [[nodiscard]] result<replica_id> find_member(std::string_view name) const override {
         return id_of(name);
     }
+    void warn(const char* event, const std::string& subject,
+              const std::string& text) const override;
     [[nodiscard]] result<void> check_taker(const operation& transfer) const;
 
     core& core_;

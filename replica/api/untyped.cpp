@@ -2,6 +2,9 @@
 
 #include "base/reserved_key.hpp"
 #include "crdt/json_array.hpp"
+#include "crdt/sequence/list_edits.hpp"
+#include "replica/state/object_content.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
 #include <array>
@@ -216,7 +219,7 @@ result<std::vector<type_id>> untyped_handle::types() const {
     object_path::parts path(path_);
     auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
         if (!is_document_ || now.objects.creations_of(path_.key()) != nullptr)
-            out = now.objects.types_at(path);
+            out = shown_types(now, path);
     });
     if (!was_read) return fail(was_read.error());
     if (asked_) std::erase_if(out, [&](type_id t) { return t != *asked_; });
@@ -305,7 +308,7 @@ result<void> untyped_handle::insert(std::optional<std::uint64_t> at,
         object_path::parts path(path_);
         if (type->kind == type_kind::list) {
             return edit_object(all, path, *type, [&](sequence_target& to) {
-                return insert_elements(to, at.value_or(to.items().size().points), what);
+                return at ? insert_elements(to, *at, what) : append_elements(to, what);
             });
         }
         std::string text;
@@ -323,8 +326,8 @@ result<untyped_handle> untyped_handle::object_at(std::uint64_t at) const {
     object_path::parts path(path_);
     result<std::string> name = fail(errc::wrong_type, place() + " is no list");
     auto was_read = access_->read_alone_at(path_, [&](const state_view& now) {
-        const auto* there = now.objects.find(path, {type_kind::list});
-        if (there != nullptr) name = object_in(there->as<sequence_store>().items(), at);
+        if (now.objects.find(path, {type_kind::list}) != nullptr)
+            name = object_in(content_of_list(now, path), at);
     });
     if (!was_read) return fail(was_read.error());
     if (!name) return fail(name.error().code, place() + ": " + name.error().detail);
@@ -335,7 +338,7 @@ result<untyped_handle> untyped_handle::insert_object(std::optional<std::uint64_t
                                                      type_kind type) const {
     std::string name;
     auto done = edit_only(type_kind::list, [&](sequence_target& to) -> result<void> {
-        auto made = weft::insert_object(to, at.value_or(to.items().size().points), type);
+        auto made = weft::insert_object(to, at, type);
         if (!made) return fail(made.error());
         name = std::move(*made);
         return {};
@@ -348,6 +351,30 @@ result<void> untyped_handle::replace(std::uint64_t at, const value& what) const 
     return edit_only(type_kind::list, [&](sequence_target& to) -> result<void> {
         if (auto gone = erase_items(to, at, 1); !gone) return gone;
         return insert_elements(to, at, {&what, 1});
+    });
+}
+
+result<void> untyped_handle::move(std::uint64_t from, std::uint64_t to) const {
+    return edit_only(type_kind::list, [&](sequence_target& list) -> result<void> {
+        auto done = move_element(list, from, to);
+        return done ? done : fail(done.error().code, place() + ": " + done.error().detail);
+    });
+}
+
+result<void> untyped_handle::mark_as_moved(const std::vector<std::uint32_t>& positions) const {
+    if (positions.empty()) return {};
+    return edit_only(type_kind::list, [&](sequence_target& to) {
+        const list_content list = to.content();
+        rearrangement how;
+        std::uint32_t first = 0; // of the positions in a row
+        for (std::uint32_t position : positions) {
+            value element = list.at(position).value_or(value());
+            if (!element.as_object() || !to.has_content(element.as_object().value_or(""))) continue;
+            if (how.erased.empty() || how.erased.back() + 1 != position) first = position;
+            how.inserted[first].push_back(std::move(element));
+            how.erased.push_back(position);
+        }
+        return rearrange(to, how);
     });
 }
 
@@ -403,10 +430,8 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
                     if (child.value.live()) fields.emplace_back(child.key.name());
                 }
             }
-            const object* one = now.objects.find(path, {type_kind::lww_register});
-            const auto* writes =
-                one == nullptr ? nullptr : latest<value>(one->as<register_store<value>>());
-            if (writes != nullptr) content = writes->payload.content;
+            if (const object* one = now.objects.find(path, {type_kind::lww_register}))
+                content = one_value_in(*one, path, {type_kind::lww_register}, now.conflicts);
         });
         if (!was_read) return was_read;
         for (const std::string& field : fields) {

@@ -61,6 +61,11 @@ public:
     result<void> insert(std::optional<std::uint64_t> at, std::span<const value> what) const;
     // Replaces the element at a position of a list.
     result<void> replace(std::uint64_t at, const value& what) const;
+    // As list_handle::move.
+    result<void> move(std::uint64_t from, std::uint64_t to) const;
+    // For copies of a list: makes the objects at these positions, given in order, count as moved. The order
+    // stays. Structs leave out a moved object that lacks its key, and must do so in the copy, too.
+    result<void> mark_as_moved(const std::vector<std::uint32_t>& positions) const;
     // Erases elements of a list, or characters of a text.
     result<void> erase(std::uint64_t at, std::uint64_t count) const;
     // Merges into a text the edits that were made on an earlier version of it, `shown`. Creates the text if

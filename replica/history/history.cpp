@@ -169,7 +169,7 @@ result<void> history::apply_own(const operation& op) {
     note_sums(op);
     contested found = own_.apply(op, state_, applied_);
     own_.note_key(at, found);
-    subscribers_.following().note(op, found.came_or_went);
+    note_for_followers(op, found);
     arbiter_.note(state_, op, at, own_.so_far().stamp, found);
     return {};
 }
@@ -185,7 +185,7 @@ void history::apply_pending(bool at_end) {
         state_, applied_, at_end, readers,
         [this](const operation& op, dot at, hlc stamp, contested where) {
             reserved_changed_ = reserved_changed_ || is_setting(op.path.front());
-            subscribers_.following().note(op, where.came_or_went);
+            note_for_followers(op, where);
             own_.note_key(at, where);
             arbiter_.note(state_, op, at, stamp, where);
         },
@@ -345,6 +345,14 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
     return taken_run{run_outcome::applied, {}, ahead};
 }
 
+// A rule may show or hide the whole map when any of its fields changes.
+void history::note_for_followers(const operation& op, const contested& where) {
+    followers& all = subscribers_.following();
+    if (all.empty()) return;
+    all.note(op, where.came_or_went || where.object ||
+                     arbiter_.conflicts().rules().any_keeps_removes());
+}
+
 void history::apply_changes(decoded_run& run, const known_origin& from, bool replaying) {
     read_gate::change meanwhile(readers_);
     bool notifies = !replaying && subscribers_.of_changes();
@@ -366,8 +374,9 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (notified && (op.what == action::insert || op.what == action::erase))
                 notified->show(entry, state_.shown());
             if (notified && where.key_came_or_went()) notified->note_key(entry, where.came);
+            if (notified && (where.in_list || where.object)) notified->note_list(entry);
             entry += op.moment > 0 ? 2 : 1;
-            subscribers_.following().note(op, where.came_or_went);
+            note_for_followers(op, where);
             arbiter_.note(state_, op, at, change.stamp, where);
             if (op.what == action::resolve && !replaying) report_clash(op, change, at.replica);
         }

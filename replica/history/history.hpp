@@ -232,6 +232,7 @@ public:
     void check_invariants() const;
 
 private:
+    void note_for_followers(const operation& op, const contested& where);
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;
     void know(replica_id which, const incarnation& who);
     void hide_expired();

@@ -68,9 +68,10 @@ public:
     [[nodiscard]] bool may_end_pending() const;
     // Notes in the list what an operation did to its key.
     void note_key(dot at, const contested& where) {
-        if (list_.empty() || at.counter < first_ || !where.key_came_or_went()) return;
+        if (list_.empty() || at.counter < first_) return;
         object_change& entry = list_[listed_at_[at.counter - first_]];
-        (where.came ? entry.key_came : entry.key_went) = true;
+        if (where.key_came_or_went()) (where.came ? entry.key_came : entry.key_went) = true;
+        entry.may_change_list = where.in_list || where.object;
     }
     // Ends the change, and returns its list for subscribers. Nothing may be pending, unless
     // may_end_pending().

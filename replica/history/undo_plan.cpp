@@ -1,10 +1,13 @@
 #include "replica/history/undo_plan.hpp"
 
 #include "base/reserved_key.hpp"
+#include "crdt/sequence/object_name.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <array>
+#include <set>
 
 namespace weft {
 namespace {
@@ -17,8 +20,8 @@ public:
           out_(out) {}
 
     void go(type_id type, const object_times& of) {
+        if (type.kind == type_kind::list_objects) return each_object_of_list(of);
         if (only_adds_ && !lacks(type, of)) return;
-        if (type.kind == type_kind::list_objects) return each_child(of);
         bool was = is_live(of.then);
         bool is = is_live(of.now);
         if (is_same(type, of)) return;
@@ -58,12 +61,25 @@ private:
         return !was || (!is_container(type.kind) && *of.then == *of.begun);
     }
 
+    bool is_ruled_out(type_id type, const object& there) const {
+        std::vector<std::string_view> path = views();
+        return weft::is_ruled_out(there, type, std::span(path).first(path.size() - 1), path.back(),
+                                  conflicts_);
+    }
+
+    // The object of this name with another type. It may have expired.
+    const object* beside(const map_store* around, type_kind kind) const {
+        const object* found =
+            around == nullptr ? nullptr : around->children().find(child_ref{path_.back(), {kind}});
+        return found == nullptr ? nullptr : &found->unhidden();
+    }
+
     // With `only_adds_`: whether some of the old object has to be added.
     bool lacks(type_id type, const object_times& of) {
         if (!is_live(of.then) || type.kind == type_kind::bounded_counter) return false;
         bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
                       is_plain_counter(type.kind) || is_set(type.kind);
-        if (!is_live(of.now) || merges) return true;
+        if (!is_live(of.now) || merges || is_ruled_out(type, *of.now)) return true;
         if (type.kind == type_kind::lww_register && written(of.now).empty()) // only increments
             add_difference(type, read(type, of.then).value_or(0), surviving_sum(of));
         ++out_.kept;
@@ -78,7 +94,7 @@ private:
     }
 
     void add(type_id type, action what, value argument = {}, std::int64_t amount = 0) {
-        out_.steps.push_back({path_, type, what, std::move(argument), amount});
+        out_.steps.push_back({path_, type, what, std::move(argument), amount, false, comes_back_});
     }
 
     void refuse(type_id type) { out_.impossible.push_back(to_string(type) + " " + shown(views())); }
@@ -106,7 +122,9 @@ private:
         ++out_.kept;
     }
 
-    void each_child(const object_times& of) {
+    // Calls `visit` with the type and the times of each child, while the path ends with its name.
+    template <class Visit>
+    void each_child(const object_times& of, Visit visit) {
         auto children = [](const object* one) {
             return one == nullptr ? nullptr : &one->as<map_store>();
         };
@@ -116,18 +134,51 @@ private:
         auto find = [](const map_store* in, child_ref name) {
             return in == nullptr ? nullptr : in->find(name);
         };
-        auto visit = [&](const map_store* all, const map_store* but) {
+        auto visit_all = [&](const map_store* all, const map_store* but) {
             if (all == nullptr) return;
             for (const auto& child : all->children()) {
                 child_ref name{child.key.name(), child.key.type()};
                 if (find(but, name) != nullptr) continue;
                 path_.emplace_back(name.name);
-                go(name.type, {find(then, name), find(begun, name), find(now, name)});
+                visit(name.type, object_times{find(then, name), find(begun, name), find(now, name),
+                                              then, now});
                 path_.pop_back();
             }
         };
-        visit(then, nullptr);
-        visit(now, then);
+        visit_all(then, nullptr);
+        visit_all(now, then);
+    }
+    void each_child(const object_times& of) {
+        each_child(of, [this](type_id type, const object_times& child) { go(type, child); });
+    }
+
+    static std::set<std::string_view> objects_named_by(const object* list) {
+        std::set<std::string_view> out;
+        sequence_items_in(list).for_each_shown(
+            0, [&](item_id, std::string_view, const value* element) {
+                if (element != nullptr && element->as_object()) out.insert(*element->as_object());
+                return true;
+            });
+        return out;
+    }
+
+    // A concurrent write leaves content in an object whose element was deleted. That content stays hidden.
+    void each_object_of_list(const object_times& of) {
+        const object* list_now = beside(of.around_now, type_kind::list);
+        if (only_adds_ && is_live(list_now)) return; // a list that is there stays as it is
+        const auto listed_then = objects_named_by(beside(of.around_then, type_kind::list));
+        const auto listed_now = objects_named_by(list_now);
+        const bool list_comes_back = comes_back_;
+        each_child(of, [&](type_id type, object_times child) {
+            bool is_listed = listed_now.contains(path_.back());
+            if (!listed_then.contains(path_.back())) {
+                if (!is_listed) return;
+                child.then = nullptr;
+            }
+            comes_back_ = list_comes_back || !is_listed;
+            go(type, child);
+        });
+        comes_back_ = list_comes_back;
     }
 
     std::optional<value> read(type_id type, const object* one) const {
@@ -241,8 +292,7 @@ private:
             item_range all{run.first.author, run.first.clock, run.first.clock + run.items()};
             std::vector<item_range> gone;
             add_missing(all, sequence_items_in(of.begun).shown_in({all}), gone);
-            for (const item_range& part : gone)
-                write_again(type, sequence_items_in(of.then), part, now);
+            for (const item_range& part : gone) write_again(type, of, part);
         });
         if (!is_live(of.now))
             add(type, action::insert, value::of_bytes(encoded({}))); // an empty one
@@ -257,10 +307,11 @@ private:
         }
         if (at < all.end) to.push_back({all.author, at, all.end});
     }
-    void write_again(type_id type, const sequence& then, const item_range& part,
-                     const sequence& now) {
+    // An object without content would count as deleted at a new place. So a new object takes that place.
+    void write_again(type_id type, const object_times& of, const item_range& part) {
+        const sequence& then = sequence_items_in(of.then);
         item_run run;
-        sequence::gap where = now.gap_behind({part.author, part.end - 1});
+        sequence::gap where = sequence_items_in(of.now).gap_behind({part.author, part.end - 1});
         run.after = where.after;
         run.before = where.before;
         std::string text;
@@ -270,13 +321,25 @@ private:
                    : then.mark_at({part.author, part.first}) != nullptr ? item_kind::mark
                                                                         : item_kind::element;
         run.text = text;
-        std::span<const value> left = elements;
+        const object* objects = beside(of.around_then, type_kind::list_objects);
+        const std::vector<std::string_view> path = views();
+        auto is_empty_object = [&](std::size_t at) {
+            auto name = at < elements.size() ? elements[at].as_object() : std::nullopt;
+            return name && type.kind == type_kind::list &&
+                   !is_moved({part.author, part.first + at}, &elements[at]) &&
+                   shown_object_in(objects, path, *name, &conflicts_) == nullptr;
+        };
+        std::size_t at = 0;
         do { // the later ones behind the first
-            run.values = left.first(values_at_once(run.kind, left));
-            left = left.subspan(run.values.size());
-            bool first = left.size() + run.values.size() == elements.size();
-            add(type, action::insert, value::of_bytes(encoded(run, !first)));
-        } while (!left.empty());
+            std::size_t most = values_at_once(run.kind, std::span(elements).subspan(at));
+            std::size_t count = 0;
+            while (count < most && !is_empty_object(at + count)) ++count;
+            bool makes_object = count == 0 && most > 0;
+            run.values = std::span(elements).subspan(at, makes_object ? 1 : count);
+            add(type, action::insert, value::of_bytes(encoded(run, at > 0)));
+            out_.steps.back().makes_object = makes_object;
+            at += run.values.size();
+        } while (at < elements.size());
     }
     static bytes encoded(item_run run, bool goes_on = false) {
         run.first = no_item;
@@ -324,6 +387,7 @@ private:
     const version_vector& begun_at_;
     const conflict_index& conflicts_;
     bool only_adds_;
+    bool comes_back_ = false; // the path leads through an object that is not in its list now
     undo_plan& out_;
 };
 
@@ -336,6 +400,24 @@ operation back_step::at(std::span<const std::string_view> views) const {
     out.what = what;
     out.argument = argument;
     out.amount = amount;
+    return out;
+}
+
+operation back_step::at(std::span<const std::string_view> views, const keyspace& now,
+                        replica_id self) const {
+    operation out = at(views);
+    if (!makes_object) return out;
+    author_id author = author_of(self);
+    byte_reader in(argument.as_binary().value_or(byte_view()));
+    insertion one = decode_insertion(in, author);
+    value named = value::of_object(
+        object_name(type_in_object_name(one.values.at(0).as_object().value_or("")),
+                    {author, sequence_items_in(now.find_record(views, type)).next_clock(author)}));
+    one.run.first = no_item;
+    one.run.values = {&named, 1};
+    byte_writer edit;
+    encode_insertion(edit, one.run, one.goes_on);
+    out.argument = value::of_bytes(edit.view());
     return out;
 }
 

@@ -16,13 +16,19 @@ struct back_step {
     action what{};
     value argument;
     std::int64_t amount = 0;
+    bool makes_object = false; // it inserts one new object, which is named when the step is made
+    bool needs_insertion =
+        false; // it writes into an object that another step puts back into its list
 
     // Whether the step has twice the effect if it is made twice.
     [[nodiscard]] bool adds_up() const {
         return what == action::increment || what == action::insert;
     }
-    // As an operation, which borrows `views` of the path.
+    // As an operation, which borrows `views` of the path. Not for the steps of a list.
     [[nodiscard]] operation at(std::span<const std::string_view> views) const;
+    // The same for any step, if `self` applies it to `now` next.
+    [[nodiscard]] operation at(std::span<const std::string_view> views, const keyspace& now,
+                               replica_id self) const;
 };
 
 // The operations that restore objects to an earlier state. Whatever was written after the way back began
@@ -38,6 +44,9 @@ struct object_times {
     const object* then = nullptr;  // as it shall look
     const object* begun = nullptr; // as it was when the way back began
     const object* now = nullptr;
+    // The maps that hold it then and now. A list and its list_objects find each other there.
+    const map_store* around_then = nullptr;
+    const map_store* around_now = nullptr;
 };
 
 // Adds the way back of one object. `begun_at` is the version vector of `of.begun`, and `conflicts` says what

@@ -16,6 +16,8 @@ bool is_listed_as_partial(const core& c, const std::string& name) {
 
 } // namespace
 
+replica_id locked_state::self() const { return core_.view().self; }
+
 const keyspace& locked_state::objects() const { return core_.state(); }
 
 version_vector locked_state::seen() const { return core_.data.history.seen(); }

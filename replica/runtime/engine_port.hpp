@@ -86,6 +86,7 @@ public:
     [[nodiscard]] const keyspace& objects() const;
     [[nodiscard]] version_vector seen() const; // as in history_position
     [[nodiscard]] const std::string& member_name() const;
+    [[nodiscard]] replica_id self() const; // under which it writes
 
     // Makes one change of all that `write` does, or none if `write` fails.
     [[nodiscard]] result<written_change> change(const std::function<result<void>()>& write);

@@ -1,27 +1,79 @@
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
+#include "crdt/sequence/object_name.hpp"
 #include "replica/state/change.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace weft {
 namespace {
 
 // All of a text or list as one value; true if it is too large for that.
-value whole(const sequence& items, type_kind kind) {
+value whole(const state_view& state, std::span<const std::string_view> path, const object& there,
+            type_kind kind) {
+    const sequence& items = there.as<sequence_store>().items();
     if (items.state_bytes() > limits::value_bytes_max) return value(true);
     if (kind == type_kind::text) return items.text();
-    std::vector<value> all;
-    items.for_each_shown(0, [&](item_id, std::string_view character, const value* element) {
-        all.push_back(element == nullptr ? value(character) : *element);
-        return true;
-    });
-    return json_array_of(all);
+    return json_array_of(content_of_list(state, path).elements());
+}
+
+std::vector<std::string_view> path_of_entry(const object_change& o) {
+    std::vector<std::string_view> out{o.key};
+    out.insert(out.end(), o.fields.begin(), o.fields.end());
+    return out;
+}
+
+// An entry for each list on the path of `o` in which that path leads through a moved object.
+void add_lists_around(const state_view& state, const object_change& o,
+                      std::vector<object_change>& to) {
+    for (std::size_t depth = 0; depth < o.fields.size(); ++depth) {
+        const std::string& name = o.fields[depth];
+        if (!is_object_name(name)) continue;
+        std::vector<std::string_view> path = path_of_entry(o);
+        path.resize(depth + 1);
+        const sequence& items = sequence_items_in(state.objects.find(path, {type_kind::list}));
+        if (!items.has_moved_objects() || items.is_shown(item_in_object_name(name))) continue;
+        object_change& list = to.emplace_back();
+        list.key = o.key;
+        list.fields.assign(path.begin() + 1, path.end());
+        list.type = {type_kind::list};
+        path.push_back(name);
+        bool has_content = !shown_types(state, path).empty();
+        list.what = has_content ? "insert" : "erase";
+        if (has_content) list.argument = value::of_object(name);
+    }
+}
+
+// The positions in the edits of a list count items that readers may not see, once an object was moved. So
+// the last entry of such a list carries the whole list.
+void show_moved_lists_whole(const state_view& state, std::vector<object_change>& all) {
+    std::vector<object_change> around;
+    bool rules_may_hide = state.conflicts.rules().any_keeps_removes();
+    for (const object_change& o : all) {
+        if (o.may_change_list || rules_may_hide) add_lists_around(state, o, around);
+    }
+    std::set<std::vector<std::string_view>> edited;
+    for (auto o = all.rbegin(); o != all.rend(); ++o) {
+        if (o->type.kind != type_kind::list || (o->what != "insert" && o->what != "erase"))
+            continue;
+        std::vector<std::string_view> path = path_of_entry(*o);
+        if (!sequence_items_in(state.objects.find_record(path, o->type)).has_moved_objects())
+            continue;
+        o->shown.reset();
+        if (!edited.insert(std::move(path)).second) o->shown.emplace();
+    }
+    std::vector<object_change> added;
+    for (const object_change& list : around) {
+        if (edited.insert(path_of_entry(list)).second) added.push_back(list);
+    }
+    all.insert(all.end(), added.begin(), added.end());
 }
 
 value value_at(const state_view& state, const object_change& o) {
@@ -30,7 +82,7 @@ value value_at(const state_view& state, const object_change& o) {
     std::size_t size = 1;
     for (const std::string& field : o.fields) parts.at(size++) = field;
     std::span path(parts.data(), size);
-    const object* there = state.objects.find(path, o.type);
+    const object* there = find_shown(state, path, o.type);
     if (there == nullptr) return value::absent();
     switch (o.type.kind) {
         case type_kind::lww_register:
@@ -51,7 +103,7 @@ value value_at(const state_view& state, const object_change& o) {
         case type_kind::list:
             // An event without positions, such as one read from the log, carries the whole text or list.
             if (!o.shown && (o.what == "insert" || o.what == "erase"))
-                return whole(there->as<sequence_store>().items(), o.type.kind);
+                return whole(state, path, *there, o.type.kind);
             break;
         case type_kind::map:
         case type_kind::sorted_set:
@@ -122,6 +174,7 @@ object_changes::object_changes(std::vector<object_change> all)
 }
 
 void object_changes::read_now(const state_view& state) const {
+    show_moved_lists_whole(state, *all_);
     for (object_change& o : *all_) {
         if (o.type.kind == type_kind::expiry) { // it is notified as a change of the object
             std::string_view key = o.key;

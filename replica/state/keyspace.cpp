@@ -268,6 +268,7 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
     count_entry(here, entries, parent);
     where.came_or_went = came_or_went; // the top level is the last to say it
     where.came = !was_live;
+    if (came_or_went && depth > 0 && is_object_name(name.name)) where.in_list = true;
     if (came_or_went && !alone && parent.lives_beside(name)) where.names |= 1U << depth;
 }
 

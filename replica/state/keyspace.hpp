@@ -36,6 +36,7 @@ struct contested {
     bool flipped = false;      // the objects of its key were hidden, or are shown again
     bool came_or_went = false; // an object of the key came or went; that alone is no conflict
     bool came = false;         // with either: it came, or is shown again
+    bool in_list = false;      // an object in a list got its first content, or lost its last
 
     // Whether readers saw no object of the key before, or see none now.
     [[nodiscard]] bool key_came_or_went() const {

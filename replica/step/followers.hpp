@@ -39,8 +39,10 @@ public:
                                                         std::vector<std::string> fields);
     [[nodiscard]] std::size_t size() const; // of those that are still wanted
 
-    void note(const operation& op, bool came_or_went) {
-        if (!all_.empty()) note(op.path[0], op.path.size() > 1 && !came_or_went ? op.path[1] : "");
+    [[nodiscard]] bool empty() const { return all_.empty(); }
+
+    void note(const operation& op, bool may_come_or_go) {
+        note(op.path[0], op.path.size() > 1 && !may_come_or_go ? op.path[1] : "");
     }
     // An empty `field` stands for the whole object.
     void note(std::string_view key, std::string_view field);

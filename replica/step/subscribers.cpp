@@ -1,6 +1,7 @@
 #include "replica/step/subscribers.hpp"
 
 #include "base/limits.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -135,7 +136,7 @@ void subscribers::add_types(const state_view& state, std::string_view key,
     object_change one;
     one.key = key;
     one.what = "state";
-    std::vector<type_id> types = state.objects.types_at(path);
+    std::vector<type_id> types = shown_types(state, path);
     for (type_id type : types) {
         one.type = type;
         to.push_back(one);
@@ -212,7 +213,7 @@ void subscribers::keep_only_removed_keys(step_context& step, const state_view& s
     late_key_bytes_ = 0;
     std::erase_if(late_keys_, [&](const std::string& key) {
         std::string_view path[] = {key};
-        if (!state.objects.types_at(path).empty()) return true;
+        if (!shown_types(state, path).empty()) return true;
         late_key_bytes_ += key.size() + key_bytes;
         return false;
     });

@@ -1,5 +1,6 @@
 #include "replica/structs/member_tree.hpp"
 
+#include "crdt/sequence/list_edits.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/structs/merging.hpp"
@@ -118,6 +119,7 @@ private:
         read([&](const stored_fields& now) {
             out.name = now.name_in_use(member.name, member.former);
             const auto* there = now.find(out.name, usual_type(member));
+            if (there == nullptr && member.what == form::value) there = now.find_stored(out.name);
             if (there == nullptr) return;
             out.type = there->key.type();
             if (member.what != form::value && !is_register(out.type->kind)) return;
@@ -222,7 +224,32 @@ private:
                 writes[one->name] =
                     one->write == nullptr ? after.content : one->write(*one, after.content);
         }
-        for (const auto& [name, content] : writes) apply(name, type, action::write, content);
+        for (const auto& [name, content] : writes) {
+            apply(name, type, action::write, content);
+            if (name != after.name) check_rules(after.name, name, type);
+        }
+    }
+
+    // Older programs never see what a rule decides for the new name alone.
+    void check_rules(std::string_view name, std::string_view former, type_id type) {
+        bool differ = false;
+        keep(all_.read([&](const state_view& now) {
+            const rules& all = now.conflicts.rules();
+            if (all.empty()) return;
+            const rule* of_new = all.find(object_path::parts(path_.child(name)), type);
+            if (of_new == nullptr || of_new->field.empty()) return;
+            const rule* of_old = all.find(object_path::parts(path_.child(former)), type);
+            rule renamed = *of_new;
+            renamed.field = former;
+            differ = of_old == nullptr || to_string(*of_old) != to_string(renamed);
+        }));
+        if (differ)
+            all_.warn(
+                "struct.rules_differ", "a renamed member",
+                "the rule for the field '" + std::string(name) +
+                    "' does not apply to its former name '" + std::string(former) +
+                    "', so old and new programs may read different values; give the rule to '" +
+                    std::string(former) + "'");
     }
 
     void write_set(const member_tree* before, const member_tree& after, const stored_member& now) {
@@ -241,85 +268,104 @@ private:
         for (const value& one : old) apply(now.name, type, action::remove_element, one);
     }
 
-    // What is to become of a list, by the names of its objects.
-    struct list_plan {
-        std::vector<std::string> objects; // for each element of the vector; empty for a new one
-        std::set<std::string, std::less<>> leave;
-        std::map<std::string, std::vector<std::size_t>>
-            follow; // the elements to insert behind an object
+    // An element of the vector that is written.
+    struct planned_element {
+        std::string object = {};             // its name; empty until a new element has one
+        const member_tree* before = nullptr; // null for a new element
+        bool moves = true;                   // it needs a place in the list
+        bool lacks_key = false;              // in the stored map
+        bool is_gone = false;                // somebody deleted it, and it was not edited
     };
 
     void write_list(const member_tree* before, const member_tree& after, std::string_view name) {
         std::vector<member_tree> stored;
         auto failure = read([&](const stored_fields& now) {
-            for (const stored_fields& one : now.list(name))
-                stored.emplace_back(after.read_element(one)).name = one.name();
+            for (const stored_fields& one : now.list(name)) {
+                if (member_tree element = after.read_element(one); !element.is_absent)
+                    stored.emplace_back(std::move(element)).name = one.name();
+            }
         });
         if (failure) return keep(fail(failure->why()));
         const std::vector<member_tree>& base = before == nullptr ? stored : before->parts;
-        list_plan plan{std::vector<std::string>(after.parts.size()), {}, {}};
-        std::vector<std::string> base_objects;
-        for (const auto& one : match_elements(stored, base))
-            plan.leave.insert(base_objects.emplace_back(one ? stored[one->at].name : ""));
-        auto origins = match_elements(base, after.parts);
-        std::string previous;
-        for (std::size_t at = 0; at < origins.size(); ++at) {
-            const auto& from = origins[at];
-            if (from) plan.objects[at] = base_objects[from->at];
-            if (from && plan.objects[at].empty()) {
-                if (is_same_content(base[from->at], after.parts[at])) continue;
+        const auto stored_at = match_elements(stored, base);
+        std::set<std::string, std::less<>>
+            known; // what others inserted meanwhile stays where it is
+        for (const auto& one : stored_at) {
+            if (one) known.insert(stored[one->at].name);
+        }
+        std::vector<planned_element> plan;
+        for (const auto& from : match_elements(base, after.parts)) {
+            planned_element& one = plan.emplace_back();
+            if (!from) continue;
+            one = {
+                .before = &base[from->at], .moves = from->moved, .is_gone = !stored_at[from->at]};
+            if (!one.is_gone) {
+                one.object = stored[stored_at[from->at]->at].name;
+                one.lacks_key = stored[stored_at[from->at]->at].lacks_key;
+            } else if (!is_same_content(*one.before, after.parts[plan.size() - 1])) {
                 return refuse(errc::outdated, name,
-                              "has lost the changed element " + std::to_string(at) +
+                              "has lost the changed element " + std::to_string(plan.size() - 1) +
                                   " meanwhile; read it again");
             }
-            if (from && !from->moved) {
-                plan.leave.erase(previous = plan.objects[at]);
-            } else {
-                plan.follow[previous].push_back(at);
-            }
         }
+        // Old elements are written first, because their content decides how they can move.
         object_path list = path_.child(name);
+        for (std::size_t at = 0; at < plan.size(); ++at) {
+            if (!plan[at].object.empty()) write_element(list, plan[at], after.parts[at]);
+        }
+        if (!outcome_) return;
         keep(edit_object(all_, object_path::parts(list), {type_kind::list},
-                         [&](sequence_target& to) { return rearrange(to, plan); }));
-        for (std::size_t at = 0; at < origins.size(); ++at) {
-            const member_tree* was = origins[at] ? &base[origins[at]->at] : nullptr;
-            if (was == nullptr || !is_same_content(*was, after.parts[at]))
-                field_writer(all_, list.child(plan.objects[at]), outcome_)
-                    .write_map(was, after.parts[at]);
+                         [&](sequence_target& to) { return arrange(to, plan, std::move(known)); }));
+        for (std::size_t at = 0; at < plan.size(); ++at) {
+            if (plan[at].before == nullptr) write_element(list, plan[at], after.parts[at]);
         }
     }
 
-    // A moved element is inserted before its old place is erased, so its object stays.
-    static result<void> rearrange(sequence_target& to, list_plan& plan) {
-        std::vector<std::string> places{""};
-        to.items().for_each_shown(0, [&](item_id, std::string_view, const value* element) {
-            places.emplace_back(element->as_object().value_or(""));
-            return true;
-        });
-        result<void> done = to.create();
-        std::vector<std::pair<std::uint64_t, std::uint64_t>> erased; // first and end
-        std::uint64_t at = 0;
-        for (const std::string& place : places) {
-            if (!place.empty() && plan.leave.contains(place)) {
-                if (erased.empty() || erased.back().second != at) erased.emplace_back(at, at);
-                ++erased.back().second;
-            }
-            at += place.empty() ? 0 : 1;
-            for (std::size_t element : std::exchange(plan.follow[place], {})) {
-                if (!done) return done;
-                std::string& name = plan.objects[element];
-                if (name.empty()) {
-                    auto made = insert_object(to, at++, type_kind::map);
-                    if (!made) return fail(made.error());
-                    name = *made;
-                } else {
-                    value moved = value::of_object(name);
-                    done = insert_elements(to, at++, {&moved, 1});
-                }
-            }
+    void write_element(const object_path& list, const planned_element& one,
+                       const member_tree& after) {
+        bool needs_key = one.moves && one.lacks_key; // or else it would read as a fragment
+        if (!needs_key && one.before != nullptr && is_same_content(*one.before, after)) return;
+        object_path path = list.child(one.object);
+        field_writer fields(all_, path, outcome_);
+        fields.write_map(one.before, after);
+        for (const member_tree& part : after.parts) {
+            if (needs_key && is_required_key(part)) fields.write_field(nullptr, part);
         }
-        for (; done && !erased.empty(); erased.pop_back())
-            done = erase_items(to, erased.back().first, erased.back().second - erased.back().first);
+    }
+
+    // Gives the elements their places, and the new ones their names. `leaving` are the objects that the
+    // writer knew: those that do not stay where they are lose their places.
+    static result<void> arrange(sequence_target& to, std::vector<planned_element>& plan,
+                                std::set<std::string, std::less<>> leaving) {
+        if (auto made = to.create(); !made) return made;
+        const std::vector<value> shown = to.content().elements();
+        std::map<std::string_view, std::uint32_t> position_of;
+        for (const value& one : shown)
+            position_of.emplace(one.as_object().value_or(""), position_of.size());
+        rearrangement how;
+        std::vector<std::tuple<planned_element*, std::uint32_t, std::size_t>> inserted;
+        std::uint32_t next = 0; // the position behind the last element that stays
+        for (planned_element& one : plan) {
+            if (one.is_gone) continue;
+            // A moved element that has become empty is not shown any more.
+            if (auto there = position_of.find(one.object);
+                !one.moves && there != position_of.end()) {
+                next = there->second + 1;
+                leaving.erase(one.object);
+                continue;
+            }
+            std::vector<value>& row = how.inserted[next];
+            inserted.emplace_back(&one, next, row.size());
+            row.push_back(one.object.empty()
+                              ? unnamed_object(static_cast<std::uint8_t>(type_kind::map))
+                              : value::of_object(one.object));
+        }
+        for (std::uint32_t at = 0; at < shown.size(); ++at) {
+            if (leaving.contains(shown[at].as_object().value_or(""))) how.erased.push_back(at);
+        }
+        auto done = rearrange(to, how);
+        for (auto [one, position, index] : inserted)
+            one->object = how.inserted[position][index].as_object().value_or("");
         return done;
     }
 

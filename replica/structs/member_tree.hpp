@@ -23,6 +23,7 @@ struct member_tree {
     bool is_absent = false;   // an empty optional
     bool is_optional = false; // it may be absent
     bool is_key = false;      // as in field_of
+    bool lacks_key = false;   // an element that was read from a map without its key
     type_id type;             // of the field, if it has to be made
     value content;
     std::vector<member_tree> parts;
@@ -30,6 +31,11 @@ struct member_tree {
     member_tree (*read_element)(const stored_fields&) = nullptr; // of a list
     member_tree (*defaults)() = nullptr;                         // of a record
 };
+
+// Whether every element that a struct has written holds this part of its key.
+[[nodiscard]] inline bool is_required_key(const member_tree& part) {
+    return part.is_key && part.what == member_tree::form::value && !part.is_optional;
+}
 
 // Writes what differs between two versions of a struct into the map at `path`, inside a transaction. Without
 // `before`, it writes what differs from the stored fields.

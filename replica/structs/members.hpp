@@ -28,14 +28,6 @@ template <class T>
     return out;
 }
 
-// A stored map as the tree of a T.
-template <class T>
-[[nodiscard]] member_tree read_tree(const stored_fields& from) {
-    T content{};
-    struct_codec::read_map(from, content);
-    return struct_codec::tree_of(content);
-}
-
 // The former fields of line I of a struct's list.
 template <class Struct, std::size_t I>
 [[nodiscard]] former_fields former_of() {
@@ -62,6 +54,36 @@ void each_field(Visit visit) {
     [&]<std::size_t... I>(std::index_sequence<I...>) {
         (visit(std::get<I>(fields<Struct>::list), former_of<Struct, I>()), ...);
     }(std::make_index_sequence<field_count<Struct>>());
+}
+
+// Whether a T has a key that cannot be empty, and the map holds no part of it.
+template <class T>
+[[nodiscard]] bool lacks_key(const stored_fields& from) {
+    bool has_key = false;
+    bool is_stored = false;
+    if constexpr (has_fields<T>) {
+        struct_codec::each_field<T>([&](const auto& line, former_fields former) {
+            using member = std::remove_cvref_t<decltype(std::declval<T>().*line.member)>;
+            if (!line.is_key || !value_member<member> || is_optional<member>) return;
+            has_key = true;
+            is_stored = is_stored || from.find(from.name_in_use(line.name, former)) != nullptr;
+        });
+    }
+    return has_key && !is_stored;
+}
+
+// A stored element as the tree of a T. It is absent if the element is a fragment.
+template <class T>
+[[nodiscard]] member_tree read_tree(const stored_fields& from) {
+    member_tree out;
+    bool lacks = struct_codec::lacks_key<T>(from);
+    out.is_absent = lacks && from.was_moved();
+    if (out.is_absent) return out;
+    T content{};
+    struct_codec::read_map(from, content);
+    struct_codec::describe_map(content, out);
+    out.lacks_key = lacks;
+    return out;
 }
 
 // A counter or text begins with nothing. Each member that made it would add its default once more.
@@ -107,8 +129,13 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         return !into.empty();
     } else if constexpr (list_member<T>) {
         into.clear();
-        for (const stored_fields& one : from.list(name))
-            struct_codec::read_map(one, into.emplace_back());
+        for (const stored_fields& one : from.list(name)) {
+            if (one.was_moved() && struct_codec::lacks_key<typename T::value_type>(one)) {
+                one.leave_out();
+            } else {
+                struct_codec::read_map(one, into.emplace_back());
+            }
+        }
         return from.find(name) != nullptr;
     } else {
         return false;
@@ -242,16 +269,23 @@ void describe_map(const T& content, member_tree& out) {
     }
 }
 
+// Reports what a read has left out, if anything. The read must have ended.
+inline void report(const store_access& to, const std::optional<element_fragment>& left_out) {
+    if (left_out)
+        to.warn(element_fragment::event, "a struct leaves an element out", left_out->why());
+}
+
 // The map at `path` as a struct; nothing if it is absent.
 template <class Struct>
-[[nodiscard]] result<std::optional<Struct>> read_struct(const state_view& now,
-                                                        const object_path& path) {
+[[nodiscard]] result<std::optional<Struct>>
+read_struct(const state_view& now, const object_path& path,
+            std::optional<element_fragment>* left_out = nullptr) {
     object_path::parts parts(path);
-    const object* there = now.objects.find(parts, {type_kind::map});
+    const object* there = find_shown(now, parts, {type_kind::map});
     if (there == nullptr) return std::optional<Struct>();
     std::optional<unreadable_object> failure;
     Struct out{};
-    struct_codec::read_map({there, parts, &now.conflicts, failure}, out);
+    struct_codec::read_map({there, parts, &now.conflicts, failure, left_out}, out);
     if (failure) return fail(failure->why());
     return std::optional(std::move(out));
 }
@@ -262,12 +296,14 @@ template <class T>
                                                 std::string_view name) {
     object_path::parts parts(path);
     std::optional<unreadable_object> failure;
+    std::optional<element_fragment> left_out;
     std::optional<T> out;
     auto done = from.read_at(path.child(name), [&](const state_view& now) {
         struct_codec::read_field(
-            {now.objects.find(parts, {type_kind::map}), parts, &now.conflicts, failure}, name, {},
-            out);
+            {now.objects.find(parts, {type_kind::map}), parts, &now.conflicts, failure, &left_out},
+            name, {}, out);
     });
+    struct_codec::report(from, left_out);
     if (!done || failure) return fail(done ? failure->why() : done.error());
     return out;
 }
@@ -277,8 +313,11 @@ template <class Struct, class Write>
 [[nodiscard]] result<void> with_struct(store_access& in, const object_path& path, Write write) {
     return in.together([&](store_access& all) -> result<void> {
         result<std::optional<Struct>> found;
-        auto done = all.read(
-            [&](const state_view& now) { found = struct_codec::read_struct<Struct>(now, path); });
+        std::optional<element_fragment> left_out;
+        auto done = all.read([&](const state_view& now) {
+            found = struct_codec::read_struct<Struct>(now, path, &left_out);
+        });
+        struct_codec::report(all, left_out);
         if (!done || !found) return fail(done ? found.error() : done.error());
         if (*found) return write(all, **found);
         if (auto known = all.check_known(path); !known) return known;

@@ -4,8 +4,6 @@
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
 
-#include <set>
-
 namespace weft {
 namespace {
 
@@ -26,40 +24,79 @@ error unreadable_object::why() const {
                                   ", which cannot be read as the requested type"};
 }
 
+std::string element_fragment::why() const {
+    return "'" + key + "' field '" + field +
+           "' was deleted while another member moved and edited it, and lacks its key. 'weft get' "
+           "shows what is left: delete that element, or write its key";
+}
+
 stored_fields::stored_fields(const object* map, std::span<const std::string_view> path,
-                             const conflict_index* rules, std::optional<unreadable_object>& failure)
+                             const conflict_index* rules, std::optional<unreadable_object>& failure,
+                             std::optional<element_fragment>* left_out)
     : fields_(fields_in(map)), rules_(rules == nullptr || rules->rules().empty() ? nullptr : rules),
-      failure_(&failure), top_(path) {}
+      failure_(&failure), left_out_(left_out), top_(path) {}
 
 stored_fields stored_fields::below(std::string_view name, const object* map) const {
-    stored_fields out(map, top_, rules_, *failure_);
+    stored_fields out(map, top_, rules_, *failure_, left_out_);
     out.above_ = this;
     out.name_ = name;
     return out;
 }
 
-std::vector<std::string> stored_fields::path(bool for_people) const {
+std::vector<std::string_view> stored_fields::path() const {
     if (above_ == nullptr) return {top_.begin(), top_.end()};
-    std::vector<std::string> out = above_->path(for_people);
-    if (!list_.empty()) out.emplace_back(list_);
-    out.push_back(for_people && !list_.empty() ? std::to_string(position_) : std::string(name_));
+    std::vector<std::string_view> out = above_->path();
+    if (!list_.empty()) out.push_back(list_);
+    out.push_back(name_);
     return out;
 }
 
+// The fields below the key, each with a slash behind it.
+std::string stored_fields::place_for_people() const {
+    std::string out;
+    if (above_ == nullptr) {
+        for (std::string_view part : top_.subspan(1))
+            out += (is_object_name(part) ? "element" : std::string(part)) + '/';
+        return out;
+    }
+    out = above_->place_for_people();
+    if (list_.empty()) return out.append(name_) + '/';
+    return out.append(list_) + '/' + std::to_string(position_) + '/';
+}
+
 void stored_fields::refuse_as(std::string_view name, std::string holds) const {
-    if (*failure_) return;
-    std::vector<std::string> parts = path(true);
-    std::string field;
-    for (std::size_t at = 1; at < parts.size(); ++at)
-        field += (is_object_name(parts[at]) ? "element" : parts[at]) + '/';
-    *failure_ = {parts.front(), field.append(name), std::move(holds)};
+    if (!*failure_)
+        *failure_ = {std::string(top_.front()), place_for_people().append(name), std::move(holds)};
+}
+
+void stored_fields::leave_out() const {
+    if (left_out_ == nullptr || *left_out_) return;
+    *left_out_ = {std::string(top_.front()), place_for_people()};
+    (*left_out_)->field.pop_back();
 }
 
 void stored_fields::refuse(std::string_view name, const value& content) const {
     refuse_as(name, "a value of kind " + std::string(to_string(content.kind())));
 }
 
+bool stored_fields::is_shown(const entry& field) const {
+    if (rules_ == nullptr || !may_be_ruled_out(field.value, field.key.type()))
+        return field.value.live();
+    return weft::is_shown(field, path(), rules_);
+}
+
 const stored_fields::entry* stored_fields::find(std::string_view name, type_id preferred) const {
+    const entry* first = find_stored(name, preferred);
+    if (first == nullptr || rules_ == nullptr || is_shown(*first)) return first;
+    for (auto at = fields_->lower_bound(child_ref{name, before_all_types});
+         at != fields_->end() && at->key.name() == name; ++at) {
+        if (is_shown(*at)) return &*at;
+    }
+    return nullptr;
+}
+
+const stored_fields::entry* stored_fields::find_stored(std::string_view name,
+                                                       type_id preferred) const {
     const entry* usual = fields_->find_entry(child_ref{name, preferred});
     if (usual != nullptr && usual->value.live()) return usual;
     for (auto at = fields_->lower_bound(child_ref{name, before_all_types});
@@ -90,7 +127,7 @@ std::string_view stored_fields::name_in_use(std::string_view name, former_fields
 std::vector<std::string_view> stored_fields::names() const {
     std::vector<std::string_view> out;
     for (const entry& one : *fields_) {
-        if (one.value.live() && (out.empty() || out.back() != one.key.name()))
+        if (is_shown(one) && (out.empty() || out.back() != one.key.name()))
             out.push_back(one.key.name());
     }
     return out;
@@ -104,39 +141,91 @@ const value* stored_fields::content_of(const entry& field, value& made) const {
         return content;
     }
     if (rules_ == nullptr) return &latest(*writes)->payload.content;
-    std::vector<std::string> above = path(false);
-    std::vector<std::string_view> parts(above.begin(), above.end());
+    std::vector<std::string_view> parts = path();
     parts.push_back(field.key.name());
     auto ruled = one_value_in(field.value, parts, field.key.type(), *rules_);
     return ruled ? &(made = std::move(*ruled)) : nullptr;
 }
 
-const value* stored_fields::value_of(std::string_view name, former_fields former,
-                                     value& made) const {
-    const entry* newest = find(name);
+// Whether a rule chooses among concurrent writes of a register.
+bool stored_fields::is_decided(const entry& field) const {
+    if (rules_ == nullptr || field.value.writes()->size() < 2) return false;
+    std::vector<std::string_view> parts = path();
+    parts.push_back(field.key.name());
+    return rules_->read(parts, field.key.type(), *field.value.writes()).has_value();
+}
+
+// Decides between two fields of one member that have the same timestamp. One program wrote both, so mostly
+// they agree, and the newer name is more exact. They differ if a rule chose another write for the older name,
+// or if a copy has lost the order of their writes. Then the older name is right: all programs write it.
+bool stored_fields::outdates(const entry& older, const former_field& as, const entry& newer,
+                             std::string_view name, former_fields former) const {
+    if (as.is_one_way() || older.value.writes() == nullptr || newer.value.writes() == nullptr)
+        return false;
+    std::optional<unreadable_object> unreadable;
+    stored_fields trial = *this;
+    trial.failure_ = &unreadable;
+    value made_new;
+    value made_old;
+    const value* now = trial.converted(newer, name, former, made_new);
+    const value* was = content_of(older, made_old);
+    bool agree =
+        now != nullptr && was != nullptr &&
+        (as.write == nullptr ? *now == *was : as.is_new_type(*now) && as.write(as, *now) == *was);
+    return !agree && (!is_decided(newer) || is_decided(older));
+}
+
+// The field that holds the member's value. A rule may read it as removed.
+const stored_fields::entry* stored_fields::newest_of(std::string_view name,
+                                                     former_fields former) const {
+    auto field = [this](std::string_view called) {
+        const entry* shown = find(called);
+        return shown != nullptr || rules_ == nullptr ? shown : find_stored(called);
+    };
+    const entry* newest = field(name);
     for (const former_field* one : former) {
-        const entry* other = find(one->name);
-        if (other == nullptr || (newest != nullptr && written_at(*other) <= written_at(*newest)))
-            continue;
-        // An older program that found no field has put its default there.
-        const value* content =
-            newest != nullptr && one->is_one_way() ? content_of(*other, made) : nullptr;
-        if (content == nullptr || !one->is_default(*content)) newest = other;
+        const entry* other = field(one->name);
+        if (other == nullptr || other == newest) continue;
+        if (newest != nullptr) {
+            auto age = written_at(*other) <=> written_at(*newest);
+            if (std::is_lt(age) ||
+                (std::is_eq(age) && !outdates(*other, *one, *newest, name, former)))
+                continue;
+            // An older program that found no field has put its default there.
+            value made;
+            const value* content = one->is_one_way() ? content_of(*other, made) : nullptr;
+            if (content != nullptr && one->is_default(*content)) continue;
+        }
+        newest = other;
     }
-    const value* content = newest == nullptr ? nullptr : content_of(*newest, made);
+    return newest;
+}
+
+// The content of one of a member's fields, in the member's present type.
+const value* stored_fields::converted(const entry& field, std::string_view name,
+                                      former_fields former, value& made) const {
+    const value* content = content_of(field, made);
     if (content == nullptr || former.empty()) return content;
-    bool is_current = newest->key.name() == name;
+    bool is_current = field.key.name() == name;
     bool is_refused = false;
     for (const former_field* one : former) {
-        if (one->name != newest->key.name()) continue;
+        if (one->name != field.key.name()) continue;
         if (one->read == nullptr) return content;
         if (is_current && one->is_one_way() && one->is_new_type(*content)) return content;
-        if (auto converted = one->read(*one, *content)) return &(made = std::move(*converted));
+        if (auto now = one->read(*one, *content)) return &(made = std::move(*now));
         is_refused = !is_current || !one->is_new_type(*content);
     }
     if (!is_refused) return content;
-    refuse(newest->key.name(), *content);
+    refuse(field.key.name(), *content);
     return nullptr;
+}
+
+const value* stored_fields::value_of(std::string_view name, former_fields former,
+                                     value& made) const {
+    const entry* newest = former.empty() ? find(name) : newest_of(name, former);
+    if (newest == nullptr) return nullptr;
+    if (former.empty()) return content_of(*newest, made);
+    return is_shown(*newest) ? converted(*newest, name, former, made) : nullptr;
 }
 
 std::vector<value> stored_fields::set(std::string_view name, element_kind preferred) const {
@@ -153,28 +242,28 @@ std::optional<stored_fields> stored_fields::map(std::string_view name) const {
     return there == nullptr ? std::nullopt : std::optional(below(name, there));
 }
 
-// An element that two members moved at once stands twice. One that was deleted meanwhile has no content.
 std::vector<stored_fields> stored_fields::list(std::string_view name) const {
-    const entry* objects = fields_->find_entry(child_ref{name, {type_kind::list_objects}});
+    const object* items = of_kind(name, type_kind::list);
+    const entry* found = fields_->find_entry(child_ref{name, {type_kind::list_objects}});
+    const object* objects = found == nullptr ? nullptr : &found->value;
+    std::vector<std::string_view> parts; // only rules need them
+    if (rules_ != nullptr) (parts = path()).push_back(name);
     std::vector<stored_fields> out;
-    std::set<std::string_view> seen;
     auto add = [&](item_id item, std::string_view, const value* element) {
         auto inner = element == nullptr ? std::nullopt : element->as_object();
         if (!inner || type_in_object_name(*inner) != static_cast<std::uint8_t>(type_kind::map)) {
             refuse_as(name, "a list whose element " + std::to_string(out.size()) + " is no map");
             return false;
         }
-        const object* map = objects == nullptr
-                                ? nullptr
-                                : objects->value.as<map_store>().find({*inner, {type_kind::map}});
-        bool is_deleted = (map == nullptr || !map->live()) && item != item_in_object_name(*inner);
-        if (is_deleted || !seen.insert(*inner).second) return true;
-        out.push_back(below(*inner, map));
+        out.push_back(below(*inner, objects == nullptr ? nullptr
+                                                       : objects->as<map_store>().find(
+                                                             {*inner, {type_kind::map}})));
         out.back().list_ = name;
         out.back().position_ = out.size() - 1;
+        out.back().was_moved_ = is_moved(item, element);
         return true;
     };
-    sequence_items_in(of_kind(name, type_kind::list)).for_each_shown(0, add);
+    content_of_list(items, objects, parts, rules_).for_each(0, add);
     return out;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/api/fields.hpp"
-#include "replica/state/conflicts.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <optional>
 #include <span>
@@ -20,6 +20,18 @@ struct unreadable_object {
     bool operator==(const unreadable_object&) const = default;
 };
 
+// An element of a vector that a struct leaves out. It was deleted while another member moved and edited it,
+// so it holds only the edited fields, and lacks its key.
+struct element_fragment {
+    std::string key;
+    std::string field; // as in unreadable_object, with the element's position at its end
+
+    // The name of the event that reports it.
+    static constexpr const char* event = "struct.element_left_out";
+    // What happened, and the remedy.
+    [[nodiscard]] std::string why() const;
+};
+
 // The former fields of a member, newest first.
 using former_fields = std::span<const former_field* const>;
 
@@ -27,14 +39,17 @@ using former_fields = std::span<const former_field* const>;
 // another type give nothing, and the first of them is remembered.
 class stored_fields {
 public:
-    // The map at `path`. Both `map` and `rules` may be null.
+    // The map at `path`. Both `map` and `rules` may be null. `left_out`, if given, gets the first fragment.
     stored_fields(const object* map, std::span<const std::string_view> path,
-                  const conflict_index* rules, std::optional<unreadable_object>& failure);
+                  const conflict_index* rules, std::optional<unreadable_object>& failure,
+                  std::optional<element_fragment>* left_out = nullptr);
 
     // A field's name and type, and its object.
     using entry = map_store::children_type::entry;
     // The field of that name; of several types, preferably that one. Null if there is none.
     [[nodiscard]] const entry* find(std::string_view name, type_id preferred = {}) const;
+    // The same, but also a field that the rules read as removed. A write must keep its type.
+    [[nodiscard]] const entry* find_stored(std::string_view name, type_id preferred = {}) const;
     // The first of these names that has a field, or else the oldest.
     [[nodiscard]] std::string_view name_in_use(std::string_view name, former_fields former) const;
     // The names of all fields, in order.
@@ -52,6 +67,10 @@ public:
     [[nodiscard]] std::vector<stored_fields> list(std::string_view name) const;
     // The name that this map has in the one above.
     [[nodiscard]] std::string_view name() const { return name_; }
+    // Whether this map stands in a list, and not at the place where it was made.
+    [[nodiscard]] bool was_moved() const { return was_moved_; }
+    // Notes that this element of a list is left out as a fragment.
+    void leave_out() const;
 
     // Notes that a field holds something that its member cannot take.
     void refuse(std::string_view name, const value& content) const;
@@ -61,16 +80,26 @@ private:
     [[nodiscard]] stored_fields below(std::string_view name, const object* map) const;
     [[nodiscard]] const object* of_kind(std::string_view name, type_kind kind) const;
     [[nodiscard]] const value* content_of(const entry& field, value& made) const;
-    [[nodiscard]] std::vector<std::string> path(bool for_people) const;
+    [[nodiscard]] bool is_shown(const entry& field) const;
+    [[nodiscard]] bool is_decided(const entry& field) const;
+    [[nodiscard]] const entry* newest_of(std::string_view name, former_fields former) const;
+    [[nodiscard]] const value* converted(const entry& field, std::string_view name,
+                                         former_fields former, value& made) const;
+    [[nodiscard]] bool outdates(const entry& older, const former_field& as, const entry& newer,
+                                std::string_view name, former_fields former) const;
+    [[nodiscard]] std::vector<std::string_view> path() const;
+    [[nodiscard]] std::string place_for_people() const;
 
     const map_store::children_type* fields_;
     const conflict_index* rules_;
     std::optional<unreadable_object>* failure_;
+    std::optional<element_fragment>* left_out_;
     std::span<const std::string_view> top_; // the path of the topmost map
     const stored_fields* above_ = nullptr;
     std::string_view name_;
     std::string_view list_; // in which this map stands, if any
     std::size_t position_ = 0;
+    bool was_moved_ = false;
 };
 
 } // namespace weft

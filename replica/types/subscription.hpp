@@ -33,12 +33,17 @@ struct object_change {
     // newer value here.
     value now = value::absent();
     // For insert and erase: the edits as readers see them, so that a view of the text or list can follow.
-    // Nothing if the change is read from the log; then `now` is the whole text or list.
+    // Nothing if the change is read from the log; then `now` is the whole text or list. A list in which an
+    // object was ever moved has no edits either: its last entry in a change has the whole list, and the
+    // entries before have no effect.
     std::optional<std::vector<shown_change>> shown = {};
     // The key held nothing before this operation, or holds nothing after it. Both are false if the change
     // is read from the log.
     bool key_came = false;
     bool key_went = false;
+    // The operation may have shown or hidden a moved object on its path. If so, the change ends with an entry
+    // for that object's list.
+    bool may_change_list = false;
 };
 
 struct operation;
@@ -74,6 +79,8 @@ public:
     void note_key(std::size_t which, bool came) const {
         (came ? (*all_)[which].key_came : (*all_)[which].key_went) = true;
     }
+    // Sets `may_change_list` of the entry with that index.
+    void note_list(std::size_t which) const { (*all_)[which].may_change_list = true; }
 
 private:
     std::shared_ptr<std::vector<object_change>> all_ =

@@ -103,20 +103,6 @@ std::optional<json::array> siblings_of(const object& there, type_id type,
     return out;
 }
 
-// The value that stands in a list.
-std::optional<value> element_at(const keyspace& state, std::span<const std::string_view> list,
-                                std::uint64_t position) {
-    std::optional<value> out;
-    const object* there = state.find(list, {type_kind::list});
-    if (there == nullptr) return out;
-    there->as<sequence_store>().items().for_each_shown(
-        static_cast<std::uint32_t>(position), [&](item_id, std::string_view, const value* element) {
-            if (element != nullptr) out = *element;
-            return false;
-        });
-    return out;
-}
-
 } // namespace
 
 http_response ok(const json::value& content) { return {200, to_text(content) + '\n'}; }
@@ -318,13 +304,14 @@ http_response api::keys(const http_request& request) const {
     json::array bounded;
     std::size_t found_bytes = 0;
     bool more = false;
-    auto read = area_of(request).read([&](const keyspace& state) {
+    if (auto whole = area_of(request).check_synced(); !whole) return refusal(whole.error());
+    auto read = area_of(request).read([&](const state_view& state) {
         each_key(state, prefix, after, [&](std::string_view key) {
             more = found.size() == *most || found_bytes >= limits::http_keys_bytes_max;
             if (more) return false;
             found_bytes += key.size();
             found.push_back(json::string(key));
-            if (*names_bounded && holds_bounded_counter(state, key))
+            if (*names_bounded && holds_bounded_counter(state.objects, key))
                 bounded.push_back(found.back());
             return true;
         });
@@ -360,11 +347,12 @@ void api::indexes(const http_request& request, const reply_function& reply) {
 // Counts some keys at a time, so that writers can run in between.
 result<std::uint64_t> api::count_keys(const replica& area, std::string_view prefix,
                                       std::string_view after) {
+    if (auto whole = area.check_synced(); !whole) return fail(whole.error());
     std::uint64_t count = 0;
     std::string last(after);
     for (bool more = true; more;) {
         std::size_t visited = 0;
-        auto read = area.read([&](const keyspace& state) {
+        auto read = area.read([&](const state_view& state) {
             more = false;
             std::string_view newest;
             each_key(state, prefix, last, [&](std::string_view key) {
@@ -438,7 +426,7 @@ http_response api::object_at(const http_request& request) const {
     auto read = to->at.look([&](const state_view& now, std::span<const std::string_view> path) {
         const keyspace& state = now.objects;
         if (to->is_value) {
-            auto element = element_at(state, path, *to->position);
+            auto element = content_of_list(now, path).at(*to->position);
             if (element)
                 out = json::object{{"key", key},
                                    {"type", to_string(element->kind())},
@@ -446,7 +434,7 @@ http_response api::object_at(const http_request& request) const {
                                    {"value", json_of(*element)}};
             return;
         }
-        std::vector<type_id> there = state.types_at(path);
+        std::vector<type_id> there = *siblings ? state.types_at(path) : shown_types(now, path);
         json::array types;
         auto shown_as = [&](type_id type) { return shown_type(type, *state.find(path, type)); };
         for (type_id type : there) types.push_back(json::string(to_string(shown_as(type))));

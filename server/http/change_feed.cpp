@@ -128,7 +128,7 @@ std::string change_feed::lines(const change_event& what, std::size_t& at) const 
                     out = json_of(too_large(one.key, one.type, *there));
                 } else if (auto whole = json_of(around, *there, one.type, path, state.conflicts)) {
                     out["now"] = std::move(*whole);
-                    if (auto names = object_names(*there, one.type))
+                    if (auto names = object_names(around, *there, one.type, path, state.conflicts))
                         out["objects"] = std::move(*names);
                 }
             });
@@ -148,7 +148,7 @@ std::string change_feed::state_lines(const object_change& of, const change_event
     json::array types;
     auto read = node_.read([&](const state_view& state) {
         std::string_view path[] = {of.key};
-        for (type_id type : state.objects.types_at(path))
+        for (type_id type : shown_types(state, path))
             types.push_back(json::string(to_string(type)));
         const object* there = state.objects.find(path, of.type);
         if (there != nullptr) listed = list_object(state, of.key, of.type, *there);

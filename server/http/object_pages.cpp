@@ -34,7 +34,8 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
     if (type.kind == type_kind::map) add_creation(out, state.objects, key);
     add_expiry(out, all, key, type);
     if (type.kind == type_kind::bounded_counter) describe_bound(out, there, state.rights);
-    if (auto names = object_names(there, type)) out["objects"] = std::move(*names);
+    if (auto names = object_names(all, there, type, {&key, 1}, state.conflicts))
+        out["objects"] = std::move(*names);
     return out;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 #include "base/reserved_key.hpp"
-#include "replica/state/conflicts.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <boost/json.hpp>
 
@@ -36,14 +36,14 @@ struct object_page {
 
 // Calls `take` once for each key with that prefix behind `after`, until it returns false.
 template <class Take>
-void each_key(const keyspace& state, std::string_view prefix, std::string_view after, Take take) {
-    const auto& children = state.root().children();
+void each_key(const state_view& state, std::string_view prefix, std::string_view after, Take take) {
+    const auto& children = state.objects.root().children();
     std::string_view last;
     for (auto at = children.lower_bound(child_ref{std::max(prefix, after), before_all_types});
          at != children.end(); ++at) {
         std::string_view key = at->key.name();
         if (!key.starts_with(prefix)) return;
-        if (!at->value.live() || is_reserved(key) || key == last ||
+        if (!is_shown(*at, {}, &state.conflicts) || is_reserved(key) || key == last ||
             (!after.empty() && key <= after))
             continue;
         last = key;

@@ -111,7 +111,8 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
             refusal({errc::invalid_argument, "prefix is needed: it selects the keys to delete"}));
     std::vector<std::string> keys;
     bool more = false;
-    auto read = area_of(request).read([&](const keyspace& state) {
+    if (auto whole = area_of(request).check_synced(); !whole) return reply(refusal(whole.error()));
+    auto read = area_of(request).read([&](const state_view& state) {
         each_key(state, prefix, request.parameter("after"), [&](std::string_view key) {
             more = keys.size() == *limit;
             if (!more) keys.emplace_back(key);

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "json/values.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <cmath>
 
@@ -74,18 +75,21 @@ const state_view& redis_database::read_state() {
 }
 
 std::size_t redis_database::size() {
-    std::size_t out = root().live_children();
+    std::size_t out = count_shown(root(), {}, &state().conflicts);
     const auto& all = root().children();
     for (auto at = all.lower_bound(child_ref{reserved_prefix, before_all_types});
          at != all.end() && is_reserved(at->key.name()); ++at)
-        out -= at->value.live() ? 1 : 0;
+        out -= is_shown(*at, {}, &state().conflicts) ? 1 : 0;
     return out;
 }
 
 const child_entry* redis_database::find(std::string_view key, redis_type likely) {
-    if (likely == redis_type::string) return first_live(root(), key); // it tries a register first
-    const child_entry* usual = root().children().find_entry(child_ref{key, usual_type(likely)});
-    return usual != nullptr && usual->value.live() ? usual : first_live(root(), key);
+    const conflict_index* rules = &state().conflicts;
+    if (likely != redis_type::string) { // `first_shown` tries a register first
+        const child_entry* usual = root().children().find_entry(child_ref{key, usual_type(likely)});
+        if (usual != nullptr && is_shown(*usual, {}, rules)) return usual;
+    }
+    return first_shown(root(), {}, key, rules);
 }
 
 const child_entry* redis_database::find_as(std::string_view key, redis_type wanted) {
@@ -206,7 +210,7 @@ void redis_database::raise(redis_path where, const child_entry* there, double no
 bool redis_database::remove(std::string_view key) {
     bool is_hidden = state().objects.is_hidden(key);
     if (is_hidden) apply(key, {type_kind::expiry}, action::remove);
-    std::vector<type_id> types = state().objects.types_at({&key, 1});
+    std::vector<type_id> types = shown_types(state(), {&key, 1});
     for (type_id type : types) apply(key, type, action::remove);
     return !types.empty() && !is_hidden;
 }

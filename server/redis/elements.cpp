@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "crdt/score_order.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "server/redis/hub.hpp"
 
 #include <algorithm>
@@ -16,17 +17,22 @@ constexpr std::size_t scanned_whole = 128;
 
 } // namespace
 
-redis_elements::redis_elements(const child_entry* of) {
+redis_elements::redis_elements(const child_entry* of, const conflict_index* rules) {
     if (of == nullptr) return;
+    if (of->key.type().kind == type_kind::map) rules_ = rules;
+    key_ = of->key.name();
     map_ = std::get_if<map_store>(&of->value.data());
     set_ = std::get_if<add_wins_store<value>>(&of->value.data());
 }
 
-redis_elements::redis_elements(const map_store& root, std::string prefix)
-    : map_(&root), is_root_(true), prefix_(std::move(prefix)) {}
+redis_elements::redis_elements(const state_view& state, std::string prefix)
+    : map_(&state.objects.root()), rules_(&state.conflicts), is_root_(true),
+      prefix_(std::move(prefix)) {}
 
 std::size_t redis_elements::size() const {
-    return map_ != nullptr ? map_->live_children() : set_ != nullptr ? set_->size() : 0;
+    return map_ != nullptr   ? count_shown(*map_, path(), rules_)
+           : set_ != nullptr ? set_->size()
+                             : 0;
 }
 
 void redis_elements::for_each(const std::optional<value>& after,
@@ -48,9 +54,9 @@ void redis_elements::for_each(const std::optional<value>& after,
         std::string_view name = at->key.name();
         if (pass && !passed.empty() && passed != name && !pass(std::exchange(passed, {}))) return;
         if (name == last) continue;
-        bool is_shown = at->value.live() && !(is_root_ && is_reserved(name));
-        passed = is_shown ? std::string_view() : name;
-        if (!is_shown) continue;
+        bool is_listed = is_shown(*at, path(), rules_) && !(is_root_ && is_reserved(name));
+        passed = is_listed ? std::string_view() : name;
+        if (!is_listed) continue;
         last = name;
         if (!visit({value::lent(value_kind::text, as_bytes(name)), &*at})) return;
     }
@@ -212,7 +218,8 @@ void scan_key(redis_call& c, redis_type type,
     if (c.args[2].find_first_not_of("0123456789") != std::string_view::npos)
         refuse("invalid cursor");
     const child_entry* there = c.db().find_as(c.key(1), type);
-    std::vector<redis_element> found = redis_scan::of(c, 2).next(c, redis_elements(there));
+    std::vector<redis_element> found =
+        redis_scan::of(c, 2).next(c, redis_elements(there, &c.db().state().conflicts));
     c.out.array(found.size() * (answer_value == nullptr ? 1 : 2));
     for (const redis_element& one : found) {
         answer_name(c.out, one.name);
@@ -225,7 +232,8 @@ void draw_with_values(redis_call& c, redis_type type, std::string_view with,
     std::int64_t count = c.size() > 2 ? c.integer(2) : 1;
     if (c.size() > 4 || (c.size() == 4 && !c.is(3, with))) refuse_syntax();
     const child_entry* there = c.db().find_as(c.key(1), type);
-    std::vector<redis_element> drawn = redis_elements(there).draw(c, count);
+    std::vector<redis_element> drawn =
+        redis_elements(there, &c.db().state().conflicts).draw(c, count);
     if (c.size() == 2) return drawn.empty() ? c.out.null() : answer_name(c.out, drawn[0].name);
     std::size_t width = c.size() - 2;
     c.out.elements(drawn.size(), width);

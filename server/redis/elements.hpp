@@ -17,10 +17,10 @@ struct redis_element {
 // The elements of a hash, a set or a sorted set, or the keys of a database, in the order of their names.
 class redis_elements {
 public:
-    // `of` is null where the key is not there.
-    explicit redis_elements(const child_entry* of);
+    // `of` is null where the key is not there. `rules` apply if it is a hash.
+    explicit redis_elements(const child_entry* of, const conflict_index* rules = nullptr);
     // The keys with that prefix.
-    redis_elements(const map_store& root, std::string prefix);
+    redis_elements(const state_view& state, std::string prefix);
 
     [[nodiscard]] std::size_t size() const; // of keys: of all objects
     // Visits the elements behind `after`, until `visit` returns false. Keys that have expired still take
@@ -38,7 +38,13 @@ public:
     [[nodiscard]] std::vector<redis_element> draw(redis_call& c, std::int64_t count) const;
 
 private:
+    [[nodiscard]] std::span<const std::string_view> path() const {
+        return {&key_, is_root_ ? 0U : 1U};
+    }
+
     const map_store* map_ = nullptr;
+    const conflict_index* rules_ = nullptr;
+    std::string_view key_; // of a hash
     const add_wins_store<value>* set_ = nullptr;
     bool is_root_ = false;
     std::string prefix_;

@@ -1,4 +1,5 @@
 // The commands of Redis for hashes, which are maps of registers.
+#include "replica/state/shown_objects.hpp"
 #include "server/redis/elements.hpp"
 
 #include <cmath>
@@ -10,7 +11,9 @@ namespace {
 struct found_field {
     found_field(redis_database& in, std::string_view key, std::string_view name) {
         const child_entry* hash = in.find_as(key, redis_type::hash);
-        there = hash == nullptr ? nullptr : first_live(hash->value.as<map_store>(), name);
+        there = hash == nullptr ? nullptr
+                                : first_shown(hash->value.as<map_store>(), {&key, 1}, name,
+                                              &in.state().conflicts);
         if (there != nullptr) content = &in.content(*hash, *there, made);
     }
     found_field(const found_field&) = delete;
@@ -29,7 +32,9 @@ struct found_field {
 
 const child_entry* field_at(redis_database& in, std::string_view key, std::string_view name) {
     const child_entry* hash = in.find_as(key, redis_type::hash);
-    return hash == nullptr ? nullptr : first_live(hash->value.as<map_store>(), name);
+    return hash == nullptr
+               ? nullptr
+               : first_shown(hash->value.as<map_store>(), {&key, 1}, name, &in.state().conflicts);
 }
 
 void answer_field(redis_call& c, const child_entry& hash, const child_entry& field) {
@@ -83,7 +88,7 @@ void delete_fields(redis_call& c) {
 template <bool Names, bool Values>
 void list_fields(redis_call& c) {
     const child_entry* hash = c.db().find_as(c.key(1), redis_type::hash);
-    redis_elements fields(hash);
+    redis_elements fields(hash, &c.db().state().conflicts);
     c.reads(fields.size());
     std::vector<redis_element> all = fields.all(c);
     (Names && Values) ? c.out.map(all.size()) : c.out.array(all.size());
@@ -124,7 +129,8 @@ constexpr std::array hash_table = std::to_array<redis_command>({
     {"hdel", -3, writes, delete_fields},
     {"hlen", 2, reads,
      [](redis_call& c) {
-         c.out.count(redis_elements(c.db().find_as(c.key(1), redis_type::hash)).size());
+         const child_entry* hash = c.db().find_as(c.key(1), redis_type::hash);
+         c.out.count(redis_elements(hash, &c.db().state().conflicts).size());
      }},
     {"hexists", 3, reads,
      [](redis_call& c) { c.out.truth(field_at(c.db(), c.key(1), c.field(2)) != nullptr); }},

@@ -135,7 +135,7 @@ void move_key(redis_call& c) {
 // The keys that the client may see, and that the pattern may match.
 redis_elements keys_for(redis_call& c, std::string_view pattern = {}) {
     std::string_view begin = beginning_of_pattern(pattern);
-    return {c.db().root(),
+    return {c.db().state(),
             std::string(begin.starts_with(c.client.prefix) ? begin : c.client.prefix)};
 }
 

@@ -278,6 +278,18 @@ class Settling(Pair):
             self.refused(node.weft("get", "gone:1"), DATA, "not_found")
             self.assertIn("removed", node.do("get", "gone:1", "--siblings"))
 
+    def test_a_map_whose_remove_wins_is_absent_for_every_reader(self):
+        self.a.do("put", "gone:1", "name", "Ada")
+        self.a.do("put", "gone:2", "name", "Bo")
+        self.alike()
+        self.apart(lambda a: a.do("put", "gone:1", "name", "Grace"), lambda b: b.do("delete", "gone:1"))
+        self.refused(self.a.weft("get", "gone:1"), DATA, "not_found")
+        self.assertIn("removed", self.a.do("get", "gone:1", "--siblings"))
+        self.assertEqual(self.a.do("keys").split(), ["gone:2"])
+        self.assertNotIn("gone:1", self.a.do("export"))
+        self.assertEqual(self.a.do("sql", "--csv", "select key from gone").split(), ["key", "gone:2"])
+        self.refused(self.a.weft("delete", "gone:1"), DATA, "not_found")
+
     def test_over_http(self):
         self.write("k")
         status, found = self.a.http("GET", "/v1/conflicts?prefix=k")

@@ -196,3 +196,20 @@ def test_a_new_member_writes_before_it_can_read(r, other):
     pytest.raises(TimeoutError, other.r.wait_until_synced, 0.01)
     other.meet()
     assert (r["n"], r["m"], other.r["old"]) == (1, {"a": {1}}, 1)
+
+
+def test_a_moved_object_keeps_concurrent_edits_and_stands_once(r, other):
+    r.apply({"op": "insert", "key": "l", "as": "map", "values": [{"n": 1}, {"n": 2}, {"n": 3}]})
+    other.meet()
+    r.list("l").move(0, -1)
+    other.r.apply({"op": "set", "key": "l", "field": [0, "seen"], "value": True})
+    other.r.list("l").move(0, 1)
+    other.meet()
+    rows = r.list("l")
+    assert rows == [{"n": 2}, {"n": 1, "seen": True}, {"n": 3}] and len(rows) == 3 and rows[-1] == {"n": 3}
+    rows.reverse()
+    del rows[1]
+    assert rows == [{"n": 3}, {"n": 2}]
+    rows.append(7)
+    pytest.raises(IndexError, rows.move, 0, 3)
+    pytest.raises(weft.WrongType, rows.move, 2, 0).match("register")

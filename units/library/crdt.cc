@@ -12,6 +12,8 @@
 #include "crdt/sequence/counted_order.cpp"
 #include "crdt/sequence/edit_history.cpp"
 #include "crdt/sequence/edits_again.cpp"
+#include "crdt/sequence/list_content.cpp"
+#include "crdt/sequence/list_edits.cpp"
 #include "crdt/sequence/object_name.cpp"
 #include "crdt/sequence/saved_sequence.cpp"
 #include "crdt/sequence/sequence.cpp"

@@ -19,6 +19,7 @@
 #include "replica/state/read_gate.cpp"
 #include "replica/state/rights.cpp"
 #include "replica/state/score_orders.cpp"
+#include "replica/state/shown_objects.cpp"
 #include "replica/state/stamp_check.cpp"
 #include "replica/state/start_marks.cpp"
 #include "replica/state/state_image.cpp"

@@ -1,0 +1,102 @@
+#include "replica/state/shown_objects.hpp"
+
+#include "replica/state/object_content.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// `path` ends with the object's name, and is as before when this returns.
+bool rules_hide(const object& there, type_id type, std::vector<std::string_view>& path,
+                const conflict_index& rules) {
+    if (const auto* writes = there.writes()) {
+        auto ruled = rules.read(path, type, *writes);
+        return ruled && ruled->values.empty();
+    }
+    return std::ranges::all_of(there.as<map_store>().children(), [&](const child_entry& child) {
+        if (!child.value.live()) return true;
+        path.push_back(child.key.name());
+        bool is_hidden = rules_hide(child.value, child.key.type(), path, rules);
+        path.pop_back();
+        return is_hidden;
+    });
+}
+
+} // namespace
+
+bool may_be_ruled_out(const object& there, type_id type) {
+    if (const auto* writes = there.writes()) return writes->size() > 1;
+    if (type.kind != type_kind::map) return false;
+    const auto& map = there.as<map_store>();
+    return std::ranges::all_of(map.children(),
+                               [](const child_entry& child) {
+                                   return !child.value.live() ||
+                                          may_be_ruled_out(child.value, child.key.type());
+                               }) &&
+           map.creations() == nullptr;
+}
+
+bool is_ruled_out(const object& there, type_id type, std::span<const std::string_view> above,
+                  std::string_view name, const conflict_index& rules) {
+    if (!may_be_ruled_out(there, type)) return false;
+    std::vector<std::string_view> path(above.begin(), above.end());
+    path.push_back(name);
+    return rules_hide(there, type, path, rules);
+}
+
+const child_entry* first_shown(const map_store& in, std::span<const std::string_view> above,
+                               std::string_view name, const conflict_index* rules) {
+    const child_entry* first = first_live(in, name);
+    if (first == nullptr || rules == nullptr || rules->rules().empty() ||
+        is_shown(*first, above, rules))
+        return first;
+    const auto& all = in.children();
+    for (auto at = all.lower_bound(child_ref{name, before_all_types});
+         at != all.end() && at->key.name() == name; ++at) {
+        if (is_shown(*at, above, rules)) return &*at;
+    }
+    return nullptr;
+}
+
+std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
+                        const conflict_index* rules) {
+    if (rules == nullptr || !rules->rules().any_keeps_removes()) return in.live_children();
+    std::size_t out = 0;
+    for (const child_entry& child : in.children()) out += is_shown(child, above, rules) ? 1 : 0;
+    return out;
+}
+
+std::vector<type_id> shown_types(const state_view& now, std::span<const std::string_view> path) {
+    std::vector<type_id> out = now.objects.types_at(path);
+    if (!now.conflicts.rules().empty())
+        std::erase_if(out, [&](type_id type) { return find_shown(now, path, type) == nullptr; });
+    return out;
+}
+
+const child_entry* shown_object_in(const object* objects, std::span<const std::string_view> path,
+                                   std::string_view name, const conflict_index* rules) {
+    return objects == nullptr ? nullptr : first_shown(objects->as<map_store>(), path, name, rules);
+}
+
+list_content content_of_list(const object* list, const object* objects,
+                             std::span<const std::string_view> path, const conflict_index* rules) {
+    auto has_content = [&](std::string_view name) {
+        return shown_object_in(objects, path, name, rules) != nullptr;
+    };
+    return {sequence_items_in(list), std::ref(has_content)};
+}
+
+list_content content_of_list(const map_store& around, const object& list,
+                             std::span<const std::string_view> path, const conflict_index* rules) {
+    return content_of_list(&list, around.find({path.back(), {type_kind::list_objects}}), path,
+                           rules);
+}
+
+list_content content_of_list(const state_view& now, std::span<const std::string_view> path) {
+    const object* list = now.objects.find(path, {type_kind::list});
+    if (!sequence_items_in(list).has_moved_objects()) return sequence_items_in(list);
+    return content_of_list(*now.objects.around(path), *list, path, &now.conflicts);
+}
+
+} // namespace weft

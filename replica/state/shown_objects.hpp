@@ -1,0 +1,69 @@
+#pragma once
+#include "crdt/sequence/list_content.hpp"
+#include "replica/state/conflicts.hpp"
+#include "replica/state/field_value.hpp"
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+// Which objects readers see. Every interface asks these functions, because `object::live` knows no conflict
+// rules. A register that a rule reads as removed is absent, and so is a plain map that holds nothing else.
+// `rules` may be null everywhere; `above` is the path of the map `in`, and empty for the keyspace.
+namespace weft {
+
+// Whether the rules could hide a live object at all. It needs no path, and mostly looks at one register.
+[[nodiscard]] bool may_be_ruled_out(const object& there, type_id type);
+// Whether the rules hide the live object `name` below `above`.
+[[nodiscard]] bool is_ruled_out(const object& there, type_id type,
+                                std::span<const std::string_view> above, std::string_view name,
+                                const conflict_index& rules);
+
+// Whether readers see a child of a map.
+[[nodiscard]] inline bool is_shown(const child_entry& child,
+                                   std::span<const std::string_view> above,
+                                   const conflict_index* rules) {
+    return child.value.live() &&
+           (rules == nullptr || rules->rules().empty() ||
+            !is_ruled_out(child.value, child.key.type(), above, child.key.name(), *rules));
+}
+// The child of that name that a read without a type gives; null if readers see none.
+[[nodiscard]] const child_entry* first_shown(const map_store& in,
+                                             std::span<const std::string_view> above,
+                                             std::string_view name, const conflict_index* rules);
+// How many children readers see. O(1) unless a rule keeps removes.
+[[nodiscard]] std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
+                                      const conflict_index* rules);
+
+// The object at a path; null if readers do not see it.
+[[nodiscard]] inline const object*
+find_shown(const state_view& now, std::span<const std::string_view> path, type_id type) {
+    const object* there = now.objects.find(path, type);
+    if (there == nullptr || now.conflicts.rules().empty()) return there;
+    return is_ruled_out(*there, type, path.first(path.size() - 1), path.back(), now.conflicts)
+               ? nullptr
+               : there;
+}
+// The types that readers see under one name. A read without a type takes the first.
+[[nodiscard]] std::vector<type_id> shown_types(const state_view& now,
+                                               std::span<const std::string_view> path);
+
+// The object `name` of the list at `path`; null if it has no content. `objects` are the list_objects of that
+// list, and may be null.
+[[nodiscard]] const child_entry* shown_object_in(const object* objects,
+                                                 std::span<const std::string_view> path,
+                                                 std::string_view name,
+                                                 const conflict_index* rules);
+// The elements of the list at `path`. Both `list` and its `objects` may be null.
+[[nodiscard]] list_content content_of_list(const object* list, const object* objects,
+                                           std::span<const std::string_view> path,
+                                           const conflict_index* rules);
+// The same for a list that is a child of `around`.
+[[nodiscard]] list_content content_of_list(const map_store& around, const object& list,
+                                           std::span<const std::string_view> path,
+                                           const conflict_index* rules);
+// The same for a list of a state. It has no elements if it is not there.
+[[nodiscard]] list_content content_of_list(const state_view& now,
+                                           std::span<const std::string_view> path);
+
+} // namespace weft

@@ -1,0 +1,33 @@
+#pragma once
+#include "tests/records/writers.hpp"
+#include "tests/sim/story.hpp"
+
+namespace weft::records {
+
+// Changes travel only in `sync`, so those between two calls are concurrent.
+struct two_members : sim::story {
+    sim::host& a = add("a", {"b"});
+    sim::host& b = add("b", {"a"});
+
+    explicit two_members(std::vector<rule> all = {}) {
+        for (sim::host* one : {&a, &b}) {
+            one->options().conflict_rules = must(rules::make(all));
+            start(*one);
+        }
+        run_ms(2'000);
+    }
+    void sync() {
+        network().heal_all();
+        run_ms(100);
+        expect_equal();
+    }
+    // What follows is later than what came before, and still concurrent with it.
+    void later() {
+        cut("a", "b");
+        run_ms(10);
+    }
+    // A key as JSON; "null" if it is absent.
+    static std::string shown_at(sim::host& member, std::string_view key);
+};
+
+} // namespace weft::records

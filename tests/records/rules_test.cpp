@@ -1,0 +1,75 @@
+// Records under conflict rules.
+#include "tests/records/members.hpp"
+
+namespace weft::records {
+namespace {
+
+resolver by(std::string_view how) { return must(parse_resolver(how)); }
+
+// The old program at `a` and, later, the new program at `b` change the renamed members.
+void rename_concurrently(two_members& all) {
+    must(all.a->map("o").put(order<1>{.name = "nobody"}));
+    all.sync();
+    must(all.a->map("o").put(order<1>{.name = "office", .price = 1.5}));
+    all.later();
+    must(all.b->map("o").put(order<2>{.name = "laptop", .price = 275}));
+    all.sync();
+}
+
+BOOST_AUTO_TEST_SUITE(ruled_records)
+
+BOOST_AUTO_TEST_CASE(all_versions_read_what_the_rule_chose) {
+    two_members all({{.how = by("priority(a)")}});
+    rename_concurrently(all);
+    BOOST_TEST((must(all.b->map("o").get<order<1>>()) == order<1>{.name = "office", .price = 1.5}));
+    BOOST_TEST((must(all.b->map("o").get<order<2>>()) == order<2>{.name = "office", .price = 150}));
+    BOOST_TEST(!sim::reported(all.b, "struct.rules_differ"));
+}
+
+BOOST_AUTO_TEST_CASE(a_rule_for_the_former_name_is_enough) {
+    two_members all({{.field = "name", .how = by("priority(a)")}});
+    rename_concurrently(all);
+    BOOST_TEST(must(all.b->map("o").get<order<2>>())->name == "office");
+    BOOST_TEST(!sim::reported(all.b, "struct.rules_differ"));
+}
+
+BOOST_AUTO_TEST_CASE(a_rule_for_the_new_name_alone_holds_for_new_programs_and_is_reported) {
+    two_members all({{.field = "customer", .how = by("priority(a)")}});
+    must(all.a->map("o").put(order<2>{.name = "office"}));
+    all.later();
+    must(all.b->map("o").put(order<2>{.name = "laptop"}));
+    must(all.b->map("other").put(order<2>{.name = "laptop"}));
+    all.sync();
+    BOOST_TEST(must(all.b->map("o").get<order<2>>())->name == "office");
+    BOOST_TEST(sim::reported(all.b, "struct.rules_differ", "give the rule to 'name'"));
+    BOOST_TEST(all.b.count("struct.rules_differ") == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_record_whose_remove_wins_is_absent_and_can_be_made_again) {
+    two_members all({{.how = by("last_writer_wins"), .keeps_removes = true}});
+    auto seals = all.a->collection<seal>("seal:");
+    must(seals.put("seal:1", {"Olga", "lead"}));
+    must(all.a->documents<order<1>>("").put("o", {.seal = seal{"Olga", "lead"}}));
+    all.sync();
+    auto live = all.b->collection<seal>("seal:").live();
+    must(all.b->map("seal:1").put("role", "chief"));
+    must(all.b->map("o").map("seal").put("role", "chief"));
+    all.later();
+    must(seals.remove("seal:1"));
+    must(all.a->map("o").update<order<1>>([](order<1>& one) { one.seal.reset(); }));
+    all.sync();
+    BOOST_TEST(must(live.items()).empty());
+    BOOST_TEST(!must(seals.get("seal:1")));
+    BOOST_TEST(all.shown_at(all.a, "seal:1") == "null");
+    BOOST_TEST(must(all.a->freeze()).size() == 1U);
+    BOOST_TEST(!must(all.a->map("o").get<order<1>>())->seal);
+    BOOST_TEST((seals.update("seal:1", [](seal&) {}).error().code == errc::not_found));
+    must(all.a->map("seal:1").put("by", "Ida"));
+    all.sync();
+    BOOST_TEST((must(live.items()).at(0).content == seal{"Ida", ""}));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace
+} // namespace weft::records

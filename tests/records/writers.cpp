@@ -1,0 +1,355 @@
+#include "tests/records/writers.hpp"
+
+#include "json/writer.hpp"
+
+#include <algorithm>
+
+namespace weft::records {
+namespace {
+
+std::string owner_in(std::string_view written) {
+    return std::string(written.substr(0, written.find('.')));
+}
+
+template <class List>
+void move_within(List& list, std::size_t from, std::size_t to) {
+    auto moved = std::move(list[from]);
+    list.erase(list.begin() + static_cast<std::ptrdiff_t>(from));
+    list.insert(list.begin() + static_cast<std::ptrdiff_t>(to), std::move(moved));
+}
+
+template <class List>
+void shuffle_with(random_generator& random, List& list) {
+    for (std::size_t left = list.size(); left > 1; --left)
+        std::swap(list[left - 1], list[random.below(left)]);
+}
+
+// Whether a struct finds all its fields. If not, a `put` of what it read writes the missing ones.
+bool is_whole(const json::value& stored) {
+    auto has = [](const json::value& map, std::initializer_list<const char*> names) {
+        return std::ranges::all_of(
+            names, [&](const char* name) { return map.as_object().contains(name); });
+    };
+    auto all_have = [&](const char* list, std::initializer_list<const char*> names) {
+        return std::ranges::all_of(stored.at(list).as_array(),
+                                   [&](const json::value& one) { return has(one, names); });
+    };
+    return !stored.is_null() &&
+           has(stored, {"name", "price", "visits", "notes", "lines", "remarks", "slots"}) &&
+           (!has(stored, {"seal"}) || has(stored.at("seal"), {"by", "role"})) &&
+           all_have("lines", {"id", "note", "count"}) && all_have("remarks", {"id", "text"});
+}
+
+// Each element is still the same object, and what the writer does not know is still there.
+void check_untouched(const flat_order& before, const flat_order& after, int version) {
+    check_ownership(after);
+    std::map<std::string, std::string> path_of_id;
+    for (const auto& [path, content] : after.values) {
+        if (path.ends_with("/id")) path_of_id[to_text(content)] = path;
+    }
+    for (const auto& [path, content] : before.values) {
+        if (auto now = path_of_id.find(to_text(content));
+            now != path_of_id.end() && now->second != path)
+            throw violation("the element " + now->first + " has become another object");
+        std::string element = path.substr(0, path.find('/', path.find('/') + 1));
+        bool in_fragment = path.starts_with("lines/") && !before.values.contains(element + "/id");
+        bool is_unknown =
+            path == "extra" || (path.ends_with("/colour") && after.values.contains(element));
+        auto now = after.values.find(path);
+        if ((in_fragment || (version == 1 && is_unknown)) &&
+            (now == after.values.end() || now->second != content))
+            throw violation("the writer has changed " + path + ", which it does not know");
+    }
+}
+
+} // namespace
+
+void apply_json(replica& in, const json::object& operation) {
+    json::value parsed = must(parse_json(to_text(operation), verbatim::values));
+    must(in.transact([&](transaction& t) -> result<void> {
+        auto done = json_writer(t).apply(parsed);
+        return done ? result<void>() : fail(done.error());
+    }));
+}
+
+std::string order_writers::text(const std::string& owner, const char* field) {
+    return owner + '.' + field + '.' + std::to_string(++written_);
+}
+
+// A character of three bytes that no text has yet.
+std::string order_writers::character() {
+    auto point = static_cast<unsigned>(0x4E00 + ++written_);
+    return {static_cast<char>(0xE0U | point >> 12U),
+            static_cast<char>(0x80U | (point >> 6U & 0x3FU)),
+            static_cast<char>(0x80U | (point & 0x3FU))};
+}
+
+// ---- structs
+
+template <int Version>
+void order_writers::fill(line<Version>& one) {
+    std::string owner = new_owner();
+    one = {text(owner, "id"), text(owner, "note"), random_.between(0, 3)};
+    if (Version == 2 && random_.chance(0.5)) one.colour = text(owner, "colour");
+}
+void order_writers::fill(remark& one) {
+    std::string owner = new_owner();
+    one = {text(owner, "id"), text(owner, "text")};
+}
+void order_writers::fill(slot& one) {
+    if (random_.chance(0.5)) one.mark = text("slot", "mark");
+}
+
+template <int Version>
+void order_writers::change(line<Version>& one) {
+    switch (random_.below(Version + 1)) {
+        case 0: one.note = text(owner_in(one.id), "note"); break;
+        case 1: one.count += random_.between(1, 9); break;
+        default:
+            one.colour =
+                one.colour ? std::nullopt : std::optional(text(owner_in(one.id), "colour"));
+    }
+}
+void order_writers::change(remark& one) {
+    if (!one.id.empty())
+        one.text = text(owner_in(one.id), "text"); // a fragment has nothing to be known by
+}
+void order_writers::change(slot& one) {
+    one.mark = one.mark && random_.chance(0.6) ? std::nullopt : std::optional(text("slot", "mark"));
+}
+
+template <class Element>
+void order_writers::edit_list(std::vector<Element>& list, const char* name) {
+    log_ += std::string(" ") + name;
+    switch (list.empty() ? 0 : random_.below(8)) {
+        case 0:
+        case 1:
+            return fill(*list.emplace(list.begin() +
+                                      static_cast<std::ptrdiff_t>(position(list.size() + 1))));
+        case 2:
+            return (void)list.erase(list.begin() +
+                                    static_cast<std::ptrdiff_t>(position(list.size())));
+        case 3:
+        case 4: {
+            std::size_t from = position(list.size());
+            return move_within(list, from, position(list.size()));
+        }
+        case 5: return shuffle_with(random_, list);
+        default: return change(list[position(list.size())]);
+    }
+}
+
+template <int Version>
+order<Version> order_writers::fresh_order() {
+    order<Version> out{
+        .name = text("r", "name"), .visits = random_.between(0, 3), .notes = character()};
+    out.price = static_cast<decltype(out.price)>(++written_);
+    if (random_.chance(0.7)) out.seal = seal{text("r", "by"), text("r", "role")};
+    out.lines.resize(random_.below(5));
+    out.remarks.resize(random_.below(4));
+    out.slots.resize(random_.below(4));
+    for (auto& one : out.lines) fill(one);
+    for (auto& one : out.remarks) fill(one);
+    for (auto& one : out.slots) fill(one);
+    return out;
+}
+
+// The writer guesses what was edited in a text, and in a vector without a key. So an update edits these once.
+template <int Version>
+void order_writers::edit(order<Version>& one, bool& may_guess) {
+    auto toggle = [&](std::optional<std::string>& member, const char* field) {
+        member = member && random_.chance(0.5) ? std::nullopt : std::optional(text("r", field));
+    };
+    switch (random_.below(18)) {
+        case 0:
+        case 1: one.name = text("r", "name"); break;
+        case 2:
+            if constexpr (Version == 1) {
+                one.price = euros_of(100'000 + ++written_);
+            } else {
+                one.price = 100'000 + ++written_;
+            }
+            break;
+        case 3:
+            toggle(Version == 2 && random_.chance(0.5) ? one.extra : one.due, "due.extra");
+            break;
+        case 4:
+            one.seal =
+                one.seal ? std::nullopt : std::optional(seal{text("r", "by"), text("r", "role")});
+            break;
+        case 5:
+            if (one.seal) one.seal->role = text("r", "role");
+            break;
+        case 6: one.visits += random_.between(1, 9); break;
+        case 7:
+            if (!std::exchange(may_guess, false)) break;
+            one.notes = random_.chance(0.3) && !one.notes.empty() ? one.notes.substr(3)
+                                                                  : one.notes + character();
+            break;
+        case 8:
+            if (!one.tags.empty() && random_.chance(0.4)) one.tags.erase(one.tags.begin());
+            one.tags.insert("t" + std::to_string(++written_));
+            break;
+        case 9: {
+            const char* label = random_.chance(0.5) ? "x" : "y";
+            if (random_.chance(0.5) || one.labels.erase(label) == 0)
+                one.labels[label] = text("r", label);
+            break;
+        }
+        case 10:
+        case 11:
+            if (std::exchange(may_guess, false)) edit_list(one.remarks, "remarks");
+            break;
+        case 12:
+        case 13:
+            if (std::exchange(may_guess, false)) edit_list(one.slots, "slots");
+            break;
+        default: edit_list(one.lines, "lines");
+    }
+}
+
+template <int Version>
+void order_writers::write_struct(replica& in, const std::string& key) {
+    auto orders =
+        how_.documents ? in.documents<order<Version>>("") : in.collection<order<Version>>("");
+    const flat_order before(read_order(in, key));
+    const std::optional<order<Version>> was = must(orders.get(key));
+    log_ += "version " + std::to_string(Version);
+    if (was && random_.chance(0.07)) {
+        log_ += " removes";
+        must(orders.remove(key));
+        return expect_same("the removed " + key, read_order(in, key).content, nullptr);
+    }
+    order<Version> wanted = was.value_or(order<Version>{});
+    if (!was || random_.chance(0.04)) {
+        log_ += " puts";
+        wanted = fresh_order<Version>();
+        must(orders.put(key, wanted));
+    } else {
+        log_ += " updates";
+        bool may_guess = true;
+        for (auto edits = random_.between(1, 3); edits > 0; --edits) edit(wanted, may_guess);
+        must(random_.chance(0.5) ? orders.update(key, *was, wanted)
+                                 : orders.update(key, [&](order<Version>& one) { one = wanted; }));
+    }
+    // A fragment whose last field is emptied is gone.
+    expect_same("what was written to " + key,
+                json_of_struct(std::optional(must(orders.get(key)).value_or(order<Version>{}))),
+                json_of_struct(std::optional(wanted)));
+    stored_order now = read_order(in, key);
+    check_untouched(before, flat_order(now), Version);
+    if (!is_whole(now.content)) return;
+    version_vector written = must(in.freeze()).applied();
+    must(orders.put(key, wanted));
+    if (must(in.freeze()).applied() != written)
+        throw violation("saving " + key + " again made a change");
+}
+
+// ---- forms
+
+std::optional<order_writers::form> order_writers::open_form(replica& in, const std::string& key) {
+    auto opened = [](auto one) { return one ? std::optional<form>(*one) : std::nullopt; };
+    return random_.chance(0.5) ? opened(must(in.map(key).get<order<1>>()))
+                               : opened(must(in.map(key).get<order<2>>()));
+}
+
+void order_writers::save(replica& in, const std::string& key, const form& as_read) {
+    std::visit([&](const auto& one) { save_form(in, key, one); }, as_read);
+}
+
+// The form changes one value, and perhaps the order of the lines. Nothing else may change.
+template <int Version>
+void order_writers::save_form(replica& in, const std::string& key, const order<Version>& as_read) {
+    order<Version> edited = as_read;
+    std::string written;
+    if (!edited.lines.empty() && random_.chance(0.6)) {
+        auto& one = edited.lines[position(edited.lines.size())];
+        written = one.note = text(owner_in(one.id), "note");
+        if (random_.chance(0.5)) shuffle_with(random_, edited.lines);
+    } else {
+        written = edited.name = text("r", "name");
+    }
+    log_ += "version " + std::to_string(Version) + " saves a form with " + written;
+    const flat_order before(read_order(in, key));
+    auto saved = in.map(key).update(as_read, edited);
+    flat_order after(read_order(in, key));
+    check_ownership(after);
+    auto place = std::ranges::find_if(
+        after.values, [&](const auto& one) { return one.second == written.c_str(); });
+    if (!saved && saved.error().code != errc::outdated && saved.error().code != errc::not_found)
+        must(saved);
+    if (saved.has_value() != (place != after.values.end()))
+        throw violation(saved ? "the form's value is lost" : "a refused form has written");
+    std::map<std::string, json::value> wanted = before.values;
+    if (saved) wanted[place->first] = place->second;
+    expect_same("the values after a form", json::value_from(after.values),
+                json::value_from(wanted));
+    expect_same("the counters after a form", json::value_from(after.counters),
+                json::value_from(before.counters));
+}
+
+// ---- a tool
+
+// Changes `list` as the operation must.
+json::object order_writers::draw_list_operation(const std::string& name, json::array& list) {
+    std::size_t at = position(std::max<std::size_t>(list.size(), 1));
+    switch (list.empty() ? 0 : random_.below(6)) {
+        case 0: {
+            std::string owner = new_owner();
+            json::object fresh;
+            if (name != "slots") fresh["id"] = text(owner, "id");
+            list.insert(list.begin() + at, fresh);
+            return {{"op", "insert"},
+                    {"field", name},
+                    {"at", at},
+                    {"as", "map"},
+                    {"values", json::array{json::value(fresh)}}};
+        }
+        case 1:
+            list.erase(list.begin() + at);
+            return {{"op", "remove"}, {"field", name}, {"at", at}};
+        case 2:
+            shuffle_with(random_, list);
+            return {{"op", "set"}, {"field", name}, {"value", list}};
+        case 3:
+            if (const json::value* id = list[at].as_object().if_contains("id")) {
+                const char* field = name == "lines" ? "note" : "text";
+                std::string written = text(owner_in(id->as_string()), field);
+                list[at].as_object()[field] = written;
+                return {{"op", "set"}, {"field", {name, at, field}}, {"value", written}};
+            }
+            [[fallthrough]];
+        default: {
+            std::size_t to = position(list.size());
+            move_within(list, at, to);
+            return {{"op", "move"}, {"field", name}, {"at", at}, {"to", to}};
+        }
+    }
+}
+
+// It writes the former names, as the manual tells tools to.
+void order_writers::write_as_tool(replica& in, const std::string& key) {
+    json::object wanted = read_order(in, key).content.as_object();
+    json::object operation;
+    if (std::string list = list_names.at(position(list_names.size()));
+        wanted.contains(list) && random_.chance(0.7)) {
+        operation = draw_list_operation(list, wanted[list].as_array());
+    } else if (wanted.contains("seal") && wanted.size() > 1 && random_.chance(0.3)) {
+        wanted.erase("seal");
+        operation = {{"op", "delete"}, {"field", "seal"}};
+    } else {
+        wanted["name"] = text("r", "name");
+        operation = {{"op", "set"}, {"field", "name"}, {"value", wanted["name"]}};
+    }
+    operation["key"] = key;
+    log_ += "a tool applies " + to_text(operation);
+    apply_json(in, operation);
+    expect_same("what a tool wrote to " + key, read_order(in, key).content, wanted);
+}
+
+void order_writers::write(replica& in, const std::string& key) {
+    if (random_.chance(0.25) && must(in.map(key).exists())) return write_as_tool(in, key);
+    random_.chance(0.5) ? write_struct<1>(in, key) : write_struct<2>(in, key);
+}
+
+} // namespace weft::records

@@ -1,0 +1,7 @@
+#include "tests/records/deeds.cpp"
+#include "tests/records/members.cpp"
+#include "tests/records/model_test.cpp"
+#include "tests/records/moves_test.cpp"
+#include "tests/records/readers.cpp"
+#include "tests/records/rules_test.cpp"
+#include "tests/records/writers.cpp"
