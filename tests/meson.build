@@ -29,8 +29,8 @@ programs = {
   'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_recovery']],
 }
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
-    'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links', 'replica/presence',
-    'replica/primary', 'replica/runtime', 'replica/state']
+    'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
+    'replica/presence', 'replica/primary', 'replica/runtime', 'replica/state']
   programs += {folder: unit['tests' / folder.underscorify()]}
 endforeach
 foreach folder, sources : programs
