@@ -1,5 +1,7 @@
 #include "json/changed_fields.hpp"
 
+#include "replica/state/shown_objects.hpp"
+
 #include <algorithm>
 
 namespace weft {
@@ -14,6 +16,19 @@ bool holds_scalar(const object& there) {
 // Which of the fields are there as they are written, and which have to make room.
 class record_comparison {
 public:
+    // Compares with the map at `path`, if there is one.
+    void compare_at(const state_view& now, std::span<const std::string_view> path,
+                    const untyped_handle& at, std::vector<untyped_field>& fields) {
+        path_.assign(path.begin(), path.end());
+        rules_ = &now.conflicts;
+        if (const object* there = find_shown(now, path, {type_kind::map}))
+            compare(there->as<map_store>(), at, fields);
+    }
+    [[nodiscard]] const std::vector<untyped_handle>& in_the_way() const { return in_the_way_; }
+    [[nodiscard]] std::size_t replaced() const { return replaced_ + in_the_way_.size(); }
+    [[nodiscard]] const std::optional<error>& refused() const { return refused_; }
+
+private:
     void compare(const map_store& there, const untyped_handle& at,
                  std::vector<untyped_field>& fields) {
         std::erase_if(fields, [&](untyped_field& field) {
@@ -23,7 +38,7 @@ public:
             const auto& children = there.children();
             for (auto child = children.lower_bound(child_ref{field.name, before_all_types});
                  child != children.end() && child->key.name() == field.name; ++child) {
-                if (!child->value.live()) continue;
+                if (!is_shown(*child, path_, rules_)) continue;
                 ++live;
                 alone = &child->value;
                 type = child->key.type();
@@ -32,18 +47,16 @@ public:
             return live == 1 && is_same(*alone, type, at, field);
         });
     }
-    [[nodiscard]] const std::vector<untyped_handle>& in_the_way() const { return in_the_way_; }
-    [[nodiscard]] std::size_t replaced() const { return replaced_ + in_the_way_.size(); }
-    [[nodiscard]] const std::optional<error>& refused() const { return refused_; }
 
-private:
     bool is_same(const object& there, type_id type, const untyped_handle& at,
                  untyped_field& field) {
         type_kind kind = type.kind;
         bool set_or_list = kind == type_kind::add_wins_set || kind == type_kind::list;
         if (auto* below = std::get_if<std::vector<untyped_field>>(&field.content)) {
             if (kind == type_kind::map) {
+                path_.push_back(field.name);
                 compare(there.as<map_store>(), at.field(field.name), *below);
+                path_.pop_back();
                 return below->empty();
             }
             if (is_register(kind) || set_or_list) in_the_way_.push_back(at.field(field.name));
@@ -83,6 +96,8 @@ private:
         return false;
     }
 
+    std::vector<std::string_view> path_; // of the map that is compared
+    const conflict_index* rules_ = nullptr;
     std::vector<untyped_handle> in_the_way_;
     std::size_t replaced_ = 0; // others of another kind
     std::optional<error> refused_;
@@ -93,8 +108,7 @@ private:
 result<std::size_t> leave_changes(const untyped_handle& map, std::vector<untyped_field>& fields) {
     record_comparison found;
     auto was_read = map.look([&](const state_view& now, std::span<const std::string_view> path) {
-        const object* there = now.objects.find(path, {type_kind::map});
-        if (there != nullptr && there->live()) found.compare(there->as<map_store>(), map, fields);
+        found.compare_at(now, path, map, fields);
     });
     if (!was_read) return fail(was_read.error());
     if (found.refused()) return fail(*found.refused());

@@ -76,6 +76,7 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"remove", {"members", "at", "count"}},
         {"insert", {"at", "values", "as"}},
         {"move", {"at", "to"}},
+        {"reverse", {}},
         {"convert", {}},
         {"edit", {"items", "changes"}},
         {"put", {"value"}},
@@ -558,6 +559,8 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         done = insert_values(target, operation);
     } else if (what == "move") {
         done = move_in_list(target, operation);
+    } else if (what == "reverse") {
+        done = target.reverse();
     } else if (what == "edit") {
         done = merge_changes(target, operation);
     } else if (what == "convert") {

@@ -3,6 +3,7 @@
 #include "crdt/sequence/object_name.hpp"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 namespace weft {
@@ -108,6 +109,32 @@ result<void> move_element(sequence_target& to, std::uint64_t from, std::uint64_t
     how.inserted[static_cast<std::uint32_t>(position + (position > from ? 1 : 0))] = {moved};
     how.erased = {static_cast<std::uint32_t>(from)};
     return rearrange(to, how);
+}
+
+result<void> reverse_elements(sequence_target& to) {
+    std::vector<value> all = to.content().elements();
+    if (all.size() < 2) return {};
+    rearrangement how; // the last element stays
+    how.inserted[static_cast<std::uint32_t>(all.size())].assign(all.rbegin() + 1, all.rend());
+    how.erased.resize(all.size() - 1);
+    std::iota(how.erased.begin(), how.erased.end(), 0U);
+    return rearrange(to, how);
+}
+
+result<void> keep_if_empty(sequence_target& to, std::string_view object) {
+    const sequence& items = to.items();
+    if (!items.has_moved_objects() || to.has_content(object) ||
+        items.is_shown(item_in_object_name(object)))
+        return {};
+    std::uint32_t place = 0;
+    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+        if (element != nullptr && element->as_object() == object) return false;
+        ++place;
+        return true;
+    });
+    if (place == items.size().points) return {};
+    std::vector<value> fresh{unnamed_object(type_in_object_name(object))};
+    return insert_at_place(to, place, fresh);
 }
 
 } // namespace weft

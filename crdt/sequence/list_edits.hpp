@@ -27,5 +27,9 @@ result<void> rearrange(sequence_target& to, rearrangement& how);
 // Moves the object at `from`, so that it stands at `position` afterwards. invalid_argument for a position
 // behind the end; wrong_type for a plain value.
 result<void> move_element(sequence_target& to, std::uint64_t from, std::uint64_t position);
+// Puts the list in the opposite order. Objects move, and values are written again.
+result<void> reverse_elements(sequence_target& to);
+// If the list hides this object because it has lost its content, a new object takes its place.
+result<void> keep_if_empty(sequence_target& to, std::string_view object);
 
 } // namespace weft

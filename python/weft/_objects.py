@@ -232,14 +232,8 @@ class List(Place, MutableSequence[Any]):
         self._store.atomically(lambda: self.__delitem__(self.read().index(value)))
 
     def reverse(self) -> None:
-        """Puts the elements in the opposite order. Maps, sets and lists are moved; values are written again."""
-        def write() -> None:
-            positions = range(len(self))
-            if not any(type(peek(self._store.handle, self._at(at))) is tuple for at in positions):
-                return MutableSequence.reverse(self)
-            self._store.write(*(operation("move", self._path, at=at, to=0) for at in positions))
-
-        self._store.atomically(write)
+        """Puts the elements in the opposite order. Objects are moved, and plain values are written again."""
+        self._store.write(operation("reverse", self._path))
 
     def move(self, index: int, to: int) -> None:
         """Moves an object, so that it stands at `to` afterwards. It keeps concurrent edits. WrongType for a value."""

@@ -38,11 +38,13 @@ private:
     result<void> copy_named(const map_store& around, const untyped_handle& target) {
         const std::string name = old_path_.back();
         bytes += name.size();
+        const std::vector<std::string> owned(old_path_.begin(), old_path_.end() - 1);
+        const std::vector<std::string_view> above = path_views(owned);
         const auto& all = around.children();
         for (auto at = all.lower_bound(child_ref{name, before_all_types});
              at != all.end() && at->key.name() == name; ++at) {
             type_id type = at->key.type();
-            if (!at->value.live() || type.kind == type_kind::list_objects) continue;
+            if (!is_shown(*at, above, &from_.conflicts)) continue;
             ++parts;
             auto done = is_container(type.kind)        ? copy_map(at->value, target)
                         : type.kind == type_kind::list ? copy_list(around, at->value, target)
@@ -281,7 +283,7 @@ private:
         look(from, [&](const state_view& state) {
             std::string_view path[] = {key};
             is_document = state.objects.creations_of(key) != nullptr;
-            types = state.objects.types_at(path);
+            types = shown_types(state, path);
             object_copier copier(state, to);
             done = copier.copy_key(key, new_key(key));
             parts_ += copier.parts;

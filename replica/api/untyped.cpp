@@ -35,8 +35,8 @@ constexpr std::array summed_kinds = {type_kind::lww_register};
 constexpr std::array bounded_kinds = {type_kind::bounded_counter};
 
 // The type for a write to `path`, whose last part is a child of `above`; null if that is not there.
-result<type_id> choose_in(const map_store* above, path_names path, taking_kinds taking,
-                          type_id otherwise) {
+result<type_id> choose_in(const state_view& now, const map_store* above, path_names path,
+                          taking_kinds taking, type_id otherwise) {
     if (above == nullptr) return otherwise;
     std::optional<type_id> first;
     std::optional<type_id> taker;
@@ -44,7 +44,7 @@ result<type_id> choose_in(const map_store* above, path_names path, taking_kinds 
     const auto& children = above->children();
     for (auto at = children.lower_bound(child_ref{path.back(), before_all_types});
          at != children.end() && at->key.name() == path.back(); ++at) {
-        if (!at->value.live()) continue;
+        if (!is_shown(*at, path.first(path.size() - 1), &now.conflicts)) continue;
         type_id type = at->key.type();
         if (!first) first = type;
         if (std::find(taking.begin(), taking.end(), type.kind) == taking.end()) continue;
@@ -65,24 +65,24 @@ result<type_id> choose_in(const map_store* above, path_names path, taking_kinds 
 
 // The map at `path`, a child of `above`; null if it is not there. Fields of anything else there would make a
 // second object beside it.
-result<const map_store*> map_in(const map_store* above, path_names path,
+result<const map_store*> map_in(const state_view& now, const map_store* above, path_names path,
                                 type_kind kind = type_kind::map) {
-    auto type = choose_in(above, path, {&kind, 1}, {kind});
+    auto type = choose_in(now, above, path, {&kind, 1}, {kind});
     if (!type) return fail(type.error());
     const object* there = above == nullptr ? nullptr : above->find({path.back(), *type});
     return there == nullptr ? nullptr : &there->as<map_store>();
 }
 
 // What the last name of a path lies in; null if that is not there.
-result<const map_store*> map_around(const keyspace& now, path_names path) {
-    const map_store* above = &now.root();
+result<const map_store*> map_around(const state_view& now, path_names path) {
+    const map_store* above = &now.objects.root();
     for (std::size_t depth = 1; depth < path.size() && above != nullptr; ++depth) {
         if (is_object_name(path[depth])) {
             const object* there = above->find({path[depth - 1], {type_kind::list_objects}});
             above = there == nullptr ? nullptr : &there->as<map_store>();
             continue;
         }
-        auto map = map_in(above, path.first(depth), container_of(path[depth]).kind);
+        auto map = map_in(now, above, path.first(depth), container_of(path[depth]).kind);
         if (!map) return map;
         above = *map;
     }
@@ -154,22 +154,33 @@ result<void> write_members(store_access& all, path_names path, type_id type, act
     return {};
 }
 
+// After a remove at or below `path`. A moved object without content counts as deleted, and the positions
+// behind it would shift. So a new object takes the place of the object if it has become empty.
+result<void> keep_emptied_elements(store_access& all, path_names path) {
+    for (std::size_t depth = path.size() - 1; depth > 0; --depth) {
+        if (!is_object_name(path[depth])) continue;
+        return edit_object(all, path.first(depth), {type_kind::list},
+                           [&](sequence_target& to) { return keep_if_empty(to, path[depth]); });
+    }
+    return {};
+}
+
 // Gives each field that asks for no type its own, before the first is written.
-result<void> choose_types(const map_store* above, std::vector<std::string_view>& path,
-                          std::vector<untyped_field>& fields) {
+result<void> choose_types(const state_view& now, const map_store* above,
+                          std::vector<std::string_view>& path, std::vector<untyped_field>& fields) {
     for (untyped_field& field : fields) {
         path.push_back(field.name);
         result<type_id> type = field.type.value_or(type_id{type_kind::map});
         if (auto* below = std::get_if<std::vector<untyped_field>>(&field.content)) {
-            auto map = map_in(above, path);
+            auto map = map_in(now, above, path);
             if (!map) return fail(map.error());
-            if (auto done = choose_types(*map, path, *below); !done) return done;
+            if (auto done = choose_types(now, *map, path, *below); !done) return done;
         } else if (auto* members = std::get_if<std::vector<value>>(&field.content)) {
             if (!field.type)
-                type = choose_in(above, path, set_kinds,
+                type = choose_in(now, above, path, set_kinds,
                                  {type_kind::add_wins_set, common_kind(*members)});
         } else if (!field.type) {
-            type = choose_in(above, path, register_kinds, {type_kind::lww_register});
+            type = choose_in(now, above, path, register_kinds, {type_kind::lww_register});
         }
         if (!type) return fail(type.error());
         field.type = *type;
@@ -232,11 +243,11 @@ result<type_id> untyped_handle::choose(const store_access& from, taking_kinds ta
     path_names path = parts;
     result<type_id> out = type_id{};
     auto was_read = from.read([&](const state_view& now) {
-        auto above = map_around(now.objects, path);
+        auto above = map_around(now, path);
         if (!above) {
             out = fail(above.error());
         } else {
-            out = asked_ ? *asked_ : choose_in(*above, path, taking, otherwise);
+            out = asked_ ? *asked_ : choose_in(now, *above, path, taking, otherwise);
             if (!out)
                 out.error().detail +=
                     ", or name a type to make a second object of that name beside it";
@@ -263,9 +274,9 @@ result<void> untyped_handle::put(std::vector<untyped_field> fields) const {
         path.assign(here.begin(), here.end());
         result<void> chosen;
         auto was_read = all.read([&](const state_view& now) {
-            auto above = map_around(now.objects, here);
-            auto map = above ? map_in(*above, here) : above;
-            chosen = map ? choose_types(*map, path, fields) : fail(map.error());
+            auto above = map_around(now, here);
+            auto map = above ? map_in(now, *above, here) : above;
+            chosen = map ? choose_types(now, *map, path, fields) : fail(map.error());
         });
         if (!was_read) return was_read;
         if (!chosen) return chosen;
@@ -296,7 +307,8 @@ result<void> untyped_handle::change_members(std::span<const value> members, acti
             if (!was_read) return was_read;
             if (!there) return not_found(all, *type);
         }
-        return write_members(all, path, *type, what, members);
+        auto done = write_members(all, path, *type, what, members);
+        return done && what == action::remove_element ? keep_emptied_elements(all, path) : done;
     });
 }
 
@@ -359,6 +371,12 @@ result<void> untyped_handle::move(std::uint64_t from, std::uint64_t to) const {
         auto done = move_element(list, from, to);
         return done ? done : fail(done.error().code, place() + ": " + done.error().detail);
     });
+}
+
+result<void> untyped_handle::reverse() const {
+    auto there = types();
+    if (!there || there->empty()) return there ? result<void>() : fail(there.error());
+    return edit_only(type_kind::list, reverse_elements);
 }
 
 result<void> untyped_handle::mark_as_moved(const std::vector<std::uint32_t>& positions) const {
@@ -586,7 +604,7 @@ result<void> untyped_handle::remove() const {
         for (type_id type : *there) {
             if (auto done = write_one(all, path, type, action::remove); !done) return done;
         }
-        return {};
+        return keep_emptied_elements(all, path);
     });
 }
 

@@ -63,6 +63,8 @@ public:
     result<void> replace(std::uint64_t at, const value& what) const;
     // As list_handle::move.
     result<void> move(std::uint64_t from, std::uint64_t to) const;
+    // Puts a list in the opposite order. Its objects move, and its values are written again.
+    result<void> reverse() const;
     // For copies of a list: makes the objects at these positions, given in order, count as moved. The order
     // stays. Structs leave out a moved object that lacks its key, and must do so in the copy, too.
     result<void> mark_as_moved(const std::vector<std::uint32_t>& positions) const;

@@ -244,6 +244,9 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
         return remove_seen(op.path.front());
+    if (!arbiter_.conflicts().all().empty() && adds_state(op.what)) [[unlikely]] {
+        if (auto removed = remove_ruled_out(op); !removed) return removed;
+    }
     const keyspace& state = history_.objects();
     if (op.in_document && op.path.size() == 1) op.in_document = false;
     // Members that cannot read what the state holds already do not count: see old_members.

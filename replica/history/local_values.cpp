@@ -2,6 +2,7 @@
 #include "base/limits.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
 #include <array>
@@ -40,6 +41,31 @@ result<void> local_changes::prepare(operation& op) {
         op.what == action::write || op.what == action::retract || op.what == action::resolve;
     if (replaces && op.type.kind == type_kind::lww_register && state.may_hold_sums())
         return take_sums(op.path);
+    return {};
+}
+
+// What a rule reads as removed is absent, so a write at or below it must begin anew. Otherwise an increment
+// would add to the hidden value, another type would clash with it, and a new map would inherit its expiry.
+result<void> local_changes::remove_ruled_out(const operation& op) {
+    const conflict_index& conflicts = arbiter_.conflicts();
+    auto first =
+        conflicts.all().lower_bound({{std::string(op.path.front())}, conflict_index::whole_name});
+    if (first == conflicts.all().end() || first->first.path.front() != op.path.front()) return {};
+    history_.apply_pending();
+    for (std::size_t depth = 1; depth <= op.path.size(); ++depth) {
+        auto path = op.path.first(depth);
+        if (is_member_name(path.back())) break; // rules do not apply to sorted sets
+        for (type_id type : history_.objects().types_at(path)) {
+            const object* there = history_.objects().find(path, type);
+            if (there == nullptr ||
+                !is_ruled_out(*there, type, path.first(depth - 1), path.back(), conflicts))
+                continue;
+            operation removal = operation_at(path, type.kind, action::remove);
+            removal.type = type;
+            if (auto done = apply(std::move(removal)); !done) return done;
+            history_.apply_pending();
+        }
+    }
     return {};
 }
 

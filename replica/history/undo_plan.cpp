@@ -74,12 +74,20 @@ private:
         return found == nullptr ? nullptr : &found->unhidden();
     }
 
+    // A move that was concurrent with the list's deletion leaves a list without elements.
+    bool shows_elements_now(const object_times& of) const {
+        return content_of_list(beside(of.around_now, type_kind::list),
+                               beside(of.around_now, type_kind::list_objects), views(), &conflicts_)
+                   .size() > 0;
+    }
+
     // With `only_adds_`: whether some of the old object has to be added.
     bool lacks(type_id type, const object_times& of) {
         if (!is_live(of.then) || type.kind == type_kind::bounded_counter) return false;
         bool merges = type.kind == type_kind::map || type.kind == type_kind::sorted_set ||
                       is_plain_counter(type.kind) || is_set(type.kind);
         if (!is_live(of.now) || merges || is_ruled_out(type, *of.now)) return true;
+        if (type.kind == type_kind::list && !shows_elements_now(of)) return true;
         if (type.kind == type_kind::lww_register && written(of.now).empty()) // only increments
             add_difference(type, read(type, of.then).value_or(0), surviving_sum(of));
         ++out_.kept;
@@ -165,7 +173,7 @@ private:
     // A concurrent write leaves content in an object whose element was deleted. That content stays hidden.
     void each_object_of_list(const object_times& of) {
         const object* list_now = beside(of.around_now, type_kind::list);
-        if (only_adds_ && is_live(list_now)) return; // a list that is there stays as it is
+        if (only_adds_ && shows_elements_now(of)) return; // such a list stays as it is
         const auto listed_then = objects_named_by(beside(of.around_then, type_kind::list));
         const auto listed_now = objects_named_by(list_now);
         const bool list_comes_back = comes_back_;
@@ -188,7 +196,10 @@ private:
 
     // A conflict returns as the one value that readers saw.
     void write_register(type_id type, const object_times& of) {
-        if (is_live(of.now)) {
+        // The remove that is taken back may have won against a write that came here later.
+        bool is_still_removed =
+            is_live(of.now) && is_ruled_out(type, *of.now) && !read(type, of.begun);
+        if (is_live(of.now) && !is_still_removed) {
             if (of.then->data() == of.now->data()) return;
             bool settled = of.now->writes()->size() == 1;
             if (settled && read(type, of.then) == read(type, of.now)) return;
@@ -199,7 +210,7 @@ private:
         }
         if (auto content = read(type, of.then)) {
             add(type, action::write, std::move(*content));
-        } else if (is_live(of.now)) {
+        } else if (is_live(of.now) && !is_still_removed) {
             add(type, action::remove);
         }
     }

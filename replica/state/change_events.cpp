@@ -83,7 +83,7 @@ value value_at(const state_view& state, const object_change& o) {
     for (const std::string& field : o.fields) parts.at(size++) = field;
     std::span path(parts.data(), size);
     const object* there = find_shown(state, path, o.type);
-    if (there == nullptr) return value::absent();
+    if (there == nullptr || !is_in_shown_elements(state, path)) return value::absent();
     switch (o.type.kind) {
         case type_kind::lww_register:
         case type_kind::mv_register:

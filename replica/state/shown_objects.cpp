@@ -1,5 +1,6 @@
 #include "replica/state/shown_objects.hpp"
 
+#include "crdt/sequence/object_name.hpp"
 #include "replica/state/object_content.hpp"
 
 #include <algorithm>
@@ -97,6 +98,25 @@ list_content content_of_list(const state_view& now, std::span<const std::string_
     const object* list = now.objects.find(path, {type_kind::list});
     if (!sequence_items_in(list).has_moved_objects()) return sequence_items_in(list);
     return content_of_list(*now.objects.around(path), *list, path, &now.conflicts);
+}
+
+bool is_in_shown_elements(const state_view& now, std::span<const std::string_view> path) {
+    for (std::size_t depth = 1; depth < path.size(); ++depth) {
+        std::string_view name = path[depth];
+        if (!is_object_name(name)) continue;
+        const sequence& items =
+            sequence_items_in(now.objects.find(path.first(depth), {type_kind::list}));
+        bool is_shown = items.is_shown(item_in_object_name(name));
+        if (!is_shown && items.has_moved_objects()) {
+            content_of_list(now, path.first(depth))
+                .for_each(0, [&](item_id, std::string_view, const value* element) {
+                    is_shown = element != nullptr && element->as_object() == name;
+                    return !is_shown;
+                });
+        }
+        if (!is_shown) return false;
+    }
+    return true;
 }
 
 } // namespace weft

@@ -65,5 +65,9 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
 // The same for a list of a state. It has no elements if it is not there.
 [[nodiscard]] list_content content_of_list(const state_view& now,
                                            std::span<const std::string_view> path);
+// Whether each list on a path shows the object that the path leads through. A concurrent write into a deleted
+// element is stored, and nobody reads it.
+[[nodiscard]] bool is_in_shown_elements(const state_view& now,
+                                        std::span<const std::string_view> path);
 
 } // namespace weft

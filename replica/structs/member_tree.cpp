@@ -119,7 +119,6 @@ private:
         read([&](const stored_fields& now) {
             out.name = now.name_in_use(member.name, member.former);
             const auto* there = now.find(out.name, usual_type(member));
-            if (there == nullptr && member.what == form::value) there = now.find_stored(out.name);
             if (there == nullptr) return;
             out.type = there->key.type();
             if (member.what != form::value && !is_register(out.type->kind)) return;

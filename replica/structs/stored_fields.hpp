@@ -48,8 +48,6 @@ public:
     using entry = map_store::children_type::entry;
     // The field of that name; of several types, preferably that one. Null if there is none.
     [[nodiscard]] const entry* find(std::string_view name, type_id preferred = {}) const;
-    // The same, but also a field that the rules read as removed. A write must keep its type.
-    [[nodiscard]] const entry* find_stored(std::string_view name, type_id preferred = {}) const;
     // The first of these names that has a field, or else the oldest.
     [[nodiscard]] std::string_view name_in_use(std::string_view name, former_fields former) const;
     // The names of all fields, in order.
@@ -80,6 +78,8 @@ private:
     [[nodiscard]] stored_fields below(std::string_view name, const object* map) const;
     [[nodiscard]] const object* of_kind(std::string_view name, type_kind kind) const;
     [[nodiscard]] const value* content_of(const entry& field, value& made) const;
+    // As `find`, but also a field that the rules read as removed.
+    [[nodiscard]] const entry* find_stored(std::string_view name, type_id preferred = {}) const;
     [[nodiscard]] bool is_shown(const entry& field) const;
     [[nodiscard]] bool is_decided(const entry& field) const;
     [[nodiscard]] const entry* newest_of(std::string_view name, former_fields former) const;

@@ -20,6 +20,13 @@ void add_content(json::object& listed, json::object& change) {
     }
 }
 
+// Whether the entry's line has a whole object, to which or in which later changes may have deltas.
+bool may_hold_deltas(const object_change& one) {
+    if (is_sequence(one.type.kind))
+        return !one.shown && (one.what == "insert" || one.what == "erase");
+    return one.type.kind == type_kind::map && reads_whole(one);
+}
+
 } // namespace
 
 result<std::shared_ptr<change_feed>> change_feed::open(replica& node, std::string prefix,
@@ -111,29 +118,63 @@ std::string change_feed::position_line() const {
     return positions_ ? line({{"position", position_text(position_.seen)}}) : std::string();
 }
 
+void change_feed::note_read(const object_change& of) const {
+    std::vector<std::string> path{of.key};
+    path.insert(path.end(), of.fields.begin(), of.fields.end());
+    read_ahead_.insert(std::move(path));
+    if (auto here = node_.position()) read_upto_ = std::move(here->seen);
+}
+
+bool change_feed::was_read(const object_change& of) const {
+    if (read_ahead_.empty()) return false;
+    std::vector<std::string> path{of.key};
+    for (const std::string& field : of.fields) {
+        if (read_ahead_.contains(path)) return true;
+        path.push_back(field);
+    }
+    return read_ahead_.contains(path);
+}
+
+bool change_feed::has_own_lines(const change_event& what) const {
+    return what.first.counter == 0 ||
+           std::ranges::any_of(what.objects, [this](const object_change& one) {
+               return may_hold_deltas(one) || (one.shown && was_read(one));
+           });
+}
+
+// An event carries only one current value. Where an object has several, they are read from the state here.
+json::object change_feed::read_whole(const object_change& of) const {
+    std::vector<std::string_view> path{of.key};
+    path.insert(path.end(), of.fields.begin(), of.fields.end());
+    json::object out;
+    auto read = node_.read([&](const state_view& state) {
+        const object* there = state.objects.find(path, of.type);
+        if (there == nullptr || !is_in_shown_elements(state, path)) return;
+        const map_store& around = *state.objects.around(path);
+        if (text_bytes(around, {path.back(), of.type}, limits::http_answer_bytes_max) >
+            limits::http_answer_bytes_max) {
+            out = json_of(too_large(of.key, of.type, *there));
+        } else if (auto whole = json_of(around, *there, of.type, path, state.conflicts)) {
+            out["now"] = std::move(*whole);
+            if (auto names = object_names(around, *there, of.type, path, state.conflicts))
+                out["objects"] = std::move(*names);
+        }
+    });
+    if (of.shown || may_hold_deltas(of)) note_read(of);
+    return read ? out : json_of(read.error());
+}
+
 std::string change_feed::lines(const change_event& what, std::size_t& at) const {
     if (what.first.counter > 0) {
-        // An event carries only one current value. Where an object has several, they are read from the state
-        // here.
-        return watch_lines(what, at, [this](const object_change& one) {
-            std::vector<std::string_view> path{one.key};
-            path.insert(path.end(), one.fields.begin(), one.fields.end());
-            json::object out;
-            auto read = node_.read([&](const state_view& state) {
-                const object* there = state.objects.find(path, one.type);
-                if (there == nullptr) return;
-                const map_store& around = *state.objects.around(path);
-                if (text_bytes(around, {path.back(), one.type}, limits::http_answer_bytes_max) >
-                    limits::http_answer_bytes_max) {
-                    out = json_of(too_large(one.key, one.type, *there));
-                } else if (auto whole = json_of(around, *there, one.type, path, state.conflicts)) {
-                    out["now"] = std::move(*whole);
-                    if (auto names = object_names(around, *there, one.type, path, state.conflicts))
-                        out["objects"] = std::move(*names);
-                }
-            });
-            return read ? out : json_of(read.error());
-        });
+        if (at == 0) {
+            if (!read_upto_.covers({what.first.replica, what.end - 1})) read_ahead_.clear();
+            for (const object_change& one : what.objects) { // its `now` is a whole text
+                if (one.type.kind == type_kind::text && may_hold_deltas(one)) note_read(one);
+            }
+        }
+        return watch_lines(
+            what, at, [this](const object_change& one) { return read_whole(one); },
+            [this](const object_change& one) { return was_read(one); });
     }
     std::string out;
     while (at < what.objects.size() && out.size() < limits::watch_slice_bytes)
@@ -153,6 +194,7 @@ std::string change_feed::state_lines(const object_change& of, const change_event
         const object* there = state.objects.find(path, of.type);
         if (there != nullptr) listed = list_object(state, of.key, of.type, *there);
     });
+    note_read(of);
     json::object change{{"what", "state"}};
     if (read && listed) {
         change["type"] = listed->at("type");

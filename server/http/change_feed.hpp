@@ -1,9 +1,12 @@
 #pragma once
 #include "replica/api/replica.hpp"
 
+#include <boost/json/object.hpp>
+
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +47,8 @@ public:
     // The lines of a change, from its object `at` on; advances `at`. Stops once there are
     // limits::watch_slice_bytes.
     [[nodiscard]] std::string lines(const change_event& what, std::size_t& at) const;
+    // Whether the lines of a change may differ from those of other feeds, so that they cannot be shared.
+    [[nodiscard]] bool has_own_lines(const change_event& what) const;
     void mark_sent(const change_event& what);
 
     // {"position":…}, if the watcher wants it.
@@ -53,6 +58,9 @@ private:
     change_feed(replica& node, std::string prefix, bool positions)
         : node_(node), prefix_(std::move(prefix)), positions_(positions) {}
     [[nodiscard]] std::string state_lines(const object_change& of, const change_event& what) const;
+    [[nodiscard]] boost::json::object read_whole(const object_change& of) const;
+    void note_read(const object_change& of) const;
+    [[nodiscard]] bool was_read(const object_change& of) const;
 
     replica& node_;
     std::string prefix_;
@@ -62,6 +70,10 @@ private:
     std::optional<std::string> state_after_; // set while the state is read: the last key sent
     std::optional<version_vector> until_;    // the watcher has caught up once it has seen this
     bool waits_ = false;
+    // A whole object is read when its line is made, so it may hold later changes, up to `read_upto_`. A delta
+    // of such a change would count twice. These are the paths that were read.
+    mutable std::set<std::vector<std::string>> read_ahead_;
+    mutable version_vector read_upto_;
 };
 
 } // namespace weft

@@ -289,8 +289,6 @@ json::object json_of(const replica_status& status) {
     };
 }
 
-namespace {
-
 // Whether what is read there is more than one value: siblings, or what is left of a map or set.
 bool reads_whole(const object_change& one) {
     bool holds_many = is_container(one.type.kind) || is_set(one.type.kind);
@@ -300,10 +298,9 @@ bool reads_whole(const object_change& one) {
            old_edit;
 }
 
-} // namespace
-
 std::string watch_lines(const change_event& change, std::size_t& at,
-                        const std::function<json::object(const object_change&)>& whole) {
+                        const std::function<json::object(const object_change&)>& whole,
+                        const std::function<bool(const object_change&)>& is_known) {
     std::string out;
     auto top = [](const object_change& o) {
         if (o.fields.empty()) return o.type;
@@ -318,7 +315,9 @@ std::string watch_lines(const change_event& change, std::size_t& at,
             const object_change& one = change.objects[at++];
             line_bytes += sizeof one + one.argument.content_bytes();
             json::object entry = json_of(one);
-            if (reads_whole(one)) {
+            if (reads_whole(one) ||
+                (one.shown && !one.shown->empty() && is_known && is_known(one))) {
+                entry.erase("delta");
                 entry.erase("now");
                 for (auto& [name, content] : whole(one)) entry[name] = std::move(content);
             }

@@ -61,7 +61,8 @@ public:
     // The change as lines, from its object `at` on; moves `at`. Lines of a small change are made once, for
     // all watchers. The watchers' thread only.
     [[nodiscard]] std::string lines(const change_feed& feed, std::size_t& at) const {
-        if (memory_bytes() > limits::watch_slice_bytes) return feed.lines(what, at);
+        if (memory_bytes() > limits::watch_slice_bytes || feed.has_own_lines(what))
+            return feed.lines(what, at);
         if (text_.empty()) {
             for (std::size_t from = 0; from < what.objects.size();) text_ += feed.lines(what, from);
             *counted_->bytes += text_.size();

@@ -8,6 +8,7 @@ import threading
 from urllib.parse import quote
 
 from program import DATA, DONE, USAGE, WEFT, Case, Node, clean_environment, eventually, main, run
+from redis_wire import Door
 
 RULES = """
 region = "eu"
@@ -289,6 +290,9 @@ class Settling(Pair):
         self.assertNotIn("gone:1", self.a.do("export"))
         self.assertEqual(self.a.do("sql", "--csv", "select key from gone").split(), ["key", "gone:2"])
         self.refused(self.a.weft("delete", "gone:1"), DATA, "not_found")
+        redis = Door(self, "rome", "--config", self.config, "--peer", self.a.url, "--redis-area", "")
+        self.converged(self.a, redis)
+        self.assertEqual([redis("keys", "*"), redis("dbsize"), redis("hgetall", "gone:1")], [[b"gone:2"], 1, []])
 
     def test_over_http(self):
         self.write("k")

@@ -213,3 +213,14 @@ def test_a_moved_object_keeps_concurrent_edits_and_stands_once(r, other):
     rows.append(7)
     pytest.raises(IndexError, rows.move, 0, 3)
     pytest.raises(weft.WrongType, rows.move, 2, 0).match("register")
+
+
+def test_a_watch_gives_no_delta_that_a_whole_list_holds_already(r):
+    r.apply({"op": "insert", "key": "l", "as": "text", "values": ["a", "b"]})
+    with r.watch("l") as changes:
+        r.apply({"op": "move", "key": "l", "at": 1, "to": 0},
+                {"op": "insert", "key": "l", "field": [0], "values": ["?"]})
+        *_, whole, inner = next(changes).changes
+        assert (whole["now"], inner["now"], "delta" in inner) == (["b?", "a"], "b?", False)
+        r.apply({"op": "insert", "key": "l", "field": [0], "values": ["!"]})
+        assert next(changes).changes[0]["delta"] == [{"retain": 2}, {"insert": "!"}]

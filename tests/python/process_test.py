@@ -69,7 +69,8 @@ def test_only_a_write_that_waits_lets_other_threads_run():
 @pytest.mark.parametrize("wait", [
     "next(r.watch())", "new.wait('majority', None)", "new.wait_until_synced(None)",
     "r.sql('with recursive c(n) as (select 1 union all select n + 1 from c) select max(n) from c')",
-    "r.transact(lambda t: (t.update(lost=1), time.sleep(1000)))"])
+    # Python misses a signal that comes just before a sleep begins, until that sleep ends.
+    "r.transact(lambda t: (t.update(lost=1), [time.sleep(0.01) for _ in itertools.count()]))"])
 def test_ctrl_c_ends_a_wait(wait):
     assert run(f"""
         signal.signal(signal.SIGINT, signal.default_int_handler)

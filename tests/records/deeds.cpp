@@ -43,6 +43,7 @@ std::set<std::string> reordered(const std::vector<std::string>& before,
 void add_fields(flat_order& to, const std::string& above, const json::object& fields) {
     for (const auto& [name, one] : fields) {
         std::string path = above + std::string(name);
+        if (is_new_name(name)) to.renamed.insert(above);
         if (is_new_name(name) || std::ranges::count(list_names, path) > 0) continue;
         if (name == "visits" || name == "count") {
             to.counters[path] = one.as_int64();
@@ -133,7 +134,7 @@ void record_deeds::check_element(const std::string& path, const flat_order& merg
     bool has_content =
         std::ranges::any_of(merged.values,
                             [&](const auto& one) { return one.first.starts_with(path + '/'); }) ||
-        merged.counters.contains(path + "/count");
+        merged.counters.contains(path + "/count") || merged.renamed.contains(path + '/');
     if (!any([&](const member_deeds& one) { return one.removed.contains(path); })) {
         bool is_known = base_.values.contains(path) ||
                         any([&](const member_deeds& one) { return one.last.contains(path); });

@@ -14,6 +14,7 @@ struct flat_order {
     bool is_there = false;
     std::map<std::string, json::value> values;
     std::map<std::string, std::int64_t> counters;
+    std::set<std::string> renamed; // the maps that hold a new name, each with a slash at its end
     std::map<std::string, std::vector<std::string>> lists; // the paths of the elements, in order
 };
 

@@ -1,4 +1,5 @@
 #pragma once
+#include "recovery/archive/revert.hpp"
 #include "tests/records/writers.hpp"
 #include "tests/sim/story.hpp"
 
@@ -25,6 +26,12 @@ struct two_members : sim::story {
     void later() {
         cut("a", "b");
         run_ms(10);
+    }
+    revert_report go_back(const revert_request& request) {
+        std::optional<result<revert_report>> answer;
+        revert(*a, request, [&](result<revert_report> done) { answer = std::move(done); });
+        wait_until([&] { return answer.has_value(); });
+        return must(*answer);
     }
     // A key as JSON; "null" if it is absent.
     static std::string shown_at(sim::host& member, std::string_view key);

@@ -247,6 +247,7 @@ private:
     void copy() {
         settle_conflicts();
         const json::object source = read_everywhere();
+        if (must(office().keys(table_ + ':')).empty()) return;
         const std::string number = std::to_string(++copies_);
         const std::array<const char*, 5> kinds{"export and import", "area move", "revert",
                                                "revert of a deletion", "restore"};

@@ -1,5 +1,4 @@
 // Objects that move in lists.
-#include "recovery/archive/revert.hpp"
 #include "tests/records/members.hpp"
 
 namespace weft::records {
@@ -21,12 +20,6 @@ struct list_of_three : two_members {
         for (std::size_t at = 0; at < must(there.size()); ++at)
             out += std::to_string(must(must(there.object_at(at)).map().counter("n").read()));
         return out;
-    }
-    revert_report go_back(const revert_request& request) {
-        std::optional<result<revert_report>> answer;
-        revert(*a, request, [&](result<revert_report> done) { answer = std::move(done); });
-        wait_until([&] { return answer.has_value(); });
-        return must(*answer);
     }
 };
 
@@ -122,6 +115,42 @@ BOOST_AUTO_TEST_CASE(a_deleted_list_comes_back_with_its_objects) {
         go_back({.keys = {"l"}, .to = {moment}, .deleted = deleted});
         BOOST_TEST(counts() == "023");
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_deleted_list_comes_back_although_a_concurrent_move_has_kept_it) {
+    std::string moment = to_string(a->freeze()->applied());
+    must(a->remove("l"));
+    must(there.move(0, 2));
+    BOOST_TEST(counts() == "");
+    go_back({.keys = {"l"}, .to = {moment}, .deleted = true});
+    BOOST_TEST(counts() == "123");
+}
+
+BOOST_AUTO_TEST_CASE(a_tool_that_empties_a_moved_object_does_not_shift_the_others) {
+    must(here.move(0, 1));
+    apply_json(*a, {{"op", "delete"}, {"key", "l"}, {"field", {1, "n"}}});
+    apply_json(*a, {{"op", "incr"}, {"key", "l"}, {"field", {1, "n"}}, {"by", 7}});
+    BOOST_TEST(counts() == "273");
+}
+
+BOOST_AUTO_TEST_CASE(a_reversed_list_keeps_its_objects_and_its_values) {
+    must(here.insert(1, "plain"));
+    must(must(there.object_at(0)).map().counter("n").increment(4));
+    must(a->untyped("l").reverse());
+    sync();
+    BOOST_TEST(shown_at(b, "l") == R"([{"n":3},{"n":2},"plain",{"n":5}])");
+}
+
+BOOST_AUTO_TEST_CASE(a_watch_reports_no_value_for_a_write_into_a_deleted_element) {
+    std::vector<bool> absent;
+    auto watch = must(a->subscribe_key("l", [&](const change_event& event) {
+        if (!event.local) absent.push_back(event.objects[0].now.is_absent());
+    }));
+    must(here.erase(0));
+    for (std::uint64_t at : {0U, 1U}) must(must(there.object_at(at)).map().put("x", 1));
+    sync();
+    BOOST_TEST((absent == std::vector{true, false}));
+    a->unsubscribe(watch);
 }
 
 BOOST_AUTO_TEST_CASE(a_long_list_comes_back_although_a_revert_takes_several_changes) {

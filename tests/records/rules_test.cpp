@@ -1,4 +1,5 @@
 // Records under conflict rules.
+#include "replica/api/area_move.hpp"
 #include "tests/records/members.hpp"
 
 namespace weft::records {
@@ -16,7 +17,50 @@ void rename_concurrently(two_members& all) {
     all.sync();
 }
 
+// The remove of the map "k" has won against a write of its field "n".
+struct removed_by_rule : two_members {
+    dot removal;
+    removed_by_rule() : two_members({{.how = by("priority(a)"), .keeps_removes = true}}) {
+        must(a->map("k").put("n", 1));
+        must(a->map("k").expire_after(std::chrono::hours(1)));
+        sync();
+        must(b->map("k").put("n", 3));
+        removal = must(a->transact([](transaction& t) { return t.remove("k"); })).id();
+        sync();
+        BOOST_REQUIRE(shown_at(a, "k") == "null");
+    }
+};
+
 BOOST_AUTO_TEST_SUITE(ruled_records)
+
+BOOST_FIXTURE_TEST_CASE(an_increment_of_what_a_rule_has_removed_counts_from_zero, removed_by_rule) {
+    must(b->map("k").lww_register<int>("n").increment(5));
+    sync();
+    BOOST_TEST(shown_at(a, "k") == R"({"n":5})");
+    BOOST_TEST(!must(a->map("k").expires_at()));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_key_that_a_rule_has_removed_takes_another_type, removed_by_rule) {
+    BOOST_TEST(
+        (a->untyped("k").expire_after(std::chrono::hours(1)).error().code == errc::not_found));
+    must(a->untyped("k").set(7));
+    sync();
+    BOOST_TEST(shown_at(b, "k") == "7");
+    BOOST_TEST(must(b->conflicts("", true)).empty());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_key_that_a_rule_has_removed_becomes_a_document_and_moves,
+                        removed_by_rule) {
+    must(a->remove_wins_map("k").put({{"x", 1}}));
+    sync();
+    BOOST_TEST(must(move_to_area(*a, {.prefix = "", .to = "site"})).keys == 1U);
+    BOOST_TEST(must(a->area("site").map("k").names()) == std::vector<std::string>{"x"});
+}
+
+BOOST_FIXTURE_TEST_CASE(a_remove_that_has_won_can_be_undone, removed_by_rule) {
+    go_back({.change = to_string(removal)});
+    BOOST_TEST(shown_at(a, "k") == R"({"n":1})");
+}
 
 BOOST_AUTO_TEST_CASE(all_versions_read_what_the_rule_chose) {
     two_members all({{.how = by("priority(a)")}});
