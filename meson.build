@@ -145,6 +145,21 @@ if with_servers
   subdir('server')
   weft_server = declare_dependency(link_with: server_static, dependencies: weft)
 endif
+
+# Programs allocate with mimalloc, where it is installed: what one thread frees, others use again, and what nobody
+# uses goes back to the system.
+mimalloc = declare_dependency()
+allocator = meson.get_compiler('cpp').find_library('mimalloc', has_headers: 'mimalloc.h', required: false)
+with_mimalloc = allocator.found() and get_option('b_sanitize') == 'none'
+if with_mimalloc
+  mimalloc = declare_dependency(dependencies: allocator,
+    sources: host_machine.system() == 'linux' ? files('node/large_pages.cpp') : [])
+endif
+# The tests start thousands of commands. With sanitizers each takes a fourth less if its addresses are fixed.
+quick_start = get_option('b_sanitize') == 'none' ? [] : ['-no-pie']
+# Of an inline function the linker keeps the first copy. Where programs are compiled without optimization, the
+# library's objects come before theirs; otherwise the simulator takes nearly twice as long.
+optimized_first = for_dev_test ? weft_static.extract_all_objects(recursive: false) : []
 if wheel
   subdir('node')
   subdir('c_api')
@@ -223,20 +238,6 @@ if not with_program
   subdir_done()
 endif
 
-# Programs allocate with mimalloc, where it is installed: what one thread frees, others use again, and what nobody
-# uses goes back to the system.
-mimalloc = declare_dependency()
-allocator = meson.get_compiler('cpp').find_library('mimalloc', has_headers: 'mimalloc.h', required: false)
-with_mimalloc = allocator.found() and get_option('b_sanitize') == 'none'
-if with_mimalloc
-  mimalloc = declare_dependency(dependencies: allocator,
-    sources: host_machine.system() == 'linux' ? files('node/large_pages.cpp') : [])
-endif
-# The tests start thousands of commands. With sanitizers each takes a fourth less if its addresses are fixed.
-quick_start = get_option('b_sanitize') == 'none' ? [] : ['-no-pie']
-# Of an inline function the linker keeps the first copy. Where programs are compiled without optimization, the
-# library's objects come before theirs; otherwise the simulator takes nearly twice as long.
-optimized_first = for_dev_test ? weft_static.extract_all_objects(recursive: false) : []
 subdir('node')
 subdir('c_api')
 if get_option('tests')

@@ -11,7 +11,8 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
-from typing import Any
+from dataclasses import dataclass
+from typing import Annotated, Any
 
 import weft
 
@@ -31,6 +32,30 @@ def rate(work: Callable[[Any], object], inputs: Sequence[Any]) -> float:
     return len(inputs) / (time.perf_counter() - begun)
 
 
+@dataclass
+class Line:
+    product: str
+    quantity: Annotated[int, weft.Counter]
+
+
+@dataclass
+class Order:
+    customer: str
+    lines: list[Line]
+
+
+def of_records(r: weft.Replica) -> Rates:
+    def sell(order: Order) -> None:
+        order.lines[3].quantity += 1
+
+    orders, keys = r.documents(Order, "order:"), [f"order:{number}" for number in range(1000)]
+    order = Order("Ada", [Line(f"product {number}", 1) for number in range(10)])
+    yield "records of ten rows, put", rate(lambda key: orders.update({key: order}), keys)
+    yield "such records, read", rate(lambda key: orders[key], keys * 3)
+    yield "such records, one field edited", rate(lambda key: orders.edit(key, customer="Grace"), keys)
+    yield "such records, one row edited", rate(lambda key: orders.edit(key, sell), keys)
+
+
 def of_weft(place: str) -> Rates:
     def put(item: tuple[str, bytes]) -> None:
         r[item[0]] = item[1]
@@ -48,6 +73,7 @@ def of_weft(place: str) -> Rates:
         text, counter, done = r.text("text"), r.counter("counter"), threading.Event()
         yield "letters typed", rate(lambda at: text.insert(at, "x"), TYPED)
         assert len(text) == len(TYPED)
+        yield from of_records(r)
         threading.Thread(target=spin).start()
         yield "increments beside a busy thread", rate(counter.increment, [1] * 100_000)
         done.set()

@@ -107,6 +107,11 @@ void write_list::add(kind what, weft_names path, const weft_value& content, std:
     writes_.push_back(std::move(one));
 }
 
+void write_list::add(weft_names path, record_write record) {
+    add(kind::record, path, weft_null(), records_.size());
+    records_.push_back(std::move(record));
+}
+
 write_list write_list::take() {
     write_list out = std::exchange(*this, {});
     writes_.reserve(std::min<std::size_t>(out.writes_.size(), 1'000));
@@ -143,6 +148,11 @@ void write_list::apply_to(transaction& change) const {
             if (!next_type) misuse("no type '" + std::string(data) + "'; see docs/types.md");
         } else if (one.what == kind::kept) {
             kept.insert(std::move(content));
+        } else if (one.what == kind::record) {
+            const transaction::blind_reads of_types(*to);
+            place_below place = place_of(*to, path);
+            if (place.is_value) throw json_value_refusal(std::span(path).first(path.size() - 1));
+            records_.at(one.at).apply(place.at);
         } else if (one.what == kind::retain) {
             retain(*to, path, std::exchange(kept, {}), type);
         } else if (!apply_typed(one, path, content, *to)) {
@@ -249,6 +259,14 @@ extern "C" weft_code weft_remove(weft_batch* batch, weft_names path, weft_value 
 }
 extern "C" weft_code weft_delete(weft_batch* batch, weft_names path) {
     return add_write(batch, write_kind::erase, path, weft_null());
+}
+extern "C" weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* shape,
+                                const weft_value* as_read, const weft_value* edited,
+                                weft_names named, uint32_t flags) {
+    return add_to(batch, [&](write_list& writes) {
+        const char* key = path == nullptr || *path == nullptr ? "" : *path;
+        writes.add(path, record_write(key, shape, as_read, edited, named, flags));
+    });
 }
 extern "C" weft_code weft_ops(weft_batch* batch, const char* json) {
     return add_write(batch, write_kind::json, nullptr, weft_text(json));

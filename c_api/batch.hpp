@@ -1,5 +1,6 @@
 #pragma once
 #include "c_api/handles.hpp"
+#include "c_api/records.hpp"
 #include "include/weft/weft.h"
 #include "json/writer.hpp"
 
@@ -24,11 +25,13 @@ public:
         edit,
         remove,
         erase,
-        json
+        json,
+        record
     };
 
     void add(kind what, weft_names path, const weft_value& content, std::uint64_t at = 0,
              std::uint64_t count = 0);
+    void add(weft_names path, record_write record);
     // The areas that the writes name.
     [[nodiscard]] const std::vector<std::string>& areas() const { return areas_; }
     void apply_to(transaction& change) const;
@@ -54,6 +57,7 @@ private:
     std::vector<write> writes_;
     std::string bytes_; // each name ends with a 0
     std::vector<std::string> areas_;
+    std::vector<record_write> records_; // `at` of a write is its place here
 };
 
 struct batch_handle final : owned {

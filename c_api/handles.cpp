@@ -49,7 +49,7 @@ std::shared_ptr<owned> find_owned(const void* handle, const std::type_info& type
                (handle == nullptr  ? " is null"
                 : there == nullptr ? " was freed, or is none of weft's"
                                    : " is of another kind"));
-    if (there->home.left())
+    if (there->home.left() && !there->is_plain_data())
         throw error{errc::closed, std::string("this ") + noun +
                                       " belongs to the process before fork(): make a new one"};
     return found->second;

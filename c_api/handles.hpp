@@ -13,6 +13,8 @@ class owned {
 public:
     virtual ~owned() = default;
     virtual void on_free() {}
+    // Whether it has no threads, locks or descriptors, so that a forked child may use it.
+    [[nodiscard]] virtual bool is_plain_data() const { return false; }
 
     const home_process home;
 };

@@ -1,10 +1,15 @@
 // Events wait here until the application takes them.
+#include "c_api/queues.hpp"
+
+#include "base/one_line.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/limits.hpp"
 #include "c_api/replicas.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
+#include "node/event_log.hpp"
 
+#include <atomic>
 #include <deque>
 #include <fcntl.h>
 #include <sstream>
@@ -38,14 +43,16 @@ public:
     }
 
     [[nodiscard]] int descriptor() const { return pipe_[0]; }
-    void put(queued_event one) {
+    // False if the queue has ended.
+    bool put(queued_event one) {
         std::lock_guard hold(mutex_);
         if (!end_ && bytes_ > limits::c_queue_bytes_max)
             end_ = {errc::over_budget, "events came faster than they were taken, and later ones "
                                        "are missing: watch anew, and then read the state"};
-        if (end_) return;
+        if (end_) return false;
         bytes_ += bytes_of(events_.emplace_back(std::move(one)));
         signal();
+        return true;
     }
     void put_first(const std::vector<std::string>& lines) {
         std::lock_guard hold(mutex_);
@@ -127,7 +134,39 @@ struct queue_handle final : owned {
     std::weak_ptr<change_feed> feed;
 };
 
+// The queue of weft_log. Never destroyed: a program may exit with open replicas.
+struct log_target {
+    std::weak_ptr<event_queue> events;
+    home_process home;
+    const log_target* earlier; // another thread may still read it
+};
+std::atomic<log_target*> newest_log_target = nullptr;
+
 } // namespace
+
+std::function<bool(const log_event&)> queue_of_log(std::string directory) {
+    const log_target* target = newest_log_target;
+    if (target == nullptr || target->home.left()) return {};
+    return [events = target->events,
+            directory = is_utf8(directory) ? std::move(directory)
+                                           : one_line(directory)](const log_event& event) {
+        auto to = events.lock();
+        return to && to->put(boost::json::serialize(boost::json::object{
+                         {"level", to_string(event.level)},
+                         {"event", event.what},
+                         {"text", is_utf8(event.text) ? event.text : one_line(event.text)},
+                         {"directory", directory}}));
+    };
+}
+
+extern "C" weft_code weft_log(weft_queue** out) {
+    return guarded([&] {
+        given(out, "out");
+        auto queue = std::make_shared<queue_handle>();
+        newest_log_target = new log_target{queue->events, {}, newest_log_target};
+        *out = static_cast<weft_queue*>(hand_out(queue));
+    });
+}
 
 extern "C" weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out) {
     return guarded([&] {

@@ -1,4 +1,6 @@
 // Reads of a path.
+#include "c_api/reads.hpp"
+
 #include "c_api/calls.hpp"
 #include "c_api/objects.hpp"
 #include "c_api/replicas.hpp"
@@ -54,14 +56,20 @@ weft_value typed(value_tree& tree, const boost::json::value& shown, const listed
     return named(tree, tree.array(shown.get_array(), element), of.type);
 }
 
+std::optional<weft_value> typed_content(value_tree& tree, const listed_object& of,
+                                        std::span<const std::string_view> at,
+                                        const conflict_index& rules) {
+    std::vector<std::string_view> path(at.begin(), at.end());
+    auto shown = json_of(*of.around, *of.there, of.type, path, rules);
+    if (!shown) return std::nullopt;
+    return typed(tree, *shown, of, path, rules);
+}
+
 std::optional<weft_value> content_of(value_tree& tree, const found_object& of, bool with_items) {
     bool is_map = std::holds_alternative<map_store>(of.there.data());
     if (!with_items && (is_map || is_set(of.type.kind) || of.type.kind == type_kind::list))
         return named(tree, tree.text({}, is_map ? WEFT_OBJECT : WEFT_ARRAY), of.type);
-    std::vector<std::string_view> path(of.path.begin(), of.path.end());
-    auto shown = json_of(of.around, of.there, of.type, path, of.now.conflicts);
-    if (!shown) return std::nullopt;
-    return typed(tree, *shown, {&of.around, &of.there, of.type}, path, of.now.conflicts);
+    return typed_content(tree, {&of.around, &of.there, of.type}, of.path, of.now.conflicts);
 }
 
 [[noreturn]] void refuse_early(const std::string& what) {
@@ -157,6 +165,13 @@ private:
 };
 
 } // namespace
+
+std::optional<weft_value> content_of(value_tree& tree, const map_store& around,
+                                     const child_entry& field,
+                                     std::span<const std::string_view> path,
+                                     const conflict_index& rules) {
+    return typed_content(tree, {&around, &field.value, field.key.type()}, path, rules);
+}
 
 extern "C" weft_code weft_get(weft_replica* replica, weft_names path, const weft_value** out) {
     return guarded([&] {

@@ -1,6 +1,7 @@
 #include "c_api/replicas.hpp"
 
 #include "c_api/calls.hpp"
+#include "c_api/queues.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "node/config_file.hpp"
@@ -155,8 +156,10 @@ extern "C" weft_code weft_open(const char* directory, const char* options, weft_
         if (how.must_exist) must(check_replica_in(directory));
         auto streams = add_own_transport(how.options);
         how.options.transports["exec"] = over_programs();
-        auto log = [to = std::make_shared<event_log>(how.log)](const log_event& event) {
-            (*to)(event);
+        auto log = [to = std::make_shared<event_log>(how.log), least = how.log.least,
+                    queue =
+                        how.log.json ? nullptr : queue_of_log(directory)](const log_event& event) {
+            if (event.level >= least && !(queue && queue(event))) (*to)(event);
         };
         auto opened =
             std::make_unique<running>(must(open_replica(directory, how.options, log)), streams);

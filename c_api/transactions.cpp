@@ -45,6 +45,8 @@ void commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
 
 } // namespace
 
+bool is_in_transaction() { return inside != nullptr; }
+
 void check_outside() {
     if (inside == nullptr) return;
     throw error{errc::nested_transaction, "inside a transaction only objects are read and written, "

@@ -5,6 +5,7 @@
 
 namespace weft::c {
 
+[[nodiscard]] bool is_in_transaction();
 // Throws nested_transaction inside weft_transact, where a call could wait for the lock that its thread holds.
 void check_outside();
 template <class T>

@@ -79,6 +79,21 @@ std::optional<std::vector<value>> elements_of_json(const value& array) {
     return out;
 }
 
+std::optional<std::vector<std::pair<std::string, value>>> fields_of_json(const value& object) {
+    auto text = object.as_json();
+    if (!text || text->front() != '{') return std::nullopt;
+    std::vector<std::pair<std::string, value>> out;
+    for (std::size_t at = 1; at + 1 < text->size();) {
+        std::size_t quote = json_closing_quote(*text, at + 1);
+        std::size_t end = json_end().find(*text, quote + 2);
+        WEFT_CHECK(end != std::string_view::npos);
+        out.emplace_back(json_unescaped(text->substr(at + 1, quote - at - 1)),
+                         value_in(text->substr(quote + 2, end - quote - 2)));
+        at = end + 1;
+    }
+    return out;
+}
+
 value json_array_of_vector(const std::vector<value>& elements) {
     return json_array_of(std::span<const value>(elements));
 }

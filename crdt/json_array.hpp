@@ -3,6 +3,8 @@
 
 #include <optional>
 #include <span>
+#include <string>
+#include <utility>
 #include <vector>
 
 namespace weft {
@@ -15,5 +17,8 @@ namespace weft {
 
 // The elements of a JSON array; nothing if the value is not one.
 [[nodiscard]] std::optional<std::vector<value>> elements_of_json(const value& array);
+// The fields of a JSON object, in their order; nothing if the value is not one.
+[[nodiscard]] std::optional<std::vector<std::pair<std::string, value>>>
+fields_of_json(const value& object);
 
 } // namespace weft

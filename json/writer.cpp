@@ -565,8 +565,8 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         done = merge_changes(target, operation);
     } else if (what == "convert") {
         auto kind = asked.value_or(type_id{type_kind::list}).kind;
-        if (!is_sequence(kind))
-            return bad("\"convert\" makes lists or texts: name one of them as \"type\"");
+        if (!is_sequence(kind) && kind != type_kind::map)
+            return bad("\"convert\" makes lists, texts or maps: name one of them as \"type\"");
         return convert(target, kind);
     } else if (what == "remove" && operation.contains("at")) {
         done = erase_at(target, operation);

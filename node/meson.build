@@ -2,9 +2,6 @@
 tomlplusplus = dependency('tomlplusplus')
 node_parts = static_library('node_parts', unit['program/node_parts'],
   dependencies: [weft_server, tomlplusplus, precompiled['program']], override_options: without_work)
-if wheel
-  subdir_done()
-endif
 
 # The program. Beast and Asio are seen by client.cpp only, CLI11 by config.cpp,
 # shared_options.cpp and the *_commands.cpp, toml++ by toml_reader.hpp.
@@ -16,4 +13,6 @@ weft_exe = executable('weft', unit['program/node'], unit['program/command_line']
   dependencies: [weft_server, tomlplusplus, mimalloc, libedit, precompiled['program']],
   link_args: quick_start, override_options: without_work,
   install: true)
-subdir('completion')
+if not wheel
+  subdir('completion')
+endif

@@ -8,9 +8,11 @@ namespace weft {
 void describe_texts(CLI::App& app, const chosen_command& chosen) {
     auto [convert, converted] = new_command<convert_command>(
         app, chosen, "convert",
-        "make lists of JSON arrays that are kept as one value, or texts of registers");
+        "make lists or maps of JSON that is kept as one value, or texts of registers");
     convert.footer(
-        "Example:\n  weft convert user:42\n  weft convert notes --type text\n\nKEY is a register, "
+        "Example:\n  weft convert user:42\n  weft convert notes --type text\n  weft convert "
+        "order:7 --type map"
+        "\n\nKEY is a register, "
         "or a map with such registers. Do it at one member: two would write everything twice.");
     one_key_options(convert, converted.to);
     field_option(convert, converted.to.fields);

@@ -16,6 +16,10 @@ struct pointing { const char* name; };
 template <> struct weft::fields<pointing> {
     static constexpr auto list = std::tuple(weft::field("name", &pointing::name));
 };
+struct place { double lat, lon; };
+template <> struct weft::fields<place> {
+    static constexpr auto list = std::tuple(field("lat", &place::lat), field("lon", &place::lon).formerly("lat"));
+};
 void use(weft::replica& r, weft::frozen_state& now) { %s }
 """
 
@@ -51,6 +55,11 @@ class Mistakes(unittest.TestCase):
                 self.assertFalse(compiles)
                 self.assertIn("In the place of const char* and std::string_view say std::string",
                               words.replace('" "', ""))
+
+    def test_two_members_under_one_name(self):
+        compiles, words = self.said('r.map("x").put(place{1, 2});')
+        self.assertFalse(compiles)
+        self.assertIn("have the same name, now or formerly", words)
 
     def test_several_texts_where_one_is_taken(self):
         takers = ['r.lww_register<std::string>("x").set(%s)', 'r.mv_register<std::string>("x").set(%s)',

@@ -79,7 +79,7 @@ enum {
     WEFT_TIME = 6,    // `integer`: Unix milliseconds
     WEFT_UINT = 7,    // (uint64_t)`integer`, above INT64_MAX
     WEFT_JSON = 8,    // `data` and `size`: an array or object that is stored as one value
-    WEFT_ARRAY = 9,   // `items` and `count`; only in what weft gives
+    WEFT_ARRAY = 9,   // `items` and `count`; only in what weft gives, and in records
     WEFT_OBJECT = 10, // the same, and `names` has a text for each item
 };
 // In what weft gives, `data` is never null and ends with a 0. All parts live until the whole is freed.
@@ -213,6 +213,34 @@ weft_code weft_sql(weft_replica* replica, const char* query, const weft_value* p
 weft_code weft_ask(weft_replica* replica, const char* method, weft_names path,
                    weft_names parameters, weft_value body, const weft_value** out);
 
+// ---- records
+
+// A shape describes a record, as weft::fields does a struct of C++: its members with their types, defaults,
+// keys and former names. A record is a WEFT_OBJECT; its sets and lists are arrays. docs/c.md has the JSON of
+// shapes and queries.
+typedef struct weft_shape weft_shape;
+enum {
+    WEFT_FOR_UPDATE = 1, // the record is read, and then written, in one weft_transact
+    WEFT_DOCUMENT = 2,   // a new record is a document, whose removal wins over concurrent edits
+};
+
+// A shape serves any replica, also after fork.
+weft_code weft_shape_new(const char* json, weft_shape** out);
+// Reads the map at a path. Where nothing is, it gives WEFT_OK and null. A member that has neither a field nor
+// a default is left out. With WEFT_FOR_UPDATE a new member reads its own records before its first state.
+weft_code weft_read(weft_replica* replica, weft_names path, weft_shape* shape, uint32_t flags,
+                    const weft_value** out);
+// Writes what differs between `as_read` and `edited`; if `as_read` is null, what differs from the stored
+// record. The members in `named` are compared with what is stored, and settle their conflicts. The commit is
+// WEFT_OUTDATED if an edited member has changed since it was read, and a conflict rule governs it.
+weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* shape,
+                     const weft_value* as_read, const weft_value* edited, weft_names named,
+                     uint32_t flags);
+// Finds the records whose keys begin with `prefix`; `query` may be null. Gives an object with "records", by
+// key and in order; "unreadable", those that are left out; and "is_complete", false before the first state.
+weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape, const char* query,
+                    const weft_value** out);
+
 // ---- events
 
 typedef struct weft_queue weft_queue;
@@ -220,6 +248,9 @@ typedef struct weft_queue weft_queue;
 // Follows changes ("prefix"), "conflicts", "presence" or a query ("sql"), with the parameters of GET
 // /v1/watch, but without "from" and "alive"; or messages ("topic"). Each line there is an event here.
 weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out);
+// The replicas that this process opens from now on put their log into this queue, and not on standard error,
+// until the queue ends. An event has "level", "event", "text" and "directory". Not with log_format = 'json'.
+weft_code weft_log(weft_queue** out);
 // weft_wait without waiting: the queue gives one event, or the error.
 weft_code weft_when(weft_change* change, const char* ack, int64_t timeout_ms, weft_queue** out);
 // Takes the next event. If none comes in time, it gives WEFT_OK and null. An error ends the queue:

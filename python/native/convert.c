@@ -80,6 +80,33 @@ weft_value* values_from(PyObject* all) {
     return out;
 }
 
+bool tree_from(PyObject* from, weft_value* out) {
+    bool is_dict = PyDict_Check(from);
+    if (!is_dict && !PyList_Check(from)) return value_from(from, out);
+    size_t count = (size_t)(is_dict ? PyDict_Size(from) : PyList_Size(from));
+    weft_value* items = PyMem_Calloc((2 * count) + 1, sizeof *items);
+    if (items == NULL) return PyErr_NoMemory() != NULL;
+    *out = weft_value_of(is_dict ? WEFT_OBJECT : WEFT_ARRAY, 0, 0, NULL, 0);
+    out->items = items;
+    out->names = items + count;
+    out->count = count;
+    Py_ssize_t next = 0;
+    for (size_t at = 0; at < count; ++at) {
+        PyObject* name = NULL;
+        PyObject* item = is_dict ? NULL : PyList_GetItem(from, (Py_ssize_t)at);
+        if (is_dict && !PyDict_Next(from, &next, &name, &item)) return PyErr_BadArgument() != 0;
+        if (is_dict && (text_from(name) == NULL || !value_from(name, &items[count + at])))
+            return false;
+        if (!tree_from(item, &items[at])) return false;
+    }
+    return true;
+}
+
+void free_tree(const weft_value* tree) {
+    for (size_t at = 0; at < tree->count; ++at) free_tree(&tree->items[at]);
+    PyMem_Free((void*)tree->items);
+}
+
 static PyObject* list_from(const weft_value* from) {
     PyObject* out = PyList_New(0);
     for (size_t at = 0; out != NULL && at < from->count; ++at) {

@@ -17,6 +17,9 @@ bool value_from(PyObject* from, weft_value* out);
 // These take a tuple. Give the result to PyMem_Free.
 const char** names_from(PyObject* texts);
 weft_value* values_from(PyObject* all);
+// A record: dicts and lists of results of values.encode. Give `out` to free_tree, also after a failure.
+bool tree_from(PyObject* from, weft_value* out);
+void free_tree(const weft_value* tree);
 
 PyObject* object_from(const weft_value* from);
 

@@ -59,7 +59,7 @@ static void free_handle(PyObject* capsule) {
     if (!keeps_handles) LONG(weft_free(handle));
 }
 
-static void free_change(PyObject* capsule) { weft_free(PyCapsule_GetPointer(capsule, NULL)); }
+static void free_at_once(PyObject* capsule) { weft_free(PyCapsule_GetPointer(capsule, NULL)); }
 
 static PyObject* new_handle(weft_code code, void* handle, PyCapsule_Destructor end) {
     return handle == NULL ? nothing(code) : PyCapsule_New(handle, NULL, end);
@@ -77,22 +77,26 @@ static PyObject* new_value(weft_code code, const weft_value* value) {
 typedef struct {
     PyObject* const* all;
     void* handle;
+    weft_shape* shape;
     const char* texts[2];
     const char** names[2];
     long long numbers[2];
     weft_value value;
     weft_value* values;
     size_t count; // of `values`
+    weft_value records[2];
 } arguments;
 
-// `format` has a letter for each: handle, text, names, integer, value, Values, or any object.
+// `format` has a letter for each: handle, shape, text, names, integer, value, Values, record, or any object.
 static bool parse(arguments* to, Py_ssize_t count, const char* format) {
     if ((size_t)count != strlen(format)) return PyErr_BadArgument() != 0;
-    int texts = 0, names = 0, numbers = 0;
+    int texts = 0, names = 0, numbers = 0, records = 0;
     for (Py_ssize_t at = 0; at < count; ++at) {
         PyObject* one = to->all[at];
         switch (format[at]) {
             case 'h': to->handle = PyCapsule_GetPointer(one, NULL); break;
+            case 's': to->shape = PyCapsule_GetPointer(one, NULL); break;
+            case 'r': tree_from(one, &to->records[records++]); break;
             case 't': to->texts[texts++] = one == Py_None ? NULL : text_from(one); break;
             case 'n': to->names[names++] = names_from(one); break;
             case 'i': to->numbers[numbers++] = PyLong_AsLongLong(one); break;
@@ -112,6 +116,8 @@ static void free_arguments(const arguments* of) {
     PyMem_Free((void*)of->names[0]);
     PyMem_Free((void*)of->names[1]);
     PyMem_Free(of->values);
+    free_tree(&of->records[0]);
+    free_tree(&of->records[1]);
 }
 
 // Defines a function of the module, whose body gets the parsed arguments `a`.
@@ -184,10 +190,11 @@ enum {
     write_edit,
     write_insert,
     write_delete,
+    write_record,
     write_kinds
 };
 static const char* const formats[write_kinds] = {"t",  "t",  "t",    "nv",  "ni", "nv",
-                                                 "nv", "nV", "niiv", "niv", "n"};
+                                                 "nv", "nV", "niiv", "niv", "n",  "nsrrni"};
 
 static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
     weft_names path = a->names[0];
@@ -203,14 +210,18 @@ static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
         case write_retain: return weft_retain(to, path, a->values, a->count);
         case write_edit: return weft_edit(to, path, at, (uint64_t)a->numbers[1], a->value);
         case write_insert: return weft_insert(to, path, at, a->value);
+        case write_record:
+            return weft_write(to, path, a->shape,
+                              a->records[0].kind == WEFT_NULL ? NULL : &a->records[0],
+                              &a->records[1], a->names[1], (uint32_t)a->numbers[0]);
         default: return weft_delete(to, path);
     }
 }
 
 static bool add_write(weft_batch* to, PyObject* write) {
-    PyObject* all[4] = {NULL};
+    PyObject* all[6] = {NULL};
     Py_ssize_t count = PyTuple_Size(write) - 1;
-    long what = count < 1 || count > 4 ? -1 : PyLong_AsLong(PyTuple_GetItem(write, 0));
+    long what = count < 1 || count > 6 ? -1 : PyLong_AsLong(PyTuple_GetItem(write, 0));
     if (what < 0 || what >= write_kinds) return PyErr_BadArgument() != 0;
     for (Py_ssize_t at = 0; at < count; ++at) all[at] = PyTuple_GetItem(write, at + 1);
     arguments a = {.all = all};
@@ -238,7 +249,7 @@ FUNCTION(commit, "hoo") {
     code = SHORT(weft_commit(a->handle, batch, out));
     weft_free(spare_batch);
     spare_batch = batch;
-    return new_handle(code, change, free_change);
+    return new_handle(code, change, free_at_once);
 }
 
 // At exit Python ends a daemon thread by unwinding its stack, which must not go on through weft.
@@ -273,7 +284,7 @@ FUNCTION(transact, "hnoo") {
     weft_before_wait(release_gil);
     weft_code code = end_call(weft_transact(a->handle, a->names[0], run_body, a->all[2], out));
     --transactions;
-    return PyErr_Occurred() == NULL ? new_handle(code, change, free_change) : NULL;
+    return PyErr_Occurred() == NULL ? new_handle(code, change, free_at_once) : NULL;
 }
 
 FUNCTION(in_transaction, "") { return PyBool_FromLong(in_transaction); }
@@ -317,6 +328,25 @@ FUNCTION(contains, "hnv") {
     return code == WEFT_OK ? PyBool_FromLong(out) : fail(code);
 }
 
+FUNCTION(shape, "t") {
+    weft_shape* out = NULL;
+    weft_code code = weft_shape_new(a->texts[0], &out);
+    return new_handle(code, out, free_at_once);
+}
+
+FUNCTION(read, "hnsi") {
+    const weft_value* out = NULL;
+    weft_code code =
+        SHORT(weft_read(a->handle, a->names[0], a->shape, (uint32_t)a->numbers[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(find, "htst") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_find(a->handle, a->texts[0], a->shape, a->texts[1], &out));
+    return new_value(code, out);
+}
+
 FUNCTION(sql, "htV") {
     const weft_value* out = NULL;
     weft_code code = LONG(weft_sql(a->handle, a->texts[0], a->values, a->count, &out));
@@ -335,6 +365,12 @@ FUNCTION(ask, "htnnv") {
 FUNCTION(watch, "hn") {
     weft_queue* out = NULL;
     weft_code code = LONG(weft_watch(a->handle, a->names[0], &out));
+    return new_handle(code, out, free_handle);
+}
+
+FUNCTION(log, "") {
+    weft_queue* out = NULL;
+    weft_code code = weft_log(&out);
     return new_handle(code, out, free_handle);
 }
 
@@ -360,20 +396,39 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),   LISTED(begin_exit),     LISTED(open),
-    LISTED(area),     LISTED(close),          LISTED(free),
-    LISTED(serve),    LISTED(link),           LISTED(commit),
-    LISTED(transact), LISTED(in_transaction), LISTED(wait),
-    LISTED(get),      LISTED(peek),           LISTED(keys),
-    LISTED(count),    LISTED(contains),       LISTED(sql),
-    LISTED(ask),      LISTED(watch),          LISTED(when),
-    LISTED(next),     LISTED(descriptor),     {NULL, NULL, 0, NULL},
+    LISTED(set_up),        LISTED(begin_exit),     LISTED(open),
+    LISTED(area),          LISTED(close),          LISTED(free),
+    LISTED(serve),         LISTED(link),           LISTED(commit),
+    LISTED(transact),      LISTED(in_transaction), LISTED(wait),
+    LISTED(get),           LISTED(peek),           LISTED(keys),
+    LISTED(count),         LISTED(contains),       LISTED(sql),
+    LISTED(ask),           LISTED(watch),          LISTED(when),
+    LISTED(next),          LISTED(descriptor),     LISTED(shape),
+    LISTED(read),          LISTED(find),           LISTED(log),
+    {NULL, NULL, 0, NULL},
 };
+
+// The module's state is in globals, so it serves only the first interpreter that imports it.
+static int claim_module(PyObject* module) {
+    static int64_t owner = -1;
+    (void)module;
+    int64_t importer = PyInterpreterState_GetID(PyInterpreterState_Get());
+    if (owner == -1) {
+        owner = importer;
+        pthread_atfork(NULL, NULL, after_fork);
+    }
+    if (owner == importer) return 0;
+    PyErr_SetString(
+        PyExc_ImportError,
+        "weft is in use by another interpreter of this process: run the application in a process "
+        "of its own, or in the main interpreter");
+    return -1;
+}
 
 // NOLINTNEXTLINE(readability-identifier-naming): Python prescribes the name
 PyMODINIT_FUNC PyInit__native(void) {
-    static PyModuleDef module = {PyModuleDef_HEAD_INIT, .m_name = "weft._native", .m_size = -1,
-                                 .m_methods = functions};
-    pthread_atfork(NULL, NULL, after_fork);
-    return PyModule_Create(&module);
+    static PyModuleDef_Slot slots[] = {{Py_mod_exec, __extension__(void*) claim_module}, {0, NULL}};
+    static PyModuleDef module = {PyModuleDef_HEAD_INIT, .m_name = "weft._native",
+                                 .m_methods = functions, .m_slots = slots};
+    return PyModuleDef_Init(&module);
 }

@@ -5,21 +5,35 @@
         r["task:7"] = {"state": "done", "by": "r2d2"}
 
 The manual: docs/python.md."""
-from . import _errors, _native, _values
+from . import _errors, _native, _sql, _values
 from ._area import Area, Batch
 from ._collection import Collection
-from ._errors import (BoundExceeded, Closed, Error, InvalidArgument, Locked, NotFound, NotHeld, NotHereYet, Outdated,
-                      TimedOut, WrongType)
+from ._conflicts import Conflict, Sibling
+from ._converters import register_converter
+from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, IntegrityError, InterfaceError,
+                      InternalError, InvalidArgument, Locked, NotFound, NotHeld, NotHereYet, NotSupportedError,
+                      OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongType)
+from ._fields import Formerly, Key
 from ._objects import Counter, List, Map, Set, Text
-from ._replica import Replica, open
+from ._query import Condition, Gaps, where
+from ._replica import Replica, connect, open
 from ._sql import Connection, Cursor
 from ._waiting import Change, Watch
 
-__all__ = ["Area", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Connection", "Counter", "Cursor",
-           "Error", "InvalidArgument", "List", "Locked", "Map", "NotFound", "NotHeld", "NotHereYet", "Outdated",
-           "Replica", "Set", "Text", "TimedOut", "Watch", "WrongType", "open"]
+__all__ = ["Area", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict", "Connection",
+           "Counter", "Cursor", "DataError", "DatabaseError", "Error", "Formerly", "Gaps", "IntegrityError",
+           "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked", "Map", "NotFound", "NotHeld",
+           "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "ProgrammingError", "Replica", "Set",
+           "Sibling", "Text", "TimedOut", "Warning", "Watch", "WrongType", "connect", "open", "register_converter",
+           "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
-apilevel, paramstyle, threadsafety = "2.0", "qmark", 2  # of the DB-API
 
-for _kind in (Error, *Error.__subclasses__()):
-    _kind.__module__ = __name__  # as tracebacks show it
+# The rest of the DB-API (PEP 249).
+apilevel, paramstyle, threadsafety = "2.0", "qmark", 2
+Binary, Date, Time, Timestamp = _sql.Binary, _sql.Date, _sql.Time, _sql.Timestamp
+DateFromTicks, TimeFromTicks, TimestampFromTicks = _sql.DateFromTicks, _sql.TimeFromTicks, _sql.TimestampFromTicks
+BINARY, DATETIME, NUMBER, ROWID, STRING = _sql.BINARY, _sql.DATETIME, _sql.NUMBER, _sql.ROWID, _sql.STRING
+
+for _kind in vars(_errors).values():
+    if isinstance(_kind, type) and issubclass(_kind, (Error, Warning)):
+        _kind.__module__ = __name__  # as tracebacks show it

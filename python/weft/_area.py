@@ -14,9 +14,10 @@ from typing import Any, TypeVar
 
 from . import _native
 from ._collection import Collection
-from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut
-from ._objects import Map, Scope
-from ._sql import Connection, Cursor
+from ._conflicts import Conflict, Sibling, conflict_from
+from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words
+from ._objects import MISSING, Map, Scope
+from ._sql import Connection, Cursor, stored_form
 from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation
 from ._values import encode, to_http
 from ._waiting import Change, Watch, acknowledgement, interruptible, milliseconds, wait
@@ -150,11 +151,13 @@ class Area(Keys, Map):
         """Waits until the writes so far are acknowledged: "disk", "replicated=K" or "majority".
 
         At a replica, that covers all areas that it has written since it was opened."""
+        checked_ack(ack)
         for change, left in self._last_changes(timeout):
             wait(change, ack, left)
 
     async def wait_async(self, ack: str = "disk", timeout: float | None = 30) -> None:
         """`wait`, for asyncio."""
+        checked_ack(ack)
         for change, left in self._last_changes(timeout):
             with acknowledgement(change, ack, left) as answer:
                 await answer.next_async()
@@ -168,8 +171,13 @@ class Area(Keys, Map):
                 return
             except NotHereYet as why:
                 if time.monotonic() >= end or _native.in_transaction():
-                    raise TimedOut(f"{why}; status() shows the links") from None
+                    raise TimedOut(f"{why}{self._link_errors()}; status() shows the links") from None
             time.sleep(0.01)
+
+    def _link_errors(self) -> str:
+        peers = [] if _native.in_transaction() else self.area("").status()["peers"]
+        return "".join(f"; {one['url'] or one['name']}: {in_pythons_words(one['error'])}" for one in peers
+                       if one["error"])
 
     def sql(self, query: str, parameters: Sequence[Any] = ()) -> Cursor:
         """Runs a query (docs/finding.md). Each ? in it takes one of `parameters`."""
@@ -190,7 +198,31 @@ class Area(Keys, Map):
     def watch_sql(self, query: str, parameters: Sequence[Any] = ()) -> Watch[builtins.list[tuple[Any, ...]]]:
         """The rows of a query: now, and whenever they change."""
         return self._watch(lambda line: [tuple(row) for row in line["rows"]],
-                           sql=query, parameters=[to_http(one) for one in parameters])
+                           sql=query, parameters=[to_http(stored_form(one)) for one in parameters])
+
+    def conflicts(self, prefix: str = "", *, all: bool = False) -> builtins.list[Conflict]:
+        """The conflicts that wait for a person. With `all`, also those that a rule has resolved."""
+        out: builtins.list[Conflict] = []
+        page: Answer = {"next": None}
+        while True:
+            page = self.ask("GET", "conflicts", prefix=prefix, all=all, after=page["next"])
+            out += map(conflict_from, page["conflicts"])
+            if page["next"] is None:
+                return out
+
+    def resolve(self, conflict: Conflict, *, take: Sibling | None = None, value: Any = MISSING, remove: bool = False,
+                who: str = "") -> None:
+        """Settles a conflict with one of its siblings, with a value, or by a remove. `who` is for the audit trail.
+
+        Raises Outdated if the conflict has changed since it was listed."""
+        if (take is not None) + (value is not MISSING) + bool(remove) != 1:
+            raise InvalidArgument("resolve takes one of take=, value= and remove=True")
+        if take is not None and take not in conflict.siblings:
+            raise InvalidArgument(f"take= must be one of the conflict's siblings, not {take!r:.80}")
+        how = {"take": take.number} if take else {"remove": True} if remove else {"value": stored_form(value)}
+        store = self._store
+        self.ask("POST", "conflicts", conflict.key, body={"id": conflict.id, **how, **({"who": who} if who else {})},
+                 ack=store.ack, timeout_ms=None if store.timeout is None else max(milliseconds(store.timeout), 1))
 
     def watch_conflicts(self, prefix: str = "") -> Watch[Answer]:
         """Each conflict that opens, changes or closes."""
@@ -213,7 +245,13 @@ class Area(Keys, Map):
         return dict(self.ask("GET", "status"))
 
     def ask(self, method: str, *path: str, body: Any = b"", **parameters: Any) -> Any:
-        """Makes any request of the HTTP API below /v1/, without a server: `ask("GET", "conflicts", limit=5)`."""
+        """Makes any request of the HTTP API below /v1/, without a server: `ask("GET", "conflicts", limit=5)`.
+
+        The first part of the path is split at each "/". Later parts are taken as they are, so give a key as one."""
+        if path and isinstance(path[0], str):
+            if "?" in path[0]:
+                raise InvalidArgument('give parameters by name, as in ask("GET", "keys", prefix="task:")')
+            path = *path[0].strip("/").removeprefix("v1/").split("/"), *path[1:]
         self._store.was_written |= method != "GET"
         text = body if isinstance(body, (str, bytes)) else json.dumps(to_http(body))
         return interruptible(partial(_native.ask, self._store.handle, method, path, _parameters(parameters), text))

@@ -1,18 +1,28 @@
 """The maps with one prefix, as dataclasses."""
-import copy
 import dataclasses
+import functools
 import inspect
-from collections.abc import Callable, Iterator
+import json
+from collections.abc import Callable, ItemsView, Iterator, Sequence, ValuesView
 from functools import partial
 from typing import Any, TypeVar
 
 from . import _native
-from ._errors import InvalidArgument, NotFound, NotHereYet, WrongType
-from ._fields import record_for
+from ._errors import InvalidArgument, NotHereYet, WrongType, warn
+from ._fields import Record, Records, record_for
 from ._objects import MISSING, LiveMapping, Map
-from ._store import DELETE, SET, TYPE, Store, Write, operation
+from ._query import Condition, Gaps, comparable_field
+from ._store import DELETE, RECORD, Store, Write
 
 T = TypeVar("T")
+FOR_UPDATE, DOCUMENT = 1, 2  # as in weft.h
+
+
+@functools.lru_cache
+def _shape_of(record: Record) -> object:
+    records: Records = {}
+    record.shape(records)
+    return _native.shape(json.dumps(dict(records.values())))
 
 
 class Collection(LiveMapping[T]):
@@ -22,23 +32,25 @@ class Collection(LiveMapping[T]):
         if not (isinstance(kind, type) and dataclasses.is_dataclass(kind) and record_for(kind).members):
             raise TypeError(f"a collection needs a dataclass with fields, not {kind!r:.80}")
         self._store, self._area, self._record = store, Map(store, ()), record_for(kind)
-        self._prefix, self._of_documents = prefix, of_documents
+        self._shape = _shape_of(self._record)
+        self._prefix, self._flags = prefix, DOCUMENT if of_documents else 0
 
     def edit(self, key: str, function: Callable[[T], object] | None = None, /, **fields: Any) -> T:
         """Changes an object in one transaction, and returns it.
 
-        `fields` get new values; `function` changes the object in place, or returns a new one. Only what changes is
-        written."""
+        `fields` get new values, which also settles their conflicts; `function` changes the object in place, or returns
+        a new one. Only what changes is written."""
         def change() -> T:
-            stored = self._stored(key)
-            if stored is MISSING:
-                raise KeyError(key)
-            one: T = self._record.read((key,), copy.deepcopy(stored))
-            # A default that stands for a missing field must not overwrite what another member writes there.
-            defaults = {write for write in self._defaults(key, stored) if write[1][1] not in fields}
-            for name, value in fields.items():
-                if all(name != known.name for known, _ in self._record.members):
+            stored = self._stored(key, FOR_UPDATE)
+            for name in fields:
+                if all(name != known.name for known in self._record.members):
                     raise TypeError(f"{self._record.kind.__name__} has no field {name!r}")
+            try:
+                one: T = self._record.read((key,), stored)
+            except WrongType:  # `fields` may mend it
+                one = self._record.read((key,), stored, fields)
+            as_read = self._record.flat((key,), one)
+            for name, value in fields.items():
                 object.__setattr__(one, name, value)
             returned: Any = function and function(one)
             if inspect.iscoroutine(returned):
@@ -46,43 +58,59 @@ class Collection(LiveMapping[T]):
                 raise TypeError("edit takes a plain function: this one would run after its end")
             if isinstance(returned, self._record.kind):
                 one = returned
-            writes = list(self._writes(key, stored, one))
-            left_out = defaults.intersection(writes)
-            self._store.write(*(write for write in writes if write not in left_out))
-            # Once a part of an inner dataclass is stored, its other fields have the defaults of that class.
-            while left_out and (needed := left_out - self._defaults(key, self._stored(key))):
-                self._store.write(*needed)
-                left_out -= needed
+            self._store.write(self._write(key, as_read, one, tuple(fields), FOR_UPDATE))
             return one
 
         return self._store.atomically(change)
+
+    def save(self, key: str, as_read: T, edited: T) -> None:
+        """Saves a form: writes what differs between the two objects. What others changed meanwhile stays.
+
+        Raises NotFound if the object is gone. Raises Outdated if an edited element of a list is gone, or if an edited
+        field has changed meanwhile and a conflict rule governs it."""
+        if as_read is edited:
+            raise InvalidArgument("save needs two objects: edit a copy, as copy.deepcopy makes it")
+        self._store.write(self._write(key, self._record.flat((key,), as_read), edited))
 
     def update(self, other: Any = (), /, **more: T) -> None:
         """Assigns several keys as one change. To change fields of one object, use `edit`."""
         if isinstance(other, str):
             raise TypeError("update takes a mapping; to change fields of one object, use edit")
-        given = dict(other, **more)
+        self._store.write(*[self._write(key, None, value) for key, value in dict(other, **more).items()])
 
-        def put() -> None:
-            writes = []
-            for key, value in given.items():
-                if not self._is_own(key):
-                    raise InvalidArgument(f"the key {key!r:.80} must begin with the prefix {self._prefix!r}")
-                try:
-                    stored = self._stored(key)
-                except NotHereYet:
-                    if _native.in_transaction():
-                        raise
-                    stored = MISSING
-                if self._of_documents and stored is MISSING:
-                    writes.append(operation("put", (key,), type="remove_wins_map", value={}))
-                writes += self._writes(key, stored, value)
-            self._store.write(*writes)
+    def find(self, *conditions: Condition, order_by: str | Sequence[str] = (), first: int | None = None,
+             gaps: Gaps | None = None) -> dict[str, T]:
+        """The objects that meet all conditions, by key: `find(weft.where("owner") == "ada", order_by="-due")`.
 
-        try:
-            self._store.atomically(put)
-        except NotHereYet:  # a transaction reads nothing before the first state
-            put()
+        A "-" orders downwards. Unreadable objects are left out with a warning, and a new member without its first
+        state raises NotHereYet. With `gaps`, both are noted there instead."""
+        if not all(isinstance(one, Condition) for one in conditions):
+            raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
+        query: dict[str, Any] = {"order": [order_by] if isinstance(order_by, str) else list(order_by)}
+        for name in query["order"]:
+            comparable_field(self._record, name.removeprefix("-"), "<")
+        if conditions:
+            query["where"] = Condition("all", *conditions)._query(self._record)
+        found, noted = self._found(query if first is None else {**query, "first": first})
+        if first is not None and len(found) < first and noted.unreadable:  # these have taken places
+            found, noted = self._found(query)
+            found = dict(list(found.items())[:first])
+        if gaps is not None:
+            vars(gaps).update(vars(noted))
+        elif not noted.is_complete:
+            raise NotHereYet("this member awaits the state of its peers; with gaps=weft.Gaps(), find gives its own "
+                             "objects meanwhile")
+        elif noted.unreadable:
+            _warn_of(next(iter(noted.unreadable.values())))
+        return found
+
+    def items(self) -> ItemsView[str, T]:
+        """The keys with their objects, in the order of the keys. Unreadable objects are left out with a warning."""
+        return _ReadableItems(self)
+
+    def values(self) -> ValuesView[T]:
+        """The objects, as `items` gives them."""
+        return _ReadableValues(self)
 
     def pop(self, key: str, default: Any = MISSING) -> Any:
         """Removes an object, and returns it."""
@@ -92,40 +120,51 @@ class Collection(LiveMapping[T]):
         """Removes all objects with the prefix."""
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
-    def _writes(self, key: str, stored: Any, value: T) -> Iterator[Write]:
-        if not self._of_documents and not any(self._record.writes((key,), MISSING, value)):
-            raise InvalidArgument(f"{key!r}: all fields are empty, and an empty map is not stored; use documents")
-        return self._record.writes((key,), stored, value)
+    def _found(self, query: dict[str, Any]) -> tuple[dict[str, T], Gaps]:
+        answer = _native.find(self._store.handle, self._prefix, self._shape, json.dumps(query))
+        found, gaps = {}, Gaps({one["key"]: one["why"] for one in answer["unreadable"]}, answer["is_complete"])
+        for key, stored in answer["records"].items():
+            try:
+                found[key] = self._record.read((key,), stored)
+            except WrongType as why:
+                gaps.unreadable[key] = str(why)
+        return found, gaps
 
-    def _defaults(self, key: str, stored: Any) -> set[Write]:
-        """The writes that would store what missing fields read as."""
-        try:
-            one = self._record.read((key,), stored)
-        except WrongType:  # a missing field has no default
-            return set()
-        writes = list(self._record.writes((key,), stored, one))
-        # A write keeps the type in front of it, which would otherwise be that of the next field.
-        return {write for before, write in zip([(SET,), *writes], writes)
-                if write[0] == SET and before[0] != TYPE and not any(map(str.isdecimal, write[1][1:]))}
+    def _readable(self) -> Iterator[tuple[str, T]]:
+        has_warned = False
+        for key in self:
+            try:
+                stored = _native.read(self._store.handle, (key,), self._shape, 0)
+                if stored is None:
+                    continue
+                one = self._record.read((key,), stored)
+            except WrongType as why:
+                if not has_warned:
+                    _warn_of(str(why))
+                has_warned = True
+            else:
+                yield key, one
+
+    def _write(self, key: str, as_read: Any, edited: T, named: tuple[str, ...] = (), flags: int = 0) -> Write:
+        if not self._is_own(key):
+            raise InvalidArgument(f"the key {key!r:.80} must begin with the prefix {self._prefix!r}")
+        return RECORD, (key,), self._shape, as_read, self._record.flat((key,), edited), named, self._flags | flags
 
     def _is_own(self, key: object) -> bool:
         return isinstance(key, str) and key.startswith(self._prefix)
 
-    def _stored(self, key: str) -> Any:
-        try:
-            return _native.get(self._store.handle, (key,)) if key in self else MISSING
-        except NotFound:
-            return MISSING
+    def _stored(self, key: str, flags: int = 0) -> Any:
+        stored = _native.read(self._store.handle, (key,), self._shape, flags) if self._is_own(key) else None
+        if stored is None:
+            raise KeyError(key)
+        return stored
 
     def __getitem__(self, key: str) -> T:
-        stored = self._stored(key)
-        if stored is MISSING:
-            raise KeyError(key)
-        one: T = self._record.read((key,), stored)
+        one: T = self._record.read((key,), self._stored(key))
         return one
 
     def __setitem__(self, key: str, value: T) -> None:
-        self.update({key: value})
+        self._store.write(self._write(key, None, value))
 
     def __delitem__(self, key: str) -> None:
         if not self._is_own(key):
@@ -143,3 +182,24 @@ class Collection(LiveMapping[T]):
 
     def __repr__(self) -> str:
         return f"<Collection of {self._record.kind.__name__} under {self._prefix!r}>"
+
+
+def _warn_of(reason: str) -> None:
+    warn(f"unreadable objects are left out; the first: {reason}. Mend it with edit, or delete it")
+
+
+class _ReadableItems(ItemsView[str, Any]):
+    _mapping: Collection[Any]
+
+    def __iter__(self) -> Iterator[tuple[str, Any]]:
+        return self._mapping._readable()
+
+
+class _ReadableValues(ValuesView[Any]):
+    _mapping: Collection[Any]
+
+    def __iter__(self) -> Iterator[Any]:
+        return (one for _, one in self._mapping._readable())
+
+    def __contains__(self, value: object) -> bool:
+        return any(one == value for one in self)

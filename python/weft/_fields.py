@@ -1,18 +1,29 @@
-"""How the fields of a dataclass are stored: as the members of a C++ struct are (docs/structs.md)."""
+"""The shape of a dataclass, and its objects as plain data. The library compares and writes them (docs/structs.md)."""
 import dataclasses
-import difflib
 import enum
 import functools
 import types
 import typing
-from collections.abc import Iterator
 from datetime import datetime
 from typing import Annotated, Any, Literal, get_args, get_origin
 
+from ._converters import Converter, converter_for, is_numpy_scalar, on_register
 from ._errors import WrongType
 from ._objects import MISSING, Counter, Text, shown
-from ._store import ADD, DELETE, INCREMENT, REMOVE, SET, TYPE, Path, Write, operation, text_assignment
-from ._values import encode
+from ._store import Path
+from ._values import SIMPLE, encode, to_http
+
+
+class Key:
+    """In `Annotated[str, weft.Key]`: this field tells the elements of a list apart."""
+
+
+class Formerly:
+    """In `Annotated[str, weft.Formerly("name")]`: the names that the field had before, the newest first."""
+
+    def __init__(self, name: str, *older: str) -> None:
+        """Takes one or more names."""
+        self.names = [name, *older]
 
 
 def mismatch(path: Path, found: Any, wanted: Any) -> WrongType:
@@ -21,17 +32,27 @@ def mismatch(path: Path, found: Any, wanted: Any) -> WrongType:
     return WrongType(f"{shown(path)} {what}")
 
 
+Records = dict["Record", tuple[str, list[dict[str, Any]]]]  # with the name and the members that a shape gives each
+
+
 class Field:
-    """A register, and the base of the other kinds. `stored` is a plain copy of what is there, or MISSING."""
+    """A register, and the base of the other kinds."""
+    compares = "<"  # as in Converter
 
     def __init__(self, kind: Any) -> None:
         self.kind = kind
+
+    def shape(self, records: Records) -> Any:
+        """Its type in a shape."""
+        return "any" if self.kind is object else "value"
 
     def empty(self) -> Any:
         """What it reads as while nothing is stored; MISSING if its default says that."""
         return MISSING
 
     def read(self, path: Path, stored: Any) -> Any:
+        if type(stored) is self.kind:
+            return stored
         if self.kind is int and isinstance(stored, float) and stored.is_integer():
             return int(stored)
         if self.kind is float and type(stored) is int:
@@ -48,11 +69,15 @@ class Field:
             raise mismatch(path, value, self.kind)
         return value
 
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        """What turns `stored` into `value`."""
-        new = encode(self.read(path, value))
-        if stored is MISSING or isinstance(stored, set) or repr(encode(stored)) != repr(new):
-            yield SET, path, new
+    def plain(self, path: Path, value: Any) -> Any:
+        """The value as `encode` takes it."""
+        return self.read(path, value.item() if is_numpy_scalar(type(value)) else value)
+
+    def flat(self, path: Path, value: Any) -> Any:
+        """The value as a part of a record: a result of `encode`, or a dict or list of parts."""
+        if type(value) is self.kind and self.kind in SIMPLE:
+            return value
+        return encode(self.plain(path, value))
 
 
 class Choice(Field):
@@ -62,52 +87,85 @@ class Choice(Field):
         return value
 
 
-class Values(Field):
-    """A list of single values, which is one register."""
+class Converted(Field):
+    def __init__(self, kind: type, how: Converter) -> None:
+        self.kind, self.how, self.compares = kind, how, how.compares
 
-    def __init__(self, element: Field) -> None:
-        self.kind, self.element = list, element
+    def shape(self, records: Records) -> Any:
+        return "any"
 
     def read(self, path: Path, stored: Any) -> Any:
-        return [self.element.read(path, one) for one in self.checked(path, stored)]
+        try:
+            return self.how.from_stored(stored)
+        except (ValueError, TypeError, ArithmeticError, LookupError) as why:
+            raise mismatch(path, stored, self.kind) from why
+
+    def plain(self, path: Path, value: Any) -> Any:
+        if type(value) in (int, float, bool) and is_numpy_scalar(self.kind):
+            value = self.read(path, value)
+        try:
+            return self.how.to_stored(self.checked(path, value))
+        except (ValueError, TypeError) as why:
+            raise mismatch(path, value, self.kind) from why
+
+    def flat(self, path: Path, value: Any) -> Any:
+        return encode(self.plain(path, value))
+
+
+class Values(Field):
+    """A list or tuple of single values, which is one register. With several `elements`, it has one of each."""
+    compares = "="
+
+    def __init__(self, kind: type, *elements: Field, is_fixed: bool = False) -> None:
+        self.kind, self.elements, self.is_fixed = kind, elements, is_fixed
+
+    def shape(self, records: Records) -> Any:
+        return "any"
+
+    def _paired(self, path: Path, given: Any, kind: type) -> "zip[tuple[Field, Any]]":
+        if not isinstance(given, kind) or (self.is_fixed and len(typing.cast(Any, given)) != len(self.elements)):
+            raise mismatch(path, given, f"a tuple of {len(self.elements)}" if self.is_fixed else self.kind)
+        values = typing.cast(Any, given)
+        return zip(self.elements if self.is_fixed else self.elements * len(values), values)
+
+    def read(self, path: Path, stored: Any) -> Any:
+        return self.kind([field.read(path, one) for field, one in self._paired(path, stored, list)])
+
+    def plain(self, path: Path, value: Any) -> Any:
+        return [field.plain(path, one) for field, one in self._paired(path, value, self.kind)]
 
 
 class Merging(Field):
+    """A counter or a text, and the base of the containers."""
+
+    def shape(self, records: Records) -> Any:
+        return "counter" if self.kind is int else "text"
+
     def empty(self) -> Any:
         return self.kind()
-
-    def before(self, path: Path, stored: Any) -> Any:
-        return self.kind() if stored is MISSING else self.checked(path, stored)
-
-
-class Counted(Merging):
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        if self.checked(path, value) != stored:
-            yield from ((TYPE, "counter"), (INCREMENT, path, value - self.before(path, stored)))
-
-
-class Edited(Merging):
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        if self.checked(path, value) != stored:
-            yield from text_assignment(path, value)
 
 
 class Elements(Merging):
     def __init__(self, element: Field) -> None:
         self.kind, self.element = set, element
 
-    def read(self, path: Path, stored: Any) -> Any:
-        return {self.element.read(path, one) for one in self.checked(path, stored)}
+    def shape(self, records: Records) -> Any:
+        return {"set": "value"}
 
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        old, new = set(map(encode, self.before(path, stored))), set(map(encode, self.read(path, value)))
-        yield from ((REMOVE, path, one) for one in old - new)
-        yield from ((ADD, path, one) for one in new - old)
+    def read(self, path: Path, stored: Any) -> Any:
+        return {self.element.read(path, list(one) if isinstance(one, tuple) and isinstance(self.element, Values) else one)
+                for one in stored}
+
+    def flat(self, path: Path, value: Any) -> Any:
+        return [self.element.flat(path, one) for one in self.checked(path, value)]
 
 
 class Entries(Merging):
     def __init__(self, key: type, entry: Field) -> None:
         self.kind, self.key, self.entry = dict, Field(key), entry
+
+    def shape(self, records: Records) -> Any:
+        return {"dictionary": self.entry.shape(records)}
 
     def read(self, path: Path, stored: Any) -> Any:
         def key(name: str) -> Any:
@@ -116,43 +174,38 @@ class Entries(Merging):
 
         return {key(name): self.entry.read((*path, name), one) for name, one in self.checked(path, stored).items()}
 
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        old = self.before(path, stored)
-        new = {str(encode(self.key.read(path, key))): one for key, one in self.checked(path, value).items()}
-        yield from ((DELETE, (*path, name)) for name in old.keys() - new.keys())
-        for name, one in new.items():
-            entry = Field(object) if one is None and isinstance(self.entry, Maybe) else self.entry
-            yield from entry.writes((*path, name), old.get(name, MISSING), one)
+    def _named(self, path: Path, value: Any) -> list[tuple[str, Any]]:
+        return [(str(self.key.flat(path, key)), one) for key, one in self.checked(path, value).items()]
+
+    def plain(self, path: Path, value: Any) -> Any:
+        return {name: self.entry.plain((*path, name), one) for name, one in self._named(path, value)}
+
+    def flat(self, path: Path, value: Any) -> Any:
+        return {name: self.entry.flat((*path, name), one) for name, one in self._named(path, value)}
 
 
 class Rows(Merging):
-    """A list of maps. An element is recognised by its content and its neighbours."""
+    """A list of maps."""
 
     def __init__(self, row: Field) -> None:
         self.kind, self.row = list, row
 
+    def shape(self, records: Records) -> Any:
+        return {"list": self.row.shape(records)}
+
     def read(self, path: Path, stored: Any) -> Any:
-        return [self.row.read((*path, str(at)), one) for at, one in enumerate(self.checked(path, stored))]
+        return [self.row.read((*path, str(at)), one) for at, one in enumerate(stored)]
 
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        def contents(rows: list[Any]) -> list[frozenset[Write]]:
-            return [frozenset(self.row.writes(path, MISSING, one)) for one in rows]
-
-        old = self.before(path, stored)
-        matcher = difflib.SequenceMatcher(None, contents(self.read(path, old)), contents(self.checked(path, value)))
-        for _, old_first, old_end, first, end in matcher.get_opcodes():
-            kept = old[old_first:old_end]
-            yield from ((DELETE, (*path, str(end))) for _ in kept[end - first:])
-            for at in range(first, end):
-                before = kept[at - first] if at - first < len(kept) else MISSING
-                if before is MISSING:
-                    yield operation("insert", path, at=at, values=[{}], **{"as": "map"})
-                yield from self.row.writes((*path, str(at)), before, value[at])
+    def flat(self, path: Path, value: Any) -> Any:
+        return [self.row.flat((*path, str(at)), one) for at, one in enumerate(self.checked(path, value))]
 
 
 class Maybe(Field):
     def __init__(self, inner: Field) -> None:
-        self.kind, self.inner = inner.kind, inner
+        self.kind, self.inner, self.compares = inner.kind, inner, inner.compares
+
+    def shape(self, records: Records) -> Any:
+        return {"optional": self.inner.shape(records)}
 
     def empty(self) -> Any:
         return None
@@ -160,54 +213,87 @@ class Maybe(Field):
     def read(self, path: Path, stored: Any) -> Any:
         return None if stored is None else self.inner.read(path, stored)
 
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        if value is not None:
-            if stored is None and isinstance(self.inner, (Merging, Record)):  # a register is in its place
-                yield DELETE, path
-                stored = MISSING
-            yield from self.inner.writes(path, stored, value)
-        elif stored is not MISSING and stored is not None:
-            yield DELETE, path
+    def plain(self, path: Path, value: Any) -> Any:
+        return None if value is None else self.inner.plain(path, value)
+
+    def flat(self, path: Path, value: Any) -> Any:
+        return None if value is None else self.inner.flat(path, value)
+
+
+class Member(typing.NamedTuple):
+    name: str
+    field: Field
+    declared: "dataclasses.Field[Any]"
+    marks: tuple[Any, ...]  # of Annotated
+
+    def has_default(self) -> bool:
+        return self.declared.default is not dataclasses.MISSING or \
+            self.declared.default_factory is not dataclasses.MISSING
+
+    def shape(self, records: Records) -> dict[str, Any]:
+        out = {"name": self.name, "type": self.field.shape(records), "key": Key in self.marks,
+               "formerly": [name for mark in self.marks if isinstance(mark, Formerly) for name in mark.names]}
+        # Queries need the default. One that does not fit its field is given to the object unchecked.
+        if out["type"] in ("value", "any") and self.declared.default is not dataclasses.MISSING:
+            try:
+                default = self.field.plain((self.name,), self.declared.default)
+                if not isinstance(default, int) or -2**63 <= default < 2**64:
+                    out["default"] = to_http(default)
+            except (TypeError, ValueError, OverflowError):
+                pass
+        return out
 
 
 class Record(Field):
     """A dataclass. Stored fields that it does not know stay as they are."""
 
     @functools.cached_property
-    def members(self) -> list[tuple["dataclasses.Field[Any]", Field]]:
+    def members(self) -> list[Member]:
         hints = typing.get_type_hints(self.kind, include_extras=True)
-        return [(one, field_for(hints[one.name], f"{self.kind.__name__}.{one.name}"))
-                for one in dataclasses.fields(self.kind)]
+        return [Member(one.name, field_for(hints[one.name], f"{self.kind.__name__}.{one.name}"), one,
+                       _marks_of(hints[one.name])) for one in dataclasses.fields(self.kind)]
 
-    def read(self, path: Path, stored: Any) -> Any:
-        if not isinstance(stored, dict):
-            raise mismatch(path, stored, "a map")
-        given = {}
-        for one, field in self.members:
-            if one.name in stored or isinstance(field, Record) and not _has_default(one):
-                given[one.name] = field.read((*path, one.name), stored.get(one.name, {}))
-            elif field.empty() is not MISSING:
-                given[one.name] = field.empty()
-            elif one.init and not _has_default(one):
-                raise mismatch((*path, one.name), MISSING, field.kind)
-        made = self.kind(**{one.name: given.pop(one.name) for one, _ in self.members if one.init and one.name in given})
-        for name, value in given.items():
+    def shape(self, records: Records) -> Any:
+        if self not in records:
+            records[self] = f"{self.kind.__name__} {len(records) + 1}" if records else f"{self.kind.__name__} ", []
+            records[self][1].extend(one.shape(records) for one in self.members)
+        return records[self][0]
+
+    def read(self, path: Path, stored: Any, given: typing.Mapping[str, Any] = types.MappingProxyType({})) -> Any:
+        """`given` has values to take in the place of stored ones."""
+        taken: dict[str, Any] = {}
+        later: dict[str, Any] = {}
+        for one in self.members:
+            name, field = one.name, one.field
+            if name in given:
+                value = given[name]
+            elif name in stored or isinstance(field, Record) and not one.has_default():
+                value = field.read((*path, name), stored.get(name, {}))
+            elif (value := field.empty()) is MISSING:
+                if one.declared.init and not one.has_default():
+                    raise mismatch((*path, name), MISSING, field.kind)
+                continue
+            (taken if one.declared.init else later)[name] = value
+        made = self.kind(**taken)
+        for name, value in later.items():
             object.__setattr__(made, name, value)
         return made
 
     def empty(self) -> Any:
-        return MISSING if any(field.empty() is MISSING for _, field in self.members) else self.read((), {})
+        return MISSING if any(one.field.empty() is MISSING for one in self.members) else self.read((), {})
 
-    def writes(self, path: Path, stored: Any, value: Any) -> Iterator[Write]:
-        if len(dataclasses.fields(self.checked(path, value))) != len(self.members):  # a subclass
-            raise mismatch(path, value, self.kind)
-        old = Merging(dict).before(path, stored)
-        for one, field in self.members:
-            yield from field.writes((*path, one.name), old.get(one.name, MISSING), getattr(value, one.name))
+    def flat(self, path: Path, value: Any) -> Any:
+        if type(value) is not self.kind and len(dataclasses.fields(self.checked(path, value))) != len(self.members):
+            raise mismatch(path, value, self.kind)  # a subclass, whose further fields would be lost
+        return {one.name: one.field.flat((*path, one.name), getattr(value, one.name)) for one in self.members}
 
 
-def _has_default(of: "dataclasses.Field[Any]") -> bool:
-    return of.default is not dataclasses.MISSING or of.default_factory is not dataclasses.MISSING
+def _marks_of(hint: Any) -> tuple[Any, ...]:
+    parts = get_args(hint)
+    if get_origin(hint) is Annotated:
+        return *parts[1:], *_marks_of(parts[0])
+    is_union = get_origin(hint) in (typing.Union, types.UnionType)
+    return tuple(mark for part in parts for mark in _marks_of(part)) if is_union else ()
 
 
 def _fits_json(field: Field) -> bool:
@@ -217,35 +303,49 @@ def _fits_json(field: Field) -> bool:
 
 
 record_for = functools.lru_cache(Record)
+on_register.append(record_for.cache_clear)
+
+
+def _unaliased(hint: Any) -> Any:
+    while hasattr(hint, "__supertype__"):  # of NewType
+        hint = hint.__supertype__
+    return hint
 
 
 def field_for(hint: Any, where: str) -> Field:
+    hint = _unaliased(hint)
     origin, parts = get_origin(hint), get_args(hint)
     if origin is Annotated:
-        if parts[:2] == (int, Counter):
-            return Counted(int)
-        if parts[:2] == (str, Text):
-            return Edited(str)
         if Counter not in parts and Text not in parts:
             return field_for(parts[0], where)
+        if _unaliased(parts[0]) is (int if Counter in parts else str):
+            return Merging(_unaliased(parts[0]))
     elif origin in (typing.Union, types.UnionType) and len(parts) == 2 and type(None) in parts:
         return Maybe(field_for(parts[parts[0] is type(None)], where))
     elif origin is Literal:
         return Choice(parts)
     elif origin is set and parts:
-        return Elements(field_for(parts[0], where))
-    elif origin is dict and parts and isinstance(parts[0], type) and issubclass(parts[0], (str, int)):
-        return Entries(parts[0], field_for(parts[1], where))
-    elif origin is list and parts:
         element = field_for(parts[0], where)
-        if isinstance(element, (Record, Entries)):
-            return Rows(element)
-        if _fits_json(element):
-            return Values(element)
+        if not isinstance(element, (Record, Merging)):
+            return Elements(element)
+    elif origin is dict and parts:
+        key = _unaliased(parts[0])
+        if isinstance(key, type) and issubclass(key, (str, int)):
+            return Entries(key, field_for(parts[1], where))
+    elif origin in (list, tuple) and parts:
+        is_fixed = origin is tuple and parts[-1] is not Ellipsis
+        elements = [field_for(one, where) for one in (parts if is_fixed else parts[:1])]
+        if origin is list and isinstance(elements[0], (Record, Entries)):
+            return Rows(elements[0])
+        if all(map(_fits_json, elements)):
+            return Values(origin, *elements, is_fixed=is_fixed)
+    elif origin is None and isinstance(hint, type) and (how := converter_for(hint)):
+        return Converted(hint, how)
     elif dataclasses.is_dataclass(hint):
         return record_for(hint)
     elif hint in (str, int, float, bool, bytes, datetime) or isinstance(hint, enum.EnumMeta):
         return Field(hint)
     elif hint is Any:
         return Field(object)
-    raise TypeError(f"{where}: weft cannot store a {hint}; docs/python.md lists the types of fields")
+    raise TypeError(f"{where}: weft cannot store a {hint}; docs/python.md lists the types of fields, and "
+                    "weft.register_converter adds others")

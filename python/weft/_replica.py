@@ -8,13 +8,15 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any
 
-from . import _native
+from . import _events, _native
 from ._area import Area, open_stores
-from ._errors import Closed, NotHeld, exiting
+from ._errors import Closed, Error, Locked, NotFound, NotHeld, exiting
+from ._sql import Connection
 from ._store import Store, checked_ack
 from ._waiting import interruptible, milliseconds
 
 EXIT_WAIT_S = 2  # for the transactions of daemon threads
+LOCK_POLL_S = 0.05
 
 
 def _toml(value: Any) -> str:
@@ -62,6 +64,7 @@ class Replica(Area):
         """Saves all writes, gives linked members a moment to get them, and frees the directory."""
         with suppress(Closed):  # after a fork it is the parent's
             interruptible(lambda: _native.close(self._store.handle))
+        _events.flush()
 
     def __enter__(self) -> "Replica":
         return self
@@ -74,20 +77,44 @@ class Replica(Area):
 
 
 def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: float | None = 30,
-         **options: Any) -> Replica:
+         lock_wait: float | None = 0, **options: Any) -> Replica:
     """Opens or makes the replica in a directory.
 
     Each write waits for `ack`, for at most `timeout` seconds: "memory", "disk", "replicated=K" or "majority".
+    While another process has the directory, this waits for up to `lock_wait` seconds, and then raises Locked.
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
     `secret`, which names a file."""
     checked_ack(ack)
+    level = _events.begin()
+    if options.get("log_level") is None and options.get("log_format") != "json":
+        options["log_level"] = level
     path, text = os.fsencode(directory), "\n".join(_toml_lines(options))
     if b"\0" in path:
         raise ValueError("the directory's name has a null character")
     processes = sys.modules.get("multiprocessing")
     if processes and processes.parent_process():  # such a process may end without atexit
         processes.util.Finalize(None, _save_all, exitpriority=-100)
-    return Replica(Store(interruptible(lambda: _native.open(path, text)), "", ack, timeout), os.fsdecode(path))
+    end = time.monotonic() + milliseconds(lock_wait) / 1000
+    while True:
+        try:
+            return Replica(Store(interruptible(lambda: _native.open(path, text)), "", ack, timeout), os.fsdecode(path))
+        except Locked as why:
+            if time.monotonic() >= end:
+                raise Locked(f"{why}. A directory belongs to one process: lock_wait=30 waits for one that is closing, "
+                             "and several workers reach one replica through its HTTP or Redis server") from None
+        time.sleep(LOCK_POLL_S)
+
+
+def connect(directory: str | os.PathLike[str] | Area, **options: Any) -> Connection:
+    """A connection of the DB-API. It opens the replica in a directory, as `open` does, and closes it with itself.
+
+    It also takes a replica or area that is open already."""
+    if isinstance(directory, Area):
+        if options:
+            raise TypeError("options are for a directory, and this replica is open already")
+        return directory.connection()
+    opened = open(directory, **options)
+    return Connection(opened._store, opened.close)
 
 
 def _save_all() -> None:
@@ -105,5 +132,10 @@ def _close_all() -> None:
             return
         time.sleep(0.01)
     for store in list(open_stores):
-        with suppress(Closed):
+        try:
             _native.close(store.handle)
+        except (Closed, NotFound):  # or its directory was removed, as a temporary one is
+            pass
+        except Error as why:
+            _events.logger.error("a replica was not closed cleanly: %s", why)
+    _events.flush()

@@ -11,7 +11,7 @@ from ._waiting import wait
 T = TypeVar("T")
 Path = tuple[str, ...]
 Write = tuple[Any, ...]
-AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE = range(11)  # as in module.c
+AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, RECORD = range(12)  # as in module.c
 END = -1  # of a text or list
 
 
@@ -31,8 +31,9 @@ def retention(kind: str, path: Path, kept: tuple[Any, ...] = ()) -> tuple[Write,
 
 
 def checked_ack(ack: str) -> str:
-    if not re.fullmatch(r"memory|disk|majority|replicated=[1-9][0-9]{0,3}", ack):
-        raise InvalidArgument(f"ack must be memory, disk, replicated=K or majority, not {ack!r}")
+    if not isinstance(ack, str) or not re.fullmatch(r"memory|disk|majority|replicated=[1-9][0-9]{0,3}", ack):
+        raise InvalidArgument(f"ack must be memory, disk, replicated=K or majority, not {ack!r}"
+                              + ("" if isinstance(ack, str) else "; give a time as timeout="))
     return ack
 
 

@@ -4,6 +4,7 @@ import json
 import math
 import numbers
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from typing import Any, NoReturn
 
@@ -74,6 +75,20 @@ def to_http(value: Any) -> Any:
     if isinstance(out, float) and not math.isfinite(out):
         return {"real": repr(float(out))}
     return {"bytes": out.hex()} if isinstance(out, bytes) else out
+
+
+def from_http(value: Any) -> Any:
+    """The reverse of `to_http`, for a single value."""
+    content: Any
+    tag, content = next(iter(value.items())) if isinstance(value, dict) and len(value) == 1 else ("", None)
+    if tag == "time" and isinstance(content, int):
+        return decode(TIME, content)
+    if tag == "real" and content in ("nan", "inf", "-inf"):
+        return float(content)
+    with suppress(ValueError, TypeError):
+        if tag == "bytes":
+            return bytes.fromhex(content)
+    return value
 
 
 def frozen(value: Any) -> Any:

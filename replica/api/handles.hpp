@@ -628,11 +628,12 @@ public:
                 } else if (result<void> changed = change(content); !changed) {
                     return changed;
                 }
-                return write_members(all, path_, &before, struct_codec::tree_of(content));
+                return write_members(all, path_, &before, struct_codec::tree_of(content), true);
             });
     }
     // Saves a form: writes what differs between the struct as it was read and as it was edited. What others
-    // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone.
+    // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone, or if
+    // an edited member has changed meanwhile, and a rule other than last_writer_wins governs it.
     template <has_fields Struct>
     result<void> update(const Struct& as_read, const Struct& edited) {
         return struct_codec::with_struct<Struct>(

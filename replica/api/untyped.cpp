@@ -432,6 +432,7 @@ result<void> untyped_handle::set_parts(const std::vector<text_part>& wanted) con
 }
 
 result<std::uint64_t> untyped_handle::convert(type_kind to) const {
+    if (to == type_kind::map) return convert_to_maps();
     std::uint64_t out = 0;
     auto done = access_->together([&](store_access& all) -> result<void> {
         untyped_handle here(all, path_);

@@ -26,6 +26,12 @@ struct untyped_field {
     std::optional<type_id> type = {}; // the one asked for, if any
 };
 
+// How untyped_handle::write_record writes.
+struct record_writing {
+    bool is_current = false;  // the record was read in this transaction
+    bool is_document = false; // a new record is a remove_wins_map
+};
+
 // A handle on a name whose type is known only at run time. The program's commands, its HTTP interface and
 // `import` write through it.
 //
@@ -77,9 +83,16 @@ public:
     // Sets a whole text, with its formatting.
     result<void> set_parts(const std::vector<text_part>& wanted) const;
     // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists,
-    // or strings into texts. Returns how many were converted. Do it at one replica only: two replicas would
-    // write everything twice.
+    // strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how many were
+    // converted. Do it at one replica only: two replicas would write everything twice.
     result<std::uint64_t> convert(type_kind to) const;
+    // Reads the map of this name as a record: `visit` gets its fields, under the replica's lock. False if nothing
+    // is there; wrong_type for another type, and for a field that `visit` refuses.
+    [[nodiscard]] result<bool>
+    read_record(const std::function<void(const stored_fields&)>& visit) const;
+    // Writes a record, as write_members does. With `before`, not_found if the record is gone.
+    result<void> write_record(const member_tree* before, const member_tree& after,
+                              record_writing how) const;
     // These add and remove members of a set. If several sets have this name, the members' kind selects one.
     result<void> add(std::span<const value> members) const;
     // Removes these members of a set.
@@ -138,6 +151,7 @@ private:
     [[nodiscard]] result<type_id>
     choose(const store_access& from, std::span<const type_kind> taking, type_id otherwise) const;
     result<value> add_to(const value& by, std::optional<counter_bound> bound, bool whole) const;
+    result<std::uint64_t> convert_to_maps() const;
     result<void> edit_only(type_kind kind, const edit_history::edit& how) const;
     result<void> change_members(std::span<const value> members, action what) const;
     [[nodiscard]] result<void> check_known(const store_access& all, type_id counter,

@@ -1,9 +1,12 @@
 #include "replica/structs/member_tree.hpp"
 
+#include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/structs/merging.hpp"
+#include "replica/structs/record_shape.hpp"
+#include "replica/structs/stored_content.hpp"
 
 #include <algorithm>
 #include <map>
@@ -21,7 +24,13 @@ member_tree absent_member() {
 // A member of the same form with nothing in it.
 member_tree emptied(const member_tree& of) {
     member_tree out;
-    if (of.what == member_tree::form::record) out.parts.assign(of.parts.size(), absent_member());
+    out.what = of.what;
+    if (of.what != member_tree::form::record) return out;
+    for (const member_tree& part : of.parts) {
+        member_tree& empty = out.parts.emplace_back(absent_member());
+        empty.name = part.name;
+        empty.former = part.former;
+    }
     return out;
 }
 
@@ -30,13 +39,14 @@ class field_writer {
     using form = member_tree::form;
 
 public:
-    field_writer(store_access& all, const object_path& path, result<void>& outcome)
-        : all_(all), path_(path), outcome_(outcome) {}
+    field_writer(store_access& all, const object_path& path, result<void>& outcome, bool is_current)
+        : all_(all), path_(path), outcome_(outcome), is_current_(is_current) {}
 
     void write_map(const member_tree* before, const member_tree& after) {
         if (after.what == form::choice && before != nullptr) {
             const member_tree& which = after.parts.front();
             if (which.content != before->parts.front().content) {
+                for (const member_tree& one : before->parts) check_seen(one, false);
                 before = nullptr;
             } else if (look_at(which).content.value_or(which.content) != which.content) {
                 return refuse(errc::outdated, which.name, "has changed meanwhile; read it again");
@@ -55,12 +65,16 @@ public:
         } else {
             for (const member_tree& one : before->parts) old.emplace(one.name, &one);
         }
-        const member_tree none = absent_member();
+        member_tree none = absent_member();
         for (const member_tree& one : after.parts) {
             auto was = old.extract(one.name);
+            none.name = one.name;
             write_field(was ? was.mapped() : before == nullptr ? nullptr : &none, one);
         }
-        for (const auto& [name, was] : old) remove(name);
+        for (const auto& [name, was] : old) {
+            if (was != nullptr) check_seen(*was, false);
+            remove(name);
+        }
     }
 
 private:
@@ -68,6 +82,7 @@ private:
         std::string_view name; // the member's, or a former one
         std::optional<type_id> type;
         std::optional<value> content;
+        bool has_siblings = false; // only of a named member
     };
 
     void keep(result<void> step) {
@@ -89,6 +104,20 @@ private:
         };
         keep(all_.read(std::ref(look)));
         return failure;
+    }
+
+    // A form must not replace what it did not show, where a rule asks for more than the last writer.
+    void check_seen(const member_tree& as_read, bool is_written) {
+        if (is_current_) return;
+        bool is_unseen = false;
+        read([&](const stored_fields& now) {
+            is_unseen =
+                (is_written && was_emptied_unseen(now, as_read)) ||
+                ((!is_written || as_read.what == form::value) && has_unseen_value(now, as_read));
+        });
+        if (is_unseen)
+            refuse(errc::outdated, as_read.name,
+                   "has changed since it was read, and a conflict rule governs it; read it again");
     }
 
     void apply(std::string_view name, type_id type, action what, const value& argument = {},
@@ -121,7 +150,14 @@ private:
             const auto* there = now.find(out.name, usual_type(member));
             if (there == nullptr) return;
             out.type = there->key.type();
+            out.has_siblings = member.is_named && now.has_siblings(member.name, member.former);
             if (member.what != form::value && !is_register(out.type->kind)) return;
+            if (member.shape != nullptr && member.shape->as_json != nullptr &&
+                !is_register(out.type->kind) &&
+                now.container(member.name, member.former) != nullptr) {
+                out.content = member.shape->as_json(now, *there);
+                return;
+            }
             value made;
             if (const value* content = now.value_of(member.name, member.former, made))
                 out.content = *content;
@@ -130,13 +166,20 @@ private:
     }
 
     void write_field(const member_tree* before, const member_tree& after) {
+        if (after.is_named) before = nullptr;
         if (!outcome_ || (before != nullptr && is_same_content(*before, after))) return;
         if (after.is_absent) {
+            if (before != nullptr) check_seen(*before, false);
             remove(after.name);
             for (const former_field* one : after.former) remove(one->name);
             return;
         }
         stored_member now = look_at(after);
+        if (before != nullptr &&
+            !(after.what == form::value && now.content && reads_as(after, *now.content)))
+            check_seen(*before, true);
+        // An entry of a dictionary may have held null.
+        if (before != nullptr && !before->is_absent && before->what != after.what) before = nullptr;
         std::optional<member_tree> empty;
         if (before != nullptr && before->is_absent) { // somebody else may have made it meanwhile
             bool merges = now.type && after.what != form::choice;
@@ -147,6 +190,7 @@ private:
             remove(now.name);
             now.type.reset();
         }
+        if (now.content && now.content->as_json()) return keep_json_value(before, after, now.name);
         if (now.type && *now.type != usual_type(after) &&
             !(after.what == form::set && is_set(now.type->kind)))
             return refuse_twin(now);
@@ -158,15 +202,26 @@ private:
             if (awaits_state_) return refuse_unknown(now.name);
             before = nullptr;
             if (after.defaults != nullptr && !after.is_optional) {
-                defaults = after.defaults();
+                defaults = after.defaults(after);
                 for (member_tree& part : defaults.parts) {
                     if (part.what != form::value || part.is_optional || part.type != type_id{})
-                        part = absent_member();
+                        part = {.name = part.name, .is_absent = true, .former = part.former};
                 }
                 if (!is_same_content(defaults, after)) before = &defaults;
             }
         }
-        field_writer(all_, path_.child(now.name), outcome_).write_map(before, after);
+        field_writer(all_, path_.child(now.name), outcome_, is_current_).write_map(before, after);
+    }
+
+    // The writer converts nothing, because two members that did so would double a list.
+    void keep_json_value(const member_tree* before, const member_tree& after,
+                         std::string_view name) {
+        bool is_same = false;
+        auto failure = read([&](const stored_fields& now) {
+            is_same = before == nullptr && is_stored(now, after);
+        });
+        if (failure || !is_same)
+            keep(fail(json_value_refusal(object_path::parts(path_.child(name)))));
     }
 
     void refuse_twin(const stored_member& now) {
@@ -198,7 +253,14 @@ private:
             return is_register(type.kind) ? apply(now.name, type, action::increment, by)
                                           : apply(now.name, type, action::increment, {}, by);
         }
-        if (now.content == after.content) return;
+        if (now.content == after.content && !now.has_siblings) return;
+        if (after.shape != nullptr && after.type.kind == type_kind::text && is_register(type.kind))
+            return refuse(
+                errc::wrong_type, now.name,
+                "holds a register, which would not merge as a text; convert it first, with "
+                "'weft convert KEY --type text'");
+        if (type.kind == type_kind::list && after.shape != nullptr)
+            return write_values_of_list(after, now);
         if (is_register(type.kind)) return write_registers(after, now, type);
         if (auto wanted = after.content.as_text(); wanted && type.kind == type_kind::text) {
             std::string merged = base == stored ? std::string(*wanted)
@@ -209,6 +271,20 @@ private:
         auto on = after.content.as_bool();
         if (!on || !applies_to(action::enable, type.kind)) return refuse_twin(now);
         apply(now.name, type, *on ? action::enable : action::disable);
+    }
+
+    void write_values_of_list(const member_tree& after, const stored_member& now) {
+        auto elements = elements_of_json(after.content);
+        keep(edit_object(all_, object_path::parts(path_.child(now.name)), {type_kind::list},
+                         [&](sequence_target& to) -> result<void> {
+                             bool has_objects =
+                                 std::ranges::any_of(to.content().elements(), [](const value& one) {
+                                     return one.as_object().has_value();
+                                 });
+                             if (elements && !has_objects) return assign_elements(to, *elements);
+                             refuse_twin(now);
+                             return {};
+                         }));
     }
 
     // Older programs read and write the former fields. They empty an optional by removing its field, so a
@@ -269,88 +345,115 @@ private:
 
     // An element of the vector that is written.
     struct planned_element {
-        std::string object = {};             // its name; empty until a new element has one
+        item_id item = no_item;  // that shows it now
+        std::string object = {}; // its name; empty for a JSON value, and until a new one has a name
         const member_tree* before = nullptr; // null for a new element
         bool moves = true;                   // it needs a place in the list
         bool lacks_key = false;              // in the stored map
-        bool is_gone = false;                // somebody deleted it, and it was not edited
+    };
+    struct stored_list {
+        std::vector<member_tree> elements; // without fragments
+        std::vector<item_id> items;
     };
 
-    void write_list(const member_tree* before, const member_tree& after, std::string_view name) {
-        std::vector<member_tree> stored;
+    stored_list read_list(const member_tree& list, std::string_view name) {
+        stored_list out;
         auto failure = read([&](const stored_fields& now) {
             for (const stored_fields& one : now.list(name)) {
-                if (member_tree element = after.read_element(one); !element.is_absent)
-                    stored.emplace_back(std::move(element)).name = one.name();
+                member_tree element = list.read_element(one, list);
+                if (element.is_absent) continue;
+                out.elements.emplace_back(std::move(element)).name = one.name();
+                out.items.push_back(one.item());
             }
         });
-        if (failure) return keep(fail(failure->why()));
-        const std::vector<member_tree>& base = before == nullptr ? stored : before->parts;
-        const auto stored_at = match_elements(stored, base);
-        std::set<std::string, std::less<>>
-            known; // what others inserted meanwhile stays where it is
+        if (failure) keep(fail(failure->why()));
+        return out;
+    }
+
+    // For each element of `base`: where it is stored now.
+    [[nodiscard]] std::vector<std::optional<element_origin>>
+    find_stored(const std::vector<member_tree>& stored,
+                const std::vector<member_tree>& base) const {
+        if (&stored != &base && (!is_current_ || stored.size() != base.size()))
+            return match_elements(stored, base);
+        std::vector<std::optional<element_origin>> out;
+        while (out.size() < base.size()) out.emplace_back(element_origin{out.size()});
+        return out;
+    }
+
+    void write_list(const member_tree* before, const member_tree& after, std::string_view name) {
+        const stored_list stored = read_list(after, name);
+        if (!outcome_) return;
+        const std::vector<member_tree>& base = before == nullptr ? stored.elements : before->parts;
+        const auto stored_at = find_stored(stored.elements, base);
+        std::set<item_id> known; // what others inserted meanwhile stays where it is
         for (const auto& one : stored_at) {
-            if (one) known.insert(stored[one->at].name);
+            if (one) known.insert(stored.items[one->at]);
         }
+        object_path list = path_.child(name);
         std::vector<planned_element> plan;
         for (const auto& from : match_elements(base, after.parts)) {
+            const member_tree& wanted = after.parts[plan.size()];
             planned_element& one = plan.emplace_back();
             if (!from) continue;
-            one = {
-                .before = &base[from->at], .moves = from->moved, .is_gone = !stored_at[from->at]};
-            if (!one.is_gone) {
-                one.object = stored[stored_at[from->at]->at].name;
-                one.lacks_key = stored[stored_at[from->at]->at].lacks_key;
-            } else if (!is_same_content(*one.before, after.parts[plan.size() - 1])) {
+            one = {.before = &base[from->at], .moves = from->moved};
+            const auto& there = stored_at[from->at];
+            if (!there) {
+                if (is_same_content(*one.before, wanted)) continue;
                 return refuse(errc::outdated, name,
                               "has lost the changed element " + std::to_string(plan.size() - 1) +
                                   " meanwhile; read it again");
             }
+            one.item = stored.items[there->at];
+            one.object = stored.elements[there->at].name;
+            one.lacks_key = stored.elements[there->at].lacks_key;
+            if (one.object.empty() && (one.moves || !is_same_content(*one.before, wanted)))
+                return keep(fail(json_value_refusal(object_path::parts(list))));
         }
         // Old elements are written first, because their content decides how they can move.
-        object_path list = path_.child(name);
         for (std::size_t at = 0; at < plan.size(); ++at) {
-            if (!plan[at].object.empty()) write_element(list, plan[at], after.parts[at]);
+            if (!plan[at].object.empty())
+                write_element(list, plan[at], after.parts[at], before == nullptr);
         }
         if (!outcome_) return;
         keep(edit_object(all_, object_path::parts(list), {type_kind::list},
                          [&](sequence_target& to) { return arrange(to, plan, std::move(known)); }));
         for (std::size_t at = 0; at < plan.size(); ++at) {
-            if (plan[at].before == nullptr) write_element(list, plan[at], after.parts[at]);
+            if (plan[at].before == nullptr) write_element(list, plan[at], after.parts[at], true);
         }
     }
 
     void write_element(const object_path& list, const planned_element& one,
-                       const member_tree& after) {
+                       const member_tree& after, bool is_current) {
         bool needs_key = one.moves && one.lacks_key; // or else it would read as a fragment
         if (!needs_key && one.before != nullptr && is_same_content(*one.before, after)) return;
         object_path path = list.child(one.object);
-        field_writer fields(all_, path, outcome_);
+        field_writer fields(all_, path, outcome_, is_current || is_current_);
         fields.write_map(one.before, after);
         for (const member_tree& part : after.parts) {
             if (needs_key && is_required_key(part)) fields.write_field(nullptr, part);
         }
     }
 
-    // Gives the elements their places, and the new ones their names. `leaving` are the objects that the
-    // writer knew: those that do not stay where they are lose their places.
+    // Gives the elements their places, and the new ones their names. `leaving` are the items that the writer
+    // knew: those that do not stay where they are lose their places.
     static result<void> arrange(sequence_target& to, std::vector<planned_element>& plan,
-                                std::set<std::string, std::less<>> leaving) {
+                                std::set<item_id> leaving) {
         if (auto made = to.create(); !made) return made;
-        const std::vector<value> shown = to.content().elements();
-        std::map<std::string_view, std::uint32_t> position_of;
-        for (const value& one : shown)
-            position_of.emplace(one.as_object().value_or(""), position_of.size());
+        std::map<item_id, std::uint32_t> position_of;
+        to.content().for_each(0, [&](item_id item, std::string_view, const value*) {
+            position_of.emplace(item, position_of.size());
+            return true;
+        });
         rearrangement how;
         std::vector<std::tuple<planned_element*, std::uint32_t, std::size_t>> inserted;
         std::uint32_t next = 0; // the position behind the last element that stays
         for (planned_element& one : plan) {
-            if (one.is_gone) continue;
+            if (one.before != nullptr && one.item == no_item) continue; // somebody has deleted it
             // A moved element that has become empty is not shown any more.
-            if (auto there = position_of.find(one.object);
-                !one.moves && there != position_of.end()) {
+            if (auto there = position_of.find(one.item); !one.moves && there != position_of.end()) {
                 next = there->second + 1;
-                leaving.erase(one.object);
+                leaving.erase(one.item);
                 continue;
             }
             std::vector<value>& row = how.inserted[next];
@@ -359,9 +462,11 @@ private:
                               ? unnamed_object(static_cast<std::uint8_t>(type_kind::map))
                               : value::of_object(one.object));
         }
-        for (std::uint32_t at = 0; at < shown.size(); ++at) {
-            if (leaving.contains(shown[at].as_object().value_or(""))) how.erased.push_back(at);
+        for (item_id item : leaving) {
+            if (auto there = position_of.find(item); there != position_of.end())
+                how.erased.push_back(there->second);
         }
+        std::ranges::sort(how.erased);
         auto done = rearrange(to, how);
         for (auto [one, position, index] : inserted)
             one->object = how.inserted[position][index].as_object().value_or("");
@@ -371,16 +476,23 @@ private:
     store_access& all_;
     const object_path& path_;
     result<void>& outcome_;
+    bool is_current_; // as in write_members
     bool awaits_state_ = false;
 };
 
 } // namespace
 
 result<void> write_members(store_access& all, const object_path& path, const member_tree* before,
-                           const member_tree& after) {
+                           const member_tree& after, bool is_current) {
     result<void> outcome;
-    field_writer(all, path, outcome).write_map(before, after);
+    field_writer(all, path, outcome, is_current).write_map(before, after);
     return outcome;
+}
+
+error json_value_refusal(std::span<const std::string_view> path) {
+    return {errc::wrong_type,
+            shown(path) + " holds JSON as one value, so a part of it cannot be changed or moved; "
+                          "convert it first, at one member: 'weft convert KEY --type map'"};
 }
 
 } // namespace weft

@@ -7,6 +7,8 @@
 
 namespace weft {
 
+struct shape_type; // replica/structs/record_shape.hpp
+
 // A struct or one of its members, in a form that does not depend on its C++ type.
 struct member_tree {
     // How a member is stored.
@@ -18,18 +20,24 @@ struct member_tree {
         set,
         list,
     };
-    std::string name;
+    std::string name = {};
     form what = form::value;
     bool is_absent = false;   // an empty optional
     bool is_optional = false; // it may be absent
     bool is_key = false;      // as in field_of
     bool lacks_key = false;   // an element that was read from a map without its key
-    type_id type;             // of the field, if it has to be made
-    value content;
-    std::vector<member_tree> parts;
-    former_fields former;
-    member_tree (*read_element)(const stored_fields&) = nullptr; // of a list
-    member_tree (*defaults)() = nullptr;                         // of a record
+    bool is_named =
+        false; // the caller has set it: it is compared with what is stored, and settles a conflict
+    type_id type = {}; // of the field, if it has to be made
+    value content = {};
+    std::vector<member_tree> parts = {};
+    former_fields former = {};
+    const shape_type* shape = nullptr; // null in a struct
+    // Of a list: an element of it. Of a record: its defaults. Both get this part.
+    member_tree (*read_element)(const stored_fields&, const member_tree&) = nullptr;
+    member_tree (*defaults)(const member_tree&) = nullptr;
+    // Of a value in a struct: a stored value, after the member has held it. Null if that changes nothing.
+    value (*reread)(const value&) = nullptr;
 };
 
 // Whether every element that a struct has written holds this part of its key.
@@ -38,8 +46,13 @@ struct member_tree {
 }
 
 // Writes what differs between two versions of a struct into the map at `path`, inside a transaction. Without
-// `before`, it writes what differs from the stored fields.
+// `before`, it writes what differs from the stored fields. `is_current` says that `before` was read in this
+// transaction; otherwise it is what a form showed, and others may have written since.
 [[nodiscard]] result<void> write_members(store_access& all, const object_path& path,
-                                         const member_tree* before, const member_tree& after);
+                                         const member_tree* before, const member_tree& after,
+                                         bool is_current = false);
+
+// The error for a change of a part of the JSON value at `path`.
+[[nodiscard]] error json_value_refusal(std::span<const std::string_view> path);
 
 } // namespace weft

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <charconv>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <variant>
@@ -48,9 +49,62 @@ template <class Struct>
 inline constexpr std::size_t field_count =
     std::tuple_size_v<std::remove_cvref_t<decltype(fields<Struct>::list)>>;
 
+// Whether a change of the member writes this former field, too. It goes by the type, because sanitizers make a
+// comparison of function pointers no constant.
+template <class Former>
+[[nodiscard]] constexpr bool is_written(const Former& former) {
+    if constexpr (requires { former.back; }) {
+        return !std::is_null_pointer_v<decltype(former.back)>;
+    } else {
+        return true;
+    }
+}
+
+// Whether no two lines of a list write one field. Several members may read a former field that none writes.
+template <class List>
+[[nodiscard]] constexpr bool has_distinct_names(const List& list) {
+    auto writes = [](const auto& line, std::string_view name) {
+        return line.name == name ||
+               std::apply(
+                   [&](const auto&... former) {
+                       return ((former.name == name && struct_codec::is_written(former)) || ...);
+                   },
+                   line.former);
+    };
+    auto is_alone = [&](std::string_view name) {
+        return std::apply(
+            [&](const auto&... line) { return (0 + ... + (writes(line, name) ? 1 : 0)) <= 1; },
+            list);
+    };
+    auto has_own_names = [&](const auto& line) {
+        return is_alone(line.name) &&
+               std::apply([&](const auto&... former) { return (is_alone(former.name) && ...); },
+                          line.former);
+    };
+    return std::apply([&](const auto&... line) { return (has_own_names(line) && ...); }, list);
+}
+
+// Refuses a struct in which two members share a field: at compile time, or else by std::invalid_argument.
+template <class Struct>
+void check_names() {
+    if constexpr (requires {
+                      typename std::bool_constant<struct_codec::has_distinct_names(
+                          fields<Struct>::list)>;
+                  }) {
+        static_assert(struct_codec::has_distinct_names(fields<Struct>::list),
+                      "two members in weft::fields have the same name, now or formerly");
+    } else {
+        static const bool is_distinct = struct_codec::has_distinct_names(fields<Struct>::list);
+        if (!is_distinct)
+            throw std::invalid_argument(
+                "two members in weft::fields have the same name, now or formerly");
+    }
+}
+
 // Calls `visit` with each line of a struct's list, and its former fields.
 template <class Struct, class Visit>
 void each_field(Visit visit) {
+    struct_codec::check_names<Struct>();
     [&]<std::size_t... I>(std::index_sequence<I...>) {
         (visit(std::get<I>(fields<Struct>::list), former_of<Struct, I>()), ...);
     }(std::make_index_sequence<field_count<Struct>>());
@@ -74,7 +128,7 @@ template <class T>
 
 // A stored element as the tree of a T. It is absent if the element is a fragment.
 template <class T>
-[[nodiscard]] member_tree read_tree(const stored_fields& from) {
+[[nodiscard]] member_tree read_tree(const stored_fields& from, const member_tree& /*list*/) {
     member_tree out;
     bool lacks = struct_codec::lacks_key<T>(from);
     out.is_absent = lacks && from.was_moved();
@@ -207,10 +261,18 @@ void read_map(const stored_fields& from, T& into) {
     }
 }
 
+// A stored value, after a member of type T has held it.
+template <class T>
+[[nodiscard]] value reread(const value& stored) {
+    auto content = value_traits<T>::unwrap(stored);
+    return content ? value(value_traits<T>::wrap(*content)) : stored;
+}
+
 // Fills in how a member is stored, and its content.
 template <class T>
 void describe_field(const T& content, member_tree& out) {
     static_assert(check_field<T>());
+    if constexpr (value_member<T>) out.reread = &reread<T>;
     if constexpr (is_optional<T>) {
         out.is_optional = true;
         out.is_absent = !content;
@@ -247,7 +309,8 @@ void describe_map(const T& content, member_tree& out) {
     };
     if constexpr (has_fields<T>) {
         out.what = member_tree::form::record;
-        if constexpr (requires { T{}; }) out.defaults = [] { return struct_codec::tree_of(T{}); };
+        if constexpr (requires { T{}; })
+            out.defaults = [](const member_tree&) { return struct_codec::tree_of(T{}); };
         out.parts.reserve(field_count<T>);
         struct_codec::each_field<T>([&](const auto& line, former_fields former) {
             member_tree& added = add(line.name, content.*line.member, line.kind);

@@ -1,15 +1,18 @@
 #include "replica/structs/stored_fields.hpp"
 
+#include "crdt/json_array.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
-const map_store::children_type* fields_in(const object* map) {
+const map_store* fields_in(const object* map) {
     static const map_store nothing;
-    return &(map == nullptr ? nothing : map->as<map_store>()).children();
+    return map == nullptr ? &nothing : &map->as<map_store>();
 }
 
 hlc written_at(const stored_fields::entry& field) {
@@ -33,7 +36,7 @@ std::string element_fragment::why() const {
 stored_fields::stored_fields(const object* map, std::span<const std::string_view> path,
                              const conflict_index* rules, std::optional<unreadable_object>& failure,
                              std::optional<element_fragment>* left_out)
-    : fields_(fields_in(map)), rules_(rules == nullptr || rules->rules().empty() ? nullptr : rules),
+    : map_(fields_in(map)), rules_(rules == nullptr || rules->rules().empty() ? nullptr : rules),
       failure_(&failure), left_out_(left_out), top_(path) {}
 
 stored_fields stored_fields::below(std::string_view name, const object* map) const {
@@ -88,8 +91,8 @@ bool stored_fields::is_shown(const entry& field) const {
 const stored_fields::entry* stored_fields::find(std::string_view name, type_id preferred) const {
     const entry* first = find_stored(name, preferred);
     if (first == nullptr || rules_ == nullptr || is_shown(*first)) return first;
-    for (auto at = fields_->lower_bound(child_ref{name, before_all_types});
-         at != fields_->end() && at->key.name() == name; ++at) {
+    for (auto at = map_->children().lower_bound(child_ref{name, before_all_types});
+         at != map_->children().end() && at->key.name() == name; ++at) {
         if (is_shown(*at)) return &*at;
     }
     return nullptr;
@@ -97,13 +100,88 @@ const stored_fields::entry* stored_fields::find(std::string_view name, type_id p
 
 const stored_fields::entry* stored_fields::find_stored(std::string_view name,
                                                        type_id preferred) const {
-    const entry* usual = fields_->find_entry(child_ref{name, preferred});
+    const entry* usual = map_->children().find_entry(child_ref{name, preferred});
     if (usual != nullptr && usual->value.live()) return usual;
-    for (auto at = fields_->lower_bound(child_ref{name, before_all_types});
-         at != fields_->end() && at->key.name() == name; ++at) {
+    for (auto at = map_->children().lower_bound(child_ref{name, before_all_types});
+         at != map_->children().end() && at->key.name() == name; ++at) {
         if (at->value.live()) return &*at;
     }
     return nullptr;
+}
+
+// What a register holds, if that is JSON which begins with this bracket.
+std::optional<value> stored_fields::json_in(std::string_view name, char bracket) const {
+    const entry* there = find(name, {bracket == '[' ? type_kind::list : type_kind::map});
+    if (there == nullptr || there->key.type().kind != type_kind::lww_register) return std::nullopt;
+    value made;
+    const value* content = content_of(*there, made);
+    if (content == nullptr || !content->as_json().value_or("").starts_with(bracket))
+        return std::nullopt;
+    return *content;
+}
+
+std::optional<stored_fields> stored_fields::opened(const value& content) const {
+    auto fields = fields_of_json(content);
+    if (!fields) return std::nullopt;
+    auto map = std::make_shared<map_store>();
+    for (auto& [name, one] : *fields) {
+        const child_ref place{name, {type_kind::lww_register}};
+        object& field = map->find_or_insert(place);
+        bool was_live = field.live(); // of a name that comes twice, the last counts
+        field.as<register_store<value>>() = {dot{replica_id{1}, 1}, {hlc(), std::move(one)}};
+        map->settle(place, field, was_live);
+    }
+    stored_fields out = *this;
+    out.map_ = map.get();
+    out.opened_ = std::move(map);
+    out.rules_ = nullptr;
+    return out;
+}
+
+bool stored_fields::is_null(std::string_view name) const {
+    const entry* there = find(name);
+    value made;
+    const value* content =
+        there == nullptr || there->value.writes() == nullptr ? nullptr : content_of(*there, made);
+    return content != nullptr && *content == value();
+}
+
+const stored_fields::entry* stored_fields::container(std::string_view name,
+                                                     former_fields former) const {
+    const entry* there = find(name_in_use(name, former));
+    if (there == nullptr) return nullptr;
+    type_kind kind = there->key.type().kind;
+    return is_container(kind) || is_set(kind) || kind == type_kind::list ||
+                   kind == type_kind::mv_register
+               ? there
+               : nullptr;
+}
+
+const conflict_index& stored_fields::rules_or_none() const {
+    static const conflict_index none;
+    return rules_ == nullptr ? none : *rules_;
+}
+
+bool stored_fields::is_governed(std::string_view name, former_fields former) const {
+    if (rules_ == nullptr) return false;
+    auto governs = [this](std::string_view called) {
+        const entry* there = find_stored(called);
+        std::vector<std::string_view> parts = path();
+        parts.push_back(called);
+        const rule* by =
+            rules_->rules().find_how(parts, there == nullptr ? type_id{} : there->key.type());
+        return by != nullptr && by->how.value_or(resolver()).name() != "last_writer_wins";
+    };
+    return governs(name) || std::ranges::any_of(former, governs, &former_field::name);
+}
+
+bool stored_fields::has_siblings(std::string_view name, former_fields former) const {
+    auto is_contested = [this](std::string_view called) {
+        const entry* there = find(called);
+        return there != nullptr && there->value.writes() != nullptr &&
+               there->value.writes()->size() > 1;
+    };
+    return is_contested(name) || std::ranges::any_of(former, is_contested, &former_field::name);
 }
 
 const object* stored_fields::of_kind(std::string_view name, type_kind kind) const {
@@ -126,7 +204,7 @@ std::string_view stored_fields::name_in_use(std::string_view name, former_fields
 
 std::vector<std::string_view> stored_fields::names() const {
     std::vector<std::string_view> out;
-    for (const entry& one : *fields_) {
+    for (const entry& one : map_->children()) {
         if (is_shown(one) && (out.empty() || out.back() != one.key.name()))
             out.push_back(one.key.name());
     }
@@ -232,38 +310,53 @@ std::vector<value> stored_fields::set(std::string_view name, element_kind prefer
     std::vector<value> out;
     const entry* there = find(name, {type_kind::add_wins_set, preferred});
     bool fits = there != nullptr && is_set(there->key.type().kind);
+    if (auto array = fits ? std::nullopt : json_in(name, '['))
+        return elements_of_json(*array).value_or(out);
     for_each_set_element(fits ? &there->value : of_kind(name, type_kind::add_wins_set),
                          [&](const value& one, const auto&) { out.push_back(one); });
     return out;
 }
 
 std::optional<stored_fields> stored_fields::map(std::string_view name) const {
+    if (auto content = json_in(name, '{')) return below(name, nullptr).opened(*content);
     const object* there = of_kind(name, type_kind::map);
     return there == nullptr ? std::nullopt : std::optional(below(name, there));
 }
 
 std::vector<stored_fields> stored_fields::list(std::string_view name) const {
-    const object* items = of_kind(name, type_kind::list);
-    const entry* found = fields_->find_entry(child_ref{name, {type_kind::list_objects}});
+    const entry* found = map_->children().find_entry(child_ref{name, {type_kind::list_objects}});
     const object* objects = found == nullptr ? nullptr : &found->value;
-    std::vector<std::string_view> parts; // only rules need them
-    if (rules_ != nullptr) (parts = path()).push_back(name);
     std::vector<stored_fields> out;
     auto add = [&](item_id item, std::string_view, const value* element) {
         auto inner = element == nullptr ? std::nullopt : element->as_object();
-        if (!inner || type_in_object_name(*inner) != static_cast<std::uint8_t>(type_kind::map)) {
+        std::optional<stored_fields> one;
+        if (inner && type_in_object_name(*inner) == static_cast<std::uint8_t>(type_kind::map)) {
+            one = below(*inner, objects == nullptr
+                                    ? nullptr
+                                    : objects->as<map_store>().find({*inner, {type_kind::map}}));
+        } else if (element != nullptr) {
+            one = below("", nullptr).opened(*element);
+        }
+        if (!one) {
             refuse_as(name, "a list whose element " + std::to_string(out.size()) + " is no map");
             return false;
         }
-        out.push_back(below(*inner, objects == nullptr ? nullptr
-                                                       : objects->as<map_store>().find(
-                                                             {*inner, {type_kind::map}})));
-        out.back().list_ = name;
-        out.back().position_ = out.size() - 1;
-        out.back().was_moved_ = is_moved(item, element);
+        one->list_ = name;
+        one->position_ = out.size();
+        one->item_ = item;
+        one->was_moved_ = is_moved(item, element);
+        out.push_back(std::move(*one));
         return true;
     };
-    content_of_list(items, objects, parts, rules_).for_each(0, add);
+    if (auto array = json_in(name, '[')) {
+        for (const value& one : elements_of_json(*array).value_or(std::vector<value>())) {
+            if (!add(no_item, {}, &one)) break;
+        }
+        return out;
+    }
+    std::vector<std::string_view> parts; // only rules need them
+    if (rules_ != nullptr) (parts = path()).push_back(name);
+    content_of_list(of_kind(name, type_kind::list), objects, parts, rules_).for_each(0, add);
     return out;
 }
 

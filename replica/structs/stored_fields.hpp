@@ -2,6 +2,7 @@
 #include "replica/api/fields.hpp"
 #include "replica/state/shown_objects.hpp"
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -36,7 +37,8 @@ struct element_fragment {
 using former_fields = std::span<const former_field* const>;
 
 // A stored map, while a struct is read from it. It borrows the state, and the map above it. Reads that meet
-// another type give nothing, and the first of them is remembered.
+// another type give nothing, and the first of them is remembered. A JSON array or object that is kept as one
+// value reads as a list, set or map.
 class stored_fields {
 public:
     // The map at `path`. Both `map` and `rules` may be null. `left_out`, if given, gets the first fragment.
@@ -63,7 +65,30 @@ public:
     [[nodiscard]] std::optional<stored_fields> map(std::string_view name) const;
     // The maps that stand in a list.
     [[nodiscard]] std::vector<stored_fields> list(std::string_view name) const;
-    // The name that this map has in the one above.
+    // The map `name` below this one, with the fields of `map`, which may be null.
+    [[nodiscard]] stored_fields below(std::string_view name, const object* map) const;
+    // The same place, with the fields of a JSON object; nothing if `content` is none.
+    [[nodiscard]] std::optional<stored_fields> opened(const value& content) const;
+
+    // Whether the field is a register that holds null, as imports have them.
+    [[nodiscard]] bool is_null(std::string_view name) const;
+    // The member's field if that is a map, set, list or multi-value register; else null.
+    [[nodiscard]] const entry* container(std::string_view name, former_fields former) const;
+    // Gives what `read` makes of this map, the path of one of its fields, and the rules.
+    template <class Read>
+    auto with_place(const entry& field, Read read) const {
+        std::vector<std::string_view> parts = path();
+        parts.push_back(field.key.name());
+        return read(*map_, std::span<const std::string_view>(parts), rules_or_none());
+    }
+    // Whether a rule other than last_writer_wins settles the conflicts of this member's registers.
+    [[nodiscard]] bool is_governed(std::string_view name, former_fields former) const;
+    // Whether one of this member's registers holds concurrent writes.
+    [[nodiscard]] bool has_siblings(std::string_view name, former_fields former) const;
+
+    // Of an element of a list: the item that shows it.
+    [[nodiscard]] item_id item() const { return item_; }
+    // The name that this map has in the one above. Empty for a JSON value in a list.
     [[nodiscard]] std::string_view name() const { return name_; }
     // Whether this map stands in a list, and not at the place where it was made.
     [[nodiscard]] bool was_moved() const { return was_moved_; }
@@ -75,12 +100,13 @@ public:
     void refuse_as(std::string_view name, std::string holds) const; // the same, in words
 
 private:
-    [[nodiscard]] stored_fields below(std::string_view name, const object* map) const;
     [[nodiscard]] const object* of_kind(std::string_view name, type_kind kind) const;
     [[nodiscard]] const value* content_of(const entry& field, value& made) const;
     // As `find`, but also a field that the rules read as removed.
     [[nodiscard]] const entry* find_stored(std::string_view name, type_id preferred = {}) const;
     [[nodiscard]] bool is_shown(const entry& field) const;
+    [[nodiscard]] std::optional<value> json_in(std::string_view name, char bracket) const;
+    [[nodiscard]] const conflict_index& rules_or_none() const;
     [[nodiscard]] bool is_decided(const entry& field) const;
     [[nodiscard]] const entry* newest_of(std::string_view name, former_fields former) const;
     [[nodiscard]] const value* converted(const entry& field, std::string_view name,
@@ -90,7 +116,8 @@ private:
     [[nodiscard]] std::vector<std::string_view> path() const;
     [[nodiscard]] std::string place_for_people() const;
 
-    const map_store::children_type* fields_;
+    const map_store* map_;
+    std::shared_ptr<const map_store> opened_; // owns `map_`, if that was made of a JSON object
     const conflict_index* rules_;
     std::optional<unreadable_object>* failure_;
     std::optional<element_fragment>* left_out_;
@@ -99,6 +126,7 @@ private:
     std::string_view name_;
     std::string_view list_; // in which this map stands, if any
     std::size_t position_ = 0;
+    item_id item_ = no_item;
     bool was_moved_ = false;
 };
 

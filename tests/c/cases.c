@@ -378,6 +378,93 @@ static void fork_and_exit_leave_the_replica_alone(void) {
     exit(0);
 }
 
+static weft_shape* order_shape(void) {
+    weft_shape* out;
+    OK(weft_shape_new(
+        "{\"order\": [{\"name\": \"customer\", \"type\": \"string\", \"formerly\": [\"name\"]},"
+        "{\"name\": \"price\", \"type\": \"real\", \"default\": 1},"
+        "{\"name\": \"lines\", \"type\": {\"list\": \"line\"}}],"
+        "\"line\": [{\"name\": \"count\", \"type\": \"counter\"}]}",
+        &out));
+    return out;
+}
+
+static weft_value parts(int32_t kind, const weft_value* items, const weft_value* names,
+                        size_t count) {
+    weft_value out = {kind, 0, 0, NULL, 0, items, names, count};
+    return out;
+}
+
+static void records_are_read_written_and_found_by_a_shape(void) {
+    weft_shape* shape = order_shape();
+    weft_value count = weft_int(2), count_name = weft_text("count");
+    weft_value line = parts(WEFT_OBJECT, &count, &count_name, 1);
+    weft_value names[] = {weft_text("lines"), weft_text("customer")};
+    weft_value items[] = {parts(WEFT_ARRAY, &line, NULL, 1), weft_text("Ada")};
+    weft_value order = parts(WEFT_OBJECT, items, names, 2);
+    const weft_value *read, *found;
+    OK(weft_read(r, N("o:1"), shape, 0, &read));
+    CHECK(read == NULL);
+    weft_write(b, N("o:1"), shape, NULL, &order, NULL, WEFT_DOCUMENT);
+    weft_set(b, N("o:2", "name"), weft_text("Bo"));
+    weft_set(b, N("o:3", "price"), weft_text("3,49"));
+    OK(weft_commit(r, b, NULL));
+    OK(weft_read(r, N("o:1"), shape, 0, &read));
+    CHECK(is(weft_field(read, "customer"), "Ada") && weft_field(read, "price")->kind == WEFT_REAL);
+
+    count = weft_int(5);
+    weft_increment(b, N("o:1", "lines", "0", "count"), 10);
+    weft_write(b, N("o:1"), shape, read, &order, NULL, 0);
+    OK(weft_commit(r, b, NULL));
+    CHECK(get(r, N("o:1", "lines", "0", "count"))->integer == 15 &&
+          is(get(r, N("o:1", "name")), "Ada"));
+
+    FAILS(weft_read(r, N("o:3"), shape, 0, &read), WRONG_TYPE, "'o:3' field 'price'");
+    OK(weft_find(r, "o:", shape, "{\"where\": [\"price\", \"<=\", 1], \"order\": [\"-customer\"]}",
+                 &found));
+    const weft_value* records = weft_field(found, "records");
+    CHECK(records->count == 2 && is(&records->names[0], "o:2") &&
+          weft_field(found, "is_complete")->integer);
+    CHECK(is(weft_field(&weft_field(found, "unreadable")->items[0], "key"), "o:3"));
+
+    FAILS(weft_find(r, "o:", shape, "{\"order\": [\"custmer\"]}", &found), INVALID_ARGUMENT,
+          "customer");
+    FAILS(weft_find(r, "o:", shape, "{\"where\": [\"price\", \"=\", \"1\"]}", &found),
+          INVALID_ARGUMENT, "cannot hold");
+    count = weft_text("5");
+    weft_write(b, N("o:1"), shape, NULL, &order, NULL, 0);
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "member 'lines/0/count'");
+    order.count = 0;
+    weft_write(b, N("o:1"), shape, NULL, &order, NULL, 0);
+    FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "'customer' is missing");
+    weft_write(b, N("o:1"), shape, read, read, NULL, WEFT_FOR_UPDATE);
+    FAILS(weft_commit(r, b, NULL), INVALID_ARGUMENT, "weft_transact");
+}
+
+static void a_wrong_shape_is_refused_with_its_place(void) {
+    const char* const wrong[][2] = {
+        {"[]", "must be an object"},
+        {"{\"a\": [{\"name\": \"x\", \"type\": \"strnig\"}]}", "'a', member 'x'"},
+        {"{\"a\": [{\"name\": \"x\", \"type\": {\"list\": \"int\"}}]}", "a list holds records"},
+        {"{\"a\": [{\"name\": \"x\", \"type\": \"int\", \"default\": \"1\"}]}", "\"default\""},
+        {"{\"a\": [{\"name\": \"x\", \"type\": \"int\"}, {\"name\": \"x\", \"type\": \"int\"}]}",
+         "another member"},
+    };
+    weft_shape* shape;
+    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; ++i)
+        FAILS(weft_shape_new(wrong[i][0], &shape), INVALID_ARGUMENT, wrong[i][1]);
+}
+
+static void the_log_comes_through_a_queue(void) {
+    weft_queue* log;
+    weft_replica* other;
+    OK(weft_log(&log));
+    OK(weft_open("b", "peer = 'unix:nobody.sock' \n stop_wait_s = 0", &other));
+    const weft_value* event = next(log);
+    CHECK(is(weft_field(event, "level"), "warning") && is(weft_field(event, "directory"), "b"));
+    OK(weft_close(other));
+}
+
 #define CASE(name) {#name, name}
 static const struct {
     const char* name;
@@ -390,6 +477,9 @@ static const struct {
     CASE(events_wait_in_their_queues),
     CASE(a_queue_that_nobody_reads_ends),
     CASE(a_stream_of_ones_own_brings_a_conflict),
+    CASE(records_are_read_written_and_found_by_a_shape),
+    CASE(a_wrong_shape_is_refused_with_its_place),
+    CASE(the_log_comes_through_a_queue),
     CASE(misuse_is_an_error_and_sets_no_output),
     CASE(handles_are_freed_in_any_order),
     CASE(a_close_ends_the_calls_of_other_threads),

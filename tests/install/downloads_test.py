@@ -40,6 +40,8 @@ class Downloads(Case):
         python = self.place / "env/bin/python"
         subprocess.run([sys.executable, "-m", "venv", self.place / "env"], check=True)
         subprocess.run([python, "-m", "pip", "install", "--quiet", "--no-index", wheel], check=True)
+        self.assertEqual(subprocess.check_output([python.with_name("weft"), "--version"]),
+                         subprocess.check_output([WEFT, "--version"]))
         loaded = subprocess.check_output(["ldd", *self.place.rglob("_native.abi3.so")], text=True)
         foreign = {name for name, path in re.findall(r"(\w+)\S* => (\S+)", loaded) if "/env/" not in path}
         self.assertEqual(foreign - {"libm"}, {"libc"})
@@ -48,7 +50,7 @@ class Downloads(Case):
         # The wheel may be built by a newer Python than this one, which has Debian's pytest.
         (installed,) = self.place.glob("env/lib/*/site-packages")
         subprocess.run(["/usr/bin/python3", "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "objects_test.py",
-                        "collections_test.py", "process_test.py"], cwd=TESTS / "python", check=True,
+                        "collections_test.py", "process_test.py", "habits_test.py"], cwd=TESTS / "python", check=True,
                        env={**os.environ, "PYTHONPATH": str(installed)})
 
     def test_two_nodes_sync_in_an_empty_root(self):

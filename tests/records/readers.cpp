@@ -3,13 +3,12 @@
 #include "crdt/json_array.hpp"
 #include "find/sql.hpp"
 #include "json/values.hpp"
+#include "tests/records/shapes.hpp"
 
 #include <algorithm>
 
 namespace weft::records {
-namespace {
 
-// Leaves out what a struct cannot tell from a missing field.
 json::object without_defaults(json::object all) {
     json::object out;
     for (auto& [name, one] : all) {
@@ -19,6 +18,8 @@ json::object without_defaults(json::object all) {
     }
     return out;
 }
+
+namespace {
 
 json::value json_or_null(const std::optional<std::string>& text) {
     return text ? json::value(*text) : json::value();
@@ -205,7 +206,11 @@ void order_readers::check_structs(const json::object& all) const {
         std::optional<order<Version>> one = must(orders.get(key));
         expect_same("version " + std::to_string(Version) + " of " + key, json_of_struct(one),
                     projected(stored, Version));
+        expect_same("shape " + std::to_string(Version) + " of " + key,
+                    read_shaped(*in_, key, Version), projected(stored, Version));
         if (!one) continue;
+        if (std::ranges::count(find_shaped(*in_, prefix_, one->name, Version), key) != 1)
+            throw violation("a query by the shape does not find " + key);
         listed.push_back({key, *one});
         auto named = must(orders.find(where(&order<Version>::name) == one->name));
         if (std::ranges::count(named, listed.back()) != 1)

@@ -34,6 +34,8 @@ struct stored_order {
 };
 [[nodiscard]] stored_order read_order(const replica& in, const std::string& key);
 
+// Leaves out what a struct cannot tell from a missing field.
+[[nodiscard]] json::object without_defaults(json::object all);
 // The fixed projection: what a version must read of a record, in the form of `json_of_struct`.
 [[nodiscard]] json::value projected(const json::value& stored, int version);
 template <int Version>

@@ -1,6 +1,7 @@
 #include "tests/records/writers.hpp"
 
 #include "json/writer.hpp"
+#include "tests/records/shapes.hpp"
 
 #include <algorithm>
 
@@ -214,7 +215,15 @@ void order_writers::write_struct(replica& in, const std::string& key) {
         how_.documents ? in.documents<order<Version>>("") : in.collection<order<Version>>("");
     const flat_order before(read_order(in, key));
     const std::optional<order<Version>> was = must(orders.get(key));
-    log_ += "version " + std::to_string(Version);
+    const bool by_shape = random_.chance(0.4);
+    auto shaped = [&](const std::optional<order<Version>>& as_read, const order<Version>& edited,
+                      bool is_current) {
+        const json::value base = json_of_struct(as_read);
+        return write_shaped(in, key, Version, as_read ? &base : nullptr,
+                            json_of_struct(std::optional(edited)),
+                            {.is_current = is_current, .is_document = how_.documents});
+    };
+    log_ += (by_shape ? "shape " : "version ") + std::to_string(Version);
     if (was && random_.chance(0.07)) {
         log_ += " removes";
         must(orders.remove(key));
@@ -224,13 +233,18 @@ void order_writers::write_struct(replica& in, const std::string& key) {
     if (!was || random_.chance(0.04)) {
         log_ += " puts";
         wanted = fresh_order<Version>();
-        must(orders.put(key, wanted));
+        must(by_shape ? shaped({}, wanted, false) : orders.put(key, wanted));
     } else {
         log_ += " updates";
         bool may_guess = true;
         for (auto edits = random_.between(1, 3); edits > 0; --edits) edit(wanted, may_guess);
-        must(random_.chance(0.5) ? orders.update(key, *was, wanted)
-                                 : orders.update(key, [&](order<Version>& one) { one = wanted; }));
+        const bool is_current = random_.chance(0.5);
+        if (by_shape) {
+            must(shaped(was, wanted, is_current));
+        } else {
+            must(is_current ? orders.update(key, [&](order<Version>& one) { one = wanted; })
+                            : orders.update(key, *was, wanted));
+        }
     }
     // A fragment whose last field is emptied is gone.
     expect_same("what was written to " + key,
@@ -240,7 +254,7 @@ void order_writers::write_struct(replica& in, const std::string& key) {
     check_untouched(before, flat_order(now), Version);
     if (!is_whole(now.content)) return;
     version_vector written = must(in.freeze()).applied();
-    must(orders.put(key, wanted));
+    must(by_shape ? shaped({}, wanted, false) : orders.put(key, wanted));
     if (must(in.freeze()).applied() != written)
         throw violation("saving " + key + " again made a change");
 }
@@ -262,8 +276,10 @@ template <int Version>
 void order_writers::save_form(replica& in, const std::string& key, const order<Version>& as_read) {
     order<Version> edited = as_read;
     std::string written;
+    std::string seen = as_read.name;
     if (!edited.lines.empty() && random_.chance(0.6)) {
         auto& one = edited.lines[position(edited.lines.size())];
+        seen = one.note;
         written = one.note = text(owner_in(one.id), "note");
         if (random_.chance(0.5)) shuffle_with(random_, edited.lines);
     } else {
@@ -271,7 +287,10 @@ void order_writers::save_form(replica& in, const std::string& key, const order<V
     }
     log_ += "version " + std::to_string(Version) + " saves a form with " + written;
     const flat_order before(read_order(in, key));
-    auto saved = in.map(key).update(as_read, edited);
+    const json::value base = json_of_struct(std::optional(as_read));
+    auto saved = random_.chance(0.4) ? write_shaped(in, key, Version, &base,
+                                                    json_of_struct(std::optional(edited)), {})
+                                     : in.map(key).update(as_read, edited);
     flat_order after(read_order(in, key));
     check_ownership(after);
     auto place = std::ranges::find_if(
@@ -281,6 +300,9 @@ void order_writers::save_form(replica& in, const std::string& key, const order<V
     if (saved.has_value() != (place != after.values.end()))
         throw violation(saved ? "the form's value is lost" : "a refused form has written");
     std::map<std::string, json::value> wanted = before.values;
+    bool is_governed = !how_.rule.empty() && how_.rule != "last_writer_wins";
+    if (saved && is_governed && wanted.contains(place->first))
+        expect_same("the value that a form has replaced", wanted[place->first], json::string(seen));
     if (saved) wanted[place->first] = place->second;
     expect_same("the values after a form", json::value_from(after.values),
                 json::value_from(wanted));

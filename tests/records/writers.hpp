@@ -4,7 +4,7 @@
 
 #include <variant>
 
-// The ways to write orders: both versions of the struct, forms, and a tool that speaks JSON.
+// The ways to write orders: both versions of the struct and of its shape, forms, and a tool that speaks JSON.
 namespace weft::records {
 
 // Draws operations, makes them, and checks property 1: the writer reads what it wrote. Every value is

@@ -3,6 +3,7 @@
 #include "json/exported_object.cpp"
 #include "json/extended.cpp"
 #include "json/fields.cpp"
+#include "json/shapes.cpp"
 #include "json/text.cpp"
 #include "json/values.cpp"
 #include "json/writer.cpp"

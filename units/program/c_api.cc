@@ -4,6 +4,7 @@
 #include "c_api/objects.cpp"
 #include "c_api/queues.cpp"
 #include "c_api/reads.cpp"
+#include "c_api/records.cpp"
 #include "c_api/replicas.cpp"
 #include "c_api/requests.cpp"
 #include "c_api/transactions.cpp"

@@ -1,0 +1,201 @@
+// Records, which are read, written and found by a shape.
+#include "c_api/records.hpp"
+
+#include "base/limits.hpp"
+#include "c_api/calls.hpp"
+#include "c_api/objects.hpp"
+#include "c_api/reads.hpp"
+#include "c_api/replicas.hpp"
+#include "c_api/transactions.hpp"
+#include "c_api/values.hpp"
+#include "crdt/sequence/object_name.hpp"
+#include "find/collection.hpp"
+#include "find/shape_query.hpp"
+#include "json/shapes.hpp"
+
+#include <ranges>
+
+namespace weft::c {
+namespace {
+
+std::uint32_t checked_flags(std::uint32_t flags, std::uint32_t known) {
+    if ((flags & ~known) != 0)
+        misuse("this call does not know the flags " + std::to_string(flags & ~known));
+    return flags;
+}
+
+member_tree plain_data_of(const weft_value& from, std::size_t depth = 0) {
+    member_tree out;
+    if (from.kind != WEFT_ARRAY && from.kind != WEFT_OBJECT) {
+        const value lent = lent_value(from);
+        out.content = lent; // a copy owns its text
+        return out;
+    }
+    if (depth > limits::map_depth_max)
+        throw error{errc::over_limit, "the record is nested more than " +
+                                          std::to_string(limits::map_depth_max) + " deep"};
+    bool is_object = from.kind == WEFT_OBJECT;
+    out.what = is_object ? member_tree::form::dictionary : member_tree::form::list;
+    for (std::size_t at = 0; at < from.count; ++at) {
+        member_tree& part =
+            out.parts.emplace_back(plain_data_of(given(from.items, "items")[at], depth + 1));
+        if (!is_object) continue;
+        const weft_value& name = given(from.names, "names")[at];
+        if (name.kind != WEFT_TEXT) misuse("the names of an object must be texts");
+        part.name = data_of(name);
+    }
+    return out;
+}
+
+// Reads maps by a shape, into the memory of one value.
+class record_reader {
+public:
+    record_reader(value_tree& into, const whole_shape& shape) : tree_(into), shape_(shape) {}
+
+    weft_value read(const stored_fields& from) {
+        const container_reader untyped = [this](const stored_fields& in,
+                                                const stored_fields::entry& field) {
+            containers_.push_back(in.with_place(field, [&](const map_store& around,
+                                                           std::span<const std::string_view> path,
+                                                           const conflict_index& rules) {
+                return content_of(tree_, around, field, path, rules).value_or(tree_.scalar({}));
+            }));
+            // What stands in for the container is an object whose clock is its position.
+            return value::of_object(object_name(0, {author_id{}, containers_.size() - 1}));
+        };
+        return value_of_part(read_by_shape(from, shape_.top, &untyped));
+    }
+
+private:
+    weft_value value_of_part(const member_tree& part) {
+        using form = member_tree::form;
+        if (part.is_absent || part.what == form::value) {
+            auto container = part.content.as_object();
+            return container ? containers_.at(item_in_object_name(*container).clock)
+                             : tree_.scalar(part.content);
+        }
+        auto each = [this](const member_tree& one) { return value_of_part(one); };
+        if (part.what == form::set || part.what == form::list) {
+            weft_value out = tree_.array(part.parts, each);
+            out.data = part.what == form::set ? "set" : "list";
+            out.size = std::strlen(out.data);
+            return out;
+        }
+        std::vector<std::pair<std::string_view, const member_tree*>> fields;
+        fields.reserve(part.parts.size());
+        for (const member_tree& one : part.parts) {
+            if (!one.is_absent || one.is_optional) fields.emplace_back(one.name, &one);
+        }
+        return tree_.fields(fields,
+                            [&](std::string_view, const member_tree* one) { return each(*one); });
+    }
+
+    value_tree& tree_;
+    const whole_shape& shape_;
+    std::vector<weft_value> containers_; // that members of the kind `any` hold
+};
+
+weft_value object_of(value_tree& tree,
+                     std::initializer_list<std::pair<std::string_view, weft_value>> parts) {
+    return tree.fields(parts, [](std::string_view, const weft_value& part) { return part; });
+}
+
+} // namespace
+
+record_write::record_write(std::string_view key, weft_shape* of, const weft_value* as_read,
+                           const weft_value* edited, weft_names named, std::uint32_t flags)
+    : shape(find<shape_handle>(of)->shape),
+      is_document((checked_flags(flags, WEFT_DOCUMENT | WEFT_FOR_UPDATE) & WEFT_DOCUMENT) != 0),
+      is_current((flags & WEFT_FOR_UPDATE) != 0) {
+    if (is_current && !is_in_transaction())
+        misuse("WEFT_FOR_UPDATE is for a record that was read in the same weft_transact");
+    const std::string place = shown({&key, 1});
+    if (as_read != nullptr) before = must(fit_to_shape(shape->top, plain_data_of(*as_read), place));
+    after =
+        must(fit_to_shape(shape->top, plain_data_of(*given(edited, "the edited record")), place));
+    for (const std::string& name : texts_of(named)) {
+        auto member = std::ranges::find(after.parts, name, &member_tree::name);
+        if (member == after.parts.end()) misuse("the shape has no member '" + name + "'");
+        member->is_named = true;
+    }
+}
+
+void record_write::apply(const untyped_handle& at) const {
+    must(at.write_record(before ? &*before : nullptr, after,
+                         {.is_current = is_current, .is_document = is_document}));
+}
+
+extern "C" weft_code weft_shape_new(const char* json, weft_shape** out) {
+    return guarded([&] {
+        given(out, "out");
+        auto handle = std::make_shared<shape_handle>();
+        handle->shape = must(parse_shape(given(json, "the shape")));
+        *out = static_cast<weft_shape*>(hand_out(handle));
+    });
+}
+
+extern "C" weft_code weft_read(weft_replica* replica, weft_names path, weft_shape* shape,
+                               uint32_t flags, const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        auto by = find<shape_handle>(shape)->shape;
+        bool for_update = checked_flags(flags, WEFT_FOR_UPDATE) != 0;
+        transaction* part = open_part(replica);
+        std::optional<replica_call> call;
+        std::optional<transaction::blind_reads> of_own_record;
+        if (part == nullptr) call.emplace(replica);
+        if (part != nullptr && for_update) of_own_record.emplace(*part);
+        std::vector<std::string_view> names;
+        for (weft_names at = path; at != nullptr && *at != nullptr; ++at) names.emplace_back(*at);
+        place_below place = place_of(
+            part != nullptr ? static_cast<const object_scope&>(*part) : call->area(), names);
+        if (place.is_value)
+            throw error{errc::wrong_type,
+                        "that element of " + place.at.place() + " is a value, and no object"};
+        auto tree = std::make_shared<value_tree>();
+        bool is_there = must(place.at.read_record([&](const stored_fields& fields) {
+            tree->root = record_reader(*tree, *by).read(fields);
+        }));
+        weft_value* address = &tree->root;
+        *out =
+            is_there ? static_cast<const weft_value*>(hand_out(std::move(tree), address)) : nullptr;
+    });
+}
+
+extern "C" weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape,
+                               const char* query, const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        auto by = find<shape_handle>(shape)->shape;
+        replica_call call(replica);
+        object_query asked = must(
+            parse_query(given(prefix, "the prefix"), by->top, query == nullptr ? "{}" : query));
+        *out = hand_out_value([&](value_tree& tree) {
+            std::vector<std::pair<std::string, weft_value>> records;
+            asked.check = [&, left_out = asked.left_out](const frozen_object& one) {
+                weft_value record{};
+                auto failure = one.with_fields(
+                    [&](const stored_fields& fields) {
+                        record = record_reader(tree, *by).read(fields);
+                    },
+                    left_out.get());
+                if (!failure) records.emplace_back(one.key(), record);
+                return failure;
+            };
+            result_gaps gaps;
+            must(find_objects(weak_replica(call.area()), std::move(asked), {}, &gaps));
+            auto unreadable = [&](const unreadable_object& one) {
+                return object_of(tree, {{"key", tree.text(one.key)},
+                                        {"field", tree.text(one.field)},
+                                        {"why", tree.text(one.why().detail)}});
+            };
+            return object_of(tree,
+                             {{"records", tree.fields(records, [](const std::string&,
+                                                                  weft_value one) { return one; })},
+                              {"unreadable", tree.array(gaps.unreadable, unreadable)},
+                              {"is_complete", tree.scalar(gaps.is_complete)}});
+        });
+    });
+}
+
+} // namespace weft::c

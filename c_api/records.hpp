@@ -1,0 +1,30 @@
+#pragma once
+#include "c_api/handles.hpp"
+#include "include/weft/weft.h"
+#include "replica/api/untyped.hpp"
+#include "replica/structs/record_shape.hpp"
+
+namespace weft::c {
+
+struct shape_handle final : owned {
+    static constexpr const char* noun = "shape";
+    [[nodiscard]] bool is_plain_data() const override { return true; }
+
+    std::shared_ptr<const whole_shape> shape;
+};
+
+// One call of weft_write, until its commit.
+struct record_write {
+    // The arguments of weft_write. Throws wrong_type if a record does not fit the shape.
+    record_write(std::string_view key, weft_shape* of, const weft_value* as_read,
+                 const weft_value* edited, weft_names named, std::uint32_t flags);
+    void apply(const untyped_handle& at) const;
+
+    std::shared_ptr<const whole_shape> shape;
+    std::optional<member_tree> before;
+    member_tree after;
+    bool is_document;
+    bool is_current;
+};
+
+} // namespace weft::c

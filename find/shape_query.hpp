@@ -1,0 +1,15 @@
+#pragma once
+#include "find/query.hpp"
+#include "replica/structs/record_shape.hpp"
+
+#include <string_view>
+
+namespace weft {
+
+// Reads a query of records from JSON: docs/c.md, "Records". The query borrows the shape, and has no `check`.
+//
+//   {"where": {"all": [["owner", "=", "ada"], {"not": ["minutes", "<", 5]}]}, "order": ["-due"], "first": 10}
+[[nodiscard]] result<object_query> parse_query(std::string prefix, const shape_type& record,
+                                               std::string_view text);
+
+} // namespace weft

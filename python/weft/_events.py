@@ -1,0 +1,58 @@
+"""Hands the events of all replicas to the logger "weft"."""
+import logging
+import os
+import select
+import threading
+from contextlib import suppress
+
+from . import _native
+from ._errors import Error, in_pythons_words
+
+LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warning": logging.WARNING, "error": logging.ERROR}
+logger = logging.getLogger("weft")
+
+
+class _Forwarder:
+    """weft's threads never call Python. So events wait in a queue, which a thread of this class reads."""
+
+    def __init__(self) -> None:
+        self.queue, self.lock, self.has_ended = _native.log(), threading.RLock(), False
+        with suppress(RuntimeError):  # no new thread at exit
+            threading.Thread(target=self.run, name="weft events", daemon=True).start()
+
+    def run(self) -> None:
+        waiting = select.poll()
+        waiting.register(_native.descriptor(self.queue), select.POLLIN)
+        while not self.has_ended:
+            waiting.poll()
+            with self.lock:
+                self.forward()
+
+    def forward(self) -> None:
+        try:
+            while event := _native.next(self.queue, 0):
+                logger.log(LEVELS[event["level"]], "%s %s", event["event"], in_pythons_words(event["text"]),
+                           extra={"event": event["event"], "directory": event["directory"]})
+        except Error:  # too many have waited; later ones go to standard error
+            self.has_ended = True
+
+
+_forwarders: list[_Forwarder] = []  # the last one gets the events of new replicas
+os.register_at_fork(after_in_child=_forwarders.clear)
+
+
+def begin() -> str:
+    """To be called before a replica is opened. Gives the lowest level that the logger wants."""
+    if not _forwarders or _forwarders[-1].has_ended:
+        _forwarders.append(_Forwarder())
+    return next((name for name, level in LEVELS.items() if logger.isEnabledFor(level)), "error")
+
+
+def flush() -> None:
+    """Logs the events that wait."""
+    for one in _forwarders:
+        if not _native.in_transaction() and one.lock.acquire(timeout=1):  # a handler may hang
+            try:
+                one.forward()
+            finally:
+                one.lock.release()

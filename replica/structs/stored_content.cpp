@@ -1,0 +1,100 @@
+#include "replica/structs/stored_content.hpp"
+
+#include "replica/structs/record_shape.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace weft {
+namespace {
+
+bool is_any_number(const value& one) {
+    return one.kind() == value_kind::integer || one.kind() == value_kind::real;
+}
+
+bool is_empty_part(const member_tree& part) {
+    return part.is_absent ||
+           (part.what != member_tree::form::value &&
+            std::ranges::all_of(part.parts, is_empty_part) && part.what != member_tree::form::list);
+}
+
+} // namespace
+
+bool reads_as(const member_tree& part, const value& stored) {
+    if (part.is_absent) return stored == value();
+    if (part.reread != nullptr) return part.reread(stored) == part.content;
+    return stored == part.content || (is_any_number(stored) && is_any_number(part.content) &&
+                                      std::is_eq(compare_as_sql(stored, part.content)));
+}
+
+bool is_stored_map(const stored_fields& map, const member_tree& whole) {
+    if (whole.what != member_tree::form::record && map.names().size() > whole.parts.size())
+        return false;
+    return std::ranges::all_of(whole.parts,
+                               [&](const member_tree& one) { return is_stored(map, one); });
+}
+
+bool is_stored(const stored_fields& in, const member_tree& part) {
+    using form = member_tree::form;
+    std::string_view name = in.name_in_use(part.name, part.former);
+    if (in.find(name) == nullptr || (in.is_null(name) && part.what != form::value))
+        return is_empty_part(part) || (part.what == form::list && part.parts.empty());
+    if (part.is_absent) return in.is_null(name);
+    if (part.what == form::value) {
+        value made;
+        const value* stored = in.value_of(part.name, part.former, made);
+        return stored != nullptr && reads_as(part, *stored);
+    }
+    if (part.what == form::set) {
+        std::set<value> wanted;
+        for (const member_tree& one : part.parts) wanted.insert(one.content);
+        std::vector<value> stored = in.set(name, part.type.element);
+        return std::set<value>(stored.begin(), stored.end()) == wanted;
+    }
+    if (part.what == form::list)
+        return std::ranges::equal(in.list(name), part.parts, is_stored_map);
+    auto map = in.map(name);
+    return map && is_stored_map(*map, part);
+}
+
+bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
+    using form = member_tree::form;
+    if (as_read.what == form::set || as_read.what == form::list) return false;
+    std::string_view name = in.name_in_use(as_read.name, as_read.former);
+    const stored_fields::entry* field = in.find(name);
+    if (field == nullptr) return false;
+    if (field->value.writes() != nullptr) {
+        if (as_read.what != form::value || !in.is_governed(as_read.name, as_read.former))
+            return false;
+        value made;
+        const value* stored = in.value_of(as_read.name, as_read.former, made);
+        return stored != nullptr && !reads_as(as_read, *stored);
+    }
+    auto map = field->key.type().kind == type_kind::map && as_read.what != form::value
+                   ? in.map(name)
+                   : std::nullopt;
+    if (!map) return false;
+    auto is_unseen = [&](const member_tree& one) { return has_unseen_value(*map, one); };
+    auto is_new_entry = [&](std::string_view entry) {
+        return std::ranges::count(as_read.parts, entry, &member_tree::name) == 0 &&
+               is_unseen({.name = std::string(entry), .is_absent = true});
+    };
+    return std::ranges::any_of(as_read.parts, is_unseen) ||
+           (as_read.what != form::record && std::ranges::any_of(map->names(), is_new_entry));
+}
+
+bool was_emptied_unseen(const stored_fields& in, const member_tree& as_read) {
+    std::string_view name = in.name_in_use(as_read.name, as_read.former);
+    if (!as_read.is_optional || is_empty_part(as_read) || in.find(name) != nullptr) return false;
+    if (as_read.what == member_tree::form::value)
+        return in.is_governed(as_read.name, as_read.former);
+    if (as_read.what == member_tree::form::set || as_read.what == member_tree::form::list)
+        return false;
+    const stored_fields gone = in.below(name, nullptr);
+    return std::ranges::any_of(as_read.parts, [&](const member_tree& one) {
+        return one.what == member_tree::form::value && !one.is_absent &&
+               gone.is_governed(one.name, one.former);
+    });
+}
+
+} // namespace weft
