@@ -28,7 +28,7 @@ const std::map<std::string_view, shape_type>& plain_types() {
         {"int", {.holds = kind::integer}},
         {"real", {.holds = kind::real}},
         {"string", {.holds = kind::string}},
-        {"bytes", {.holds = kind::bytes}},
+        {"bytes", {.holds = kind::binary}},
         {"time", {.holds = kind::time}},
         {"counter", {.holds = kind::integer, .stored_as = type_kind::counter}},
         {"text", {.holds = kind::string, .stored_as = type_kind::text}},

@@ -271,7 +271,7 @@ std::optional<value> as_member(const shape_type& type, const value& content) {
             return number ? std::optional<value>(*number) : std::nullopt;
         }
         case shape_type::kind::string: return only(value_kind::text);
-        case shape_type::kind::bytes: return only(value_kind::binary);
+        case shape_type::kind::binary: return only(value_kind::binary);
         case shape_type::kind::time: return only(value_kind::timestamp);
     }
     return content;

@@ -22,7 +22,7 @@ struct shape_type {
         integer,
         real,
         string,
-        bytes,
+        binary,
         time,
     };
     member_tree::form what = member_tree::form::value;
