@@ -110,7 +110,8 @@ record_write::record_write(std::string_view key, weft_shape* of, const weft_valu
     if (is_current && !is_in_transaction())
         misuse("WEFT_FOR_UPDATE is for a record that was read in the same weft_transact");
     const std::string place = shown({&key, 1});
-    if (as_read != nullptr) before = must(fit_to_shape(shape->top, plain_data_of(*as_read), place));
+    if (as_read != nullptr)
+        before = must(fit_to_shape(shape->top, plain_data_of(*as_read), place, true));
     after =
         must(fit_to_shape(shape->top, plain_data_of(*given(edited, "the edited record")), place));
     for (const std::string& name : texts_of(named)) {

@@ -4,6 +4,7 @@ import functools
 import inspect
 import json
 from collections.abc import Callable, ItemsView, Iterator, Sequence, ValuesView
+from contextlib import suppress
 from functools import partial
 from typing import Any, TypeVar
 
@@ -23,6 +24,11 @@ def _shape_of(record: Record) -> object:
     records: Records = {}
     record.shape(records)
     return _native.shape(json.dumps(dict(records.values())))
+
+
+@dataclasses.dataclass
+class _AnyMap:
+    _weft_unused: Any = None
 
 
 class Collection(LiveMapping[T]):
@@ -76,7 +82,7 @@ class Collection(LiveMapping[T]):
         """Assigns several keys as one change. To change fields of one object, use `edit`."""
         if isinstance(other, str):
             raise TypeError("update takes a mapping; to change fields of one object, use edit")
-        self._store.write(*[self._write(key, None, value) for key, value in dict(other, **more).items()])
+        self._store.write(*[self._put(key, value) for key, value in dict(other, **more).items()])
 
     def find(self, *conditions: Condition, order_by: str | Sequence[str] = (), first: int | None = None,
              gaps: Gaps | None = None) -> dict[str, T]:
@@ -150,6 +156,13 @@ class Collection(LiveMapping[T]):
             raise InvalidArgument(f"the key {key!r:.80} must begin with the prefix {self._prefix!r}")
         return RECORD, (key,), self._shape, as_read, self._record.flat((key,), edited), named, self._flags | flags
 
+    def _put(self, key: str, value: T) -> Write:
+        write = self._write(key, None, value)
+        if _native.in_transaction():  # a refused write would end it, so first raise if the key holds no map
+            with suppress(NotHereYet):
+                _native.read(self._store.handle, (key,), _shape_of(record_for(_AnyMap)), FOR_UPDATE)
+        return write
+
     def _is_own(self, key: object) -> bool:
         return isinstance(key, str) and key.startswith(self._prefix)
 
@@ -164,7 +177,7 @@ class Collection(LiveMapping[T]):
         return one
 
     def __setitem__(self, key: str, value: T) -> None:
-        self._store.write(self._write(key, None, value))
+        self._store.write(self._put(key, value))
 
     def __delitem__(self, key: str) -> None:
         if not self._is_own(key):

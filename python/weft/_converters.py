@@ -21,8 +21,35 @@ def _only(kind: type[T], stored: Any) -> T:
     return stored
 
 
+class StoredDecimal(decimal.Decimal):
+    """A Decimal that is stored in another form than its string, as an imported 1.5 is. It is written as it came."""
+    stored: Any
+
+    def __reduce__(self) -> Any:
+        return _decimal, (self.stored,)
+
+
 def _decimal(stored: Any) -> decimal.Decimal:
-    return decimal.Decimal(repr(stored) if type(stored) in (int, float) else _only(str, stored))
+    made = decimal.Decimal(repr(stored) if type(stored) in (int, float) else _only(str, stored))
+    if str(made) != stored:
+        made = StoredDecimal(made)
+        made.stored = stored
+    return made
+
+
+def _from_decimal(number: decimal.Decimal) -> Any:
+    return number.stored if isinstance(number, StoredDecimal) else str(number)
+
+
+def _spelled_once(parse: Callable[[str], T]) -> Callable[[Any], T]:
+    """Queries compare what is stored, so they would miss a second spelling of a value."""
+    def from_stored(stored: Any) -> T:
+        made = parse(_only(str, stored))
+        if str(made) != stored:
+            raise ValueError(f"store it as '{made}'")
+        return made
+
+    return from_stored
 
 
 def _day(day: date) -> str:
@@ -32,9 +59,9 @@ def _day(day: date) -> str:
 
 
 _converters: dict[type, Converter] = {
-    decimal.Decimal: Converter(str, _decimal, ""),
-    uuid.UUID: Converter(str, lambda stored: uuid.UUID(_only(str, stored)), "<"),
-    date: Converter(_day, date.fromisoformat, "<"),
+    **dict.fromkeys([decimal.Decimal, StoredDecimal], Converter(_from_decimal, _decimal, "")),
+    uuid.UUID: Converter(str, _spelled_once(uuid.UUID), "<"),
+    date: Converter(_day, _spelled_once(date.fromisoformat), "<"),
     timedelta: Converter(lambda span: span // MICROSECOND, lambda stored: _only(int, stored) * MICROSECOND, "<"),
 }
 on_register: list[Callable[[], None]] = []

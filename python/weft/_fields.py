@@ -26,10 +26,15 @@ class Formerly:
         self.names = [name, *older]
 
 
-def mismatch(path: Path, found: Any, wanted: Any) -> WrongType:
+class StoredKey(int):
+    """A key of a dict whose field has a name such as "007". It is written under that name."""
+    name: str
+
+
+def mismatch(path: Path, found: Any, wanted: Any, why: object = "") -> WrongType:
     what = "is missing, and has no default" if found is MISSING else \
         f"is {found!r:.80}, but must be {getattr(wanted, '__name__', wanted)}"
-    return WrongType(f"{shown(path)} {what}")
+    return WrongType(f"{shown(path)} {what}" + (f": {why}" if why else ""))
 
 
 Records = dict["Record", tuple[str, list[dict[str, Any]]]]  # with the name and the members that a shape gives each
@@ -49,6 +54,9 @@ class Field:
     def empty(self) -> Any:
         """What it reads as while nothing is stored; MISSING if its default says that."""
         return MISSING
+
+    def identify(self) -> None:
+        """Says that the library tells elements apart by this field's stored form."""
 
     def read(self, path: Path, stored: Any) -> Any:
         if type(stored) is self.kind:
@@ -90,15 +98,22 @@ class Choice(Field):
 class Converted(Field):
     def __init__(self, kind: type, how: Converter) -> None:
         self.kind, self.how, self.compares = kind, how, how.compares
+        self.identifies = False
 
     def shape(self, records: Records) -> Any:
         return "any"
 
+    def identify(self) -> None:
+        self.identifies = True
+
     def read(self, path: Path, stored: Any) -> Any:
         try:
-            return self.how.from_stored(stored)
+            made = self.how.from_stored(stored)
+            if self.identifies and to_http(written := self.how.to_stored(made)) != to_http(stored):
+                raise ValueError(f"store it as {written!r:.80}")
+            return made
         except (ValueError, TypeError, ArithmeticError, LookupError) as why:
-            raise mismatch(path, stored, self.kind) from why
+            raise mismatch(path, stored, self.kind, why if type(why) is ValueError else "") from why
 
     def plain(self, path: Path, value: Any) -> Any:
         if type(value) in (int, float, bool) and is_numpy_scalar(self.kind):
@@ -121,6 +136,10 @@ class Values(Field):
 
     def shape(self, records: Records) -> Any:
         return "any"
+
+    def identify(self) -> None:
+        for one in self.elements:
+            one.identify()
 
     def _paired(self, path: Path, given: Any, kind: type) -> "zip[tuple[Field, Any]]":
         if not isinstance(given, kind) or (self.is_fixed and len(typing.cast(Any, given)) != len(self.elements)):
@@ -148,6 +167,7 @@ class Merging(Field):
 class Elements(Merging):
     def __init__(self, element: Field) -> None:
         self.kind, self.element = set, element
+        element.identify()
 
     def shape(self, records: Records) -> Any:
         return {"set": "value"}
@@ -167,15 +187,27 @@ class Entries(Merging):
     def shape(self, records: Records) -> Any:
         return {"dictionary": self.entry.shape(records)}
 
-    def read(self, path: Path, stored: Any) -> Any:
-        def key(name: str) -> Any:
-            is_number = issubclass(self.key.kind, int) and name.removeprefix("-").isdecimal()
-            return self.key.read(path, int(name) if is_number else name)
+    def _key(self, path: Path, name: str) -> Any:
+        if not (issubclass(self.key.kind, int) and name.removeprefix("-").isdecimal()):
+            return self.key.read(path, name)
+        if str(int(name)) == name:
+            return self.key.read(path, int(name))
+        if self.key.kind is not int:
+            raise mismatch(path, name, self.key.kind, f"name it '{int(name)}'")
+        key = StoredKey(name)
+        key.name = name
+        return key
 
-        return {key(name): self.entry.read((*path, name), one) for name, one in self.checked(path, stored).items()}
+    def read(self, path: Path, stored: Any) -> Any:
+        out = {self._key(path, name): self.entry.read((*path, name), one)
+               for name, one in self.checked(path, stored).items()}
+        if len(out) != len(stored):
+            raise WrongType(f"{shown(path)} has two names for one number, such as '7' and '07': remove one")
+        return out
 
     def _named(self, path: Path, value: Any) -> list[tuple[str, Any]]:
-        return [(str(self.key.flat(path, key)), one) for key, one in self.checked(path, value).items()]
+        return [(key.name if isinstance(key, StoredKey) else str(self.key.flat(path, key)), one)
+                for key, one in self.checked(path, value).items()]
 
     def plain(self, path: Path, value: Any) -> Any:
         return {name: self.entry.plain((*path, name), one) for name, one in self._named(path, value)}
@@ -206,6 +238,9 @@ class Maybe(Field):
 
     def shape(self, records: Records) -> Any:
         return {"optional": self.inner.shape(records)}
+
+    def identify(self) -> None:
+        self.inner.identify()
 
     def empty(self) -> Any:
         return None
@@ -250,8 +285,12 @@ class Record(Field):
     @functools.cached_property
     def members(self) -> list[Member]:
         hints = typing.get_type_hints(self.kind, include_extras=True)
-        return [Member(one.name, field_for(hints[one.name], f"{self.kind.__name__}.{one.name}"), one,
-                       _marks_of(hints[one.name])) for one in dataclasses.fields(self.kind)]
+        out = [Member(one.name, field_for(hints[one.name], f"{self.kind.__name__}.{one.name}"), one,
+                      _marks_of(hints[one.name])) for one in dataclasses.fields(self.kind)]
+        for one in out:
+            if Key in one.marks:
+                one.field.identify()
+        return out
 
     def shape(self, records: Records) -> Any:
         if self not in records:
@@ -326,7 +365,7 @@ def field_for(hint: Any, where: str) -> Field:
         return Choice(parts)
     elif origin is set and parts:
         element = field_for(parts[0], where)
-        if not isinstance(element, (Record, Merging)):
+        if not isinstance(element, (Record, Merging)) and element.compares:  # Decimal 1.0 and 1.00 would both stay
             return Elements(element)
     elif origin is dict and parts:
         key = _unaliased(parts[0])

@@ -108,11 +108,12 @@ def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: flo
 def connect(directory: str | os.PathLike[str] | Area, **options: Any) -> Connection:
     """A connection of the DB-API. It opens the replica in a directory, as `open` does, and closes it with itself.
 
-    It also takes a replica or area that is open already."""
+    It makes a new replica only with `join` or `peer`. It also takes a replica or area that is open already."""
     if isinstance(directory, Area):
         if options:
             raise TypeError("options are for a directory, and this replica is open already")
         return directory.connection()
+    options.setdefault("must_exist", "join" not in options and "peer" not in options)
     opened = open(directory, **options)
     return Connection(opened._store, opened.close)
 

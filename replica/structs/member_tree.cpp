@@ -329,16 +329,31 @@ private:
 
     void write_set(const member_tree* before, const member_tree& after, const stored_member& now) {
         type_id type = now.type.value_or(after.type);
+        std::set<value> stored;
+        if (before == nullptr || after.shape != nullptr) {
+            read([&](const stored_fields& map) {
+                for (value& one : map.set(now.name, type.element)) stored.insert(std::move(one));
+            });
+        }
+        // A shape reads 1 as 1.0 and the reverse, so a number stands for the one that is stored.
+        auto as_stored = [&](const value& given) -> value {
+            if (after.shape == nullptr || stored.contains(given)) return given;
+            for (auto kind : {shape_type::kind::integer, shape_type::kind::real}) {
+                auto other = as_member({.holds = kind}, given);
+                if (other && stored.contains(*other) && reads_as({.content = given}, *other))
+                    return *other;
+            }
+            return given;
+        };
         std::set<value> old;
         if (before == nullptr) {
-            read([&](const stored_fields& stored) {
-                for (value& one : stored.set(now.name, type.element)) old.insert(std::move(one));
-            });
+            old = stored;
         } else {
-            for (const member_tree& one : before->parts) old.insert(one.content);
+            for (const member_tree& one : before->parts) old.insert(as_stored(one.content));
         }
         for (const member_tree& one : after.parts) {
-            if (old.erase(one.content) == 0) apply(now.name, type, action::add, one.content);
+            value element = as_stored(one.content);
+            if (old.erase(element) == 0) apply(now.name, type, action::add, element);
         }
         for (const value& one : old) apply(now.name, type, action::remove_element, one);
     }

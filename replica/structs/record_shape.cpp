@@ -147,7 +147,8 @@ member_tree read_element_by_shape(const stored_fields& from, const member_tree& 
 // After the first misfit it does nothing more.
 class shape_fitter {
 public:
-    explicit shape_fitter(std::string_view place) : place_(place) {}
+    shape_fitter(std::string_view place, bool is_as_read)
+        : place_(place), is_as_read_(is_as_read) {}
 
     void fit(member_tree& part, member_tree&& data) {
         const shape_type& type = *part.shape;
@@ -187,7 +188,7 @@ private:
                              : std::ranges::find(given, one.name, &member_tree::name);
             if (found == given.end()) {
                 fill_missing(part, one);
-                if (part.is_absent && !part.is_optional)
+                if (part.is_absent && !part.is_optional && !is_as_read_)
                     refuse(one.name, "is missing, and has no default");
                 continue;
             }
@@ -249,6 +250,7 @@ private:
     }
 
     std::string_view place_;
+    bool is_as_read_;
     std::vector<std::string_view> path_;
 };
 
@@ -290,10 +292,10 @@ member_tree read_by_shape(const stored_fields& from, const shape_type& record,
     return out;
 }
 
-result<member_tree> fit_to_shape(const shape_type& record, member_tree data,
-                                 std::string_view place) {
+result<member_tree> fit_to_shape(const shape_type& record, member_tree data, std::string_view place,
+                                 bool is_as_read) {
     member_tree out = part_of_type(record, "");
-    shape_fitter fitter(place);
+    shape_fitter fitter(place, is_as_read);
     fitter.fit(out, std::move(data));
     if (fitter.failure) return fail(std::move(*fitter.failure));
     return out;

@@ -70,8 +70,9 @@ using container_reader =
                                         const container_reader* containers = nullptr);
 
 // Makes a record of plain data. In `data`, an object is a dictionary, and an array is a list. A member that
-// `data` does not name has its default. wrong_type names what does not fit, below `place`.
+// `data` does not name has its default. wrong_type names what does not fit, below `place`. Only a record
+// that `is_as_read` may lack a member without a default.
 [[nodiscard]] result<member_tree> fit_to_shape(const shape_type& record, member_tree data,
-                                               std::string_view place);
+                                               std::string_view place, bool is_as_read = false);
 
 } // namespace weft

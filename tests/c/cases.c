@@ -439,6 +439,15 @@ static void records_are_read_written_and_found_by_a_shape(void) {
     FAILS(weft_commit(r, b, NULL), WRONG_TYPE, "'customer' is missing");
     weft_write(b, N("o:1"), shape, read, read, NULL, WEFT_FOR_UPDATE);
     FAILS(weft_commit(r, b, NULL), INVALID_ARGUMENT, "weft_transact");
+
+    weft_set(b, N("o:4", "price"), weft_int(1));
+    OK(weft_commit(r, b, NULL));
+    OK(weft_read(r, N("o:4"), shape, 0, &read));
+    CHECK(weft_field(read, "customer") == NULL);
+    order = parts(WEFT_OBJECT, &items[1], &names[1], 1);
+    weft_write(b, N("o:4"), shape, read, &order, NULL, 0);
+    OK(weft_commit(r, b, NULL));
+    CHECK(is(get(r, N("o:4", "customer")), "Ada"));
 }
 
 static void a_wrong_shape_is_refused_with_its_place(void) {

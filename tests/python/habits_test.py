@@ -31,6 +31,7 @@ def test_a_note_of_sql_is_a_warning_at_the_callers_line(r):
 
 
 def test_the_db_api():
+    pytest.raises(weft.Error, weft.connect, "a").match("no such directory")
     with weft.open("a") as r:
         r["task:1"] = {"title": "Weld", "day": "2026-01-02", "n": 1}
         shared = weft.connect(r)

@@ -2,6 +2,7 @@
 import copy
 import enum
 import pathlib
+import pickle
 import uuid
 from dataclasses import dataclass, field, make_dataclass
 from datetime import date, datetime, timedelta, timezone
@@ -238,6 +239,58 @@ def test_values_are_converted_only_without_a_loss(r):
     assert rows.edit("row", n=numpy.int64(5)).price == Decimal("3.49") and type(rows["row"].n) is int
     for fields in ({"day": datetime(2026, 1, 2, 3)}, {"pair": (1, 2, 3)}, {"small": 1.5}, {"price": 1.1}):
         pytest.raises(weft.WrongType, rows.edit, "row", **fields)
+
+
+def test_what_is_stored_in_another_spelling_keeps_it(r):
+    Row = make_dataclass("Row", [("months", dict[int, int]), ("reals", set[float]), ("whole", set[int])])
+    rows = r.collection(Row, "")
+    r["row"] = {"months": {"01": 1, "02": 2, "03": 3}, "reals": {1, 2}, "whole": {1.0, 2.0}}
+    rows["row"] = as_read = rows["row"]
+    edited = copy.deepcopy(as_read)
+    del edited.months[1]
+    edited.months[2] = 5
+    edited.reals.remove(1)
+    edited.whole.remove(2)
+    rows.save("row", as_read, edited)
+    assert r["row"].read() == {"months": {"02": 5, "03": 3}, "reals": {2}, "whole": {1.0}}
+    r["row"]["months"]["3"] = 4
+    pytest.raises(weft.WrongType, rows.get, "row").match("two names")
+
+
+def test_a_form_saves_a_price_that_is_stored_as_a_number():
+    with weft.open("a", rule=[{"field": "price"}]) as r:
+        rows = r.collection(make_dataclass("Row", [("price", Decimal)]), "")
+        for stored in (1.5, 3, "1e2"):
+            r["row"] = {"price": stored}
+            as_read, edited = pickle.loads(pickle.dumps(rows["row"].price)), rows["row"]
+            edited.price += 1
+            rows.save("row", type(edited)(as_read), edited)
+            assert Decimal(r["row"]["price"]) == Decimal(str(stored)) + 1
+
+
+def test_a_second_spelling_is_refused_where_it_would_be_another_value(r):
+    class Code(str):
+        pass
+
+    weft.register_converter(Code, str.lower, Code)
+    Line = make_dataclass("Line", [("code", Annotated[Code | None, weft.Key])])
+    upper = str(uuid.UUID(int=10)).upper()
+    for kind, stored in [(uuid.UUID, upper), (date, "2026-W01-1"), (set[Code], {"A"}), (list[Line], [{"code": "A"}])]:
+        r["row"] = {"x": stored}
+        refused = pytest.raises(weft.WrongType, r.collection(make_dataclass("Row", [("x", kind)]), "").get, "row")
+        assert kind is date or refused.match("store it as '(a|0.*a)'")
+        del r["row"]
+    pytest.raises(TypeError, r.collection, make_dataclass("Row", [("x", set[Decimal])]), "")
+
+
+def test_a_transaction_goes_on_after_a_record_has_met_a_register(r):
+    def work(t):
+        pytest.raises(weft.WrongType, t.collection(Job, "job:").update, {"job:1": Job("new")})
+        t.collection(Job, "job:")["job:2"] = Job("new")
+
+    r["job:1"] = 5
+    r.transact(work)
+    assert r["job:1"] == 5 and r["job:2"]["result"] == "new"
 
 
 def test_a_converter_adds_a_type(r):
