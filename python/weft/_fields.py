@@ -173,8 +173,8 @@ class Elements(Merging):
         return {"set": "value"}
 
     def read(self, path: Path, stored: Any) -> Any:
-        return {self.element.read(path, list(one) if isinstance(one, tuple) and isinstance(self.element, Values) else one)
-                for one in stored}
+        of_arrays = isinstance(self.element, Values)
+        return {self.element.read(path, list(one) if of_arrays and isinstance(one, tuple) else one) for one in stored}
 
     def flat(self, path: Path, value: Any) -> Any:
         return [self.element.flat(path, one) for one in self.checked(path, value)]

@@ -83,11 +83,11 @@ public:
     // Sets a whole text, with its formatting.
     result<void> set_parts(const std::vector<text_part>& wanted) const;
     // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists,
-    // strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how many were
-    // converted. Do it at one replica only: two replicas would write everything twice.
+    // strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how many
+    // were converted. Do it at one replica only: two replicas would write everything twice.
     result<std::uint64_t> convert(type_kind to) const;
-    // Reads the map of this name as a record: `visit` gets its fields, under the replica's lock. False if nothing
-    // is there; wrong_type for another type, and for a field that `visit` refuses.
+    // Reads the map of this name as a record: `visit` gets its fields, under the replica's lock. False if
+    // nothing is there; wrong_type for another type, and for a field that `visit` refuses.
     [[nodiscard]] result<bool>
     read_record(const std::function<void(const stored_fields&)>& visit) const;
     // Writes a record, as write_members does. With `before`, not_found if the record is gone.

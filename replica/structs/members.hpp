@@ -49,8 +49,8 @@ template <class Struct>
 inline constexpr std::size_t field_count =
     std::tuple_size_v<std::remove_cvref_t<decltype(fields<Struct>::list)>>;
 
-// Whether a change of the member writes this former field, too. It goes by the type, because sanitizers make a
-// comparison of function pointers no constant.
+// Whether a change of the member writes this former field, too. It goes by the type, because sanitizers make
+// a comparison of function pointers no constant.
 template <class Former>
 [[nodiscard]] constexpr bool is_written(const Former& former) {
     if constexpr (requires { former.back; }) {

@@ -27,19 +27,6 @@ std::string words_for(const std::optional<json::value>& one) {
     return one ? to_text(*one) : "nothing";
 }
 
-// The elements that stand in another order to some other element.
-std::set<std::string> reordered(const std::vector<std::string>& before,
-                                const std::vector<std::string>& after) {
-    std::set<std::string> out;
-    for (auto first = before.begin(); first != before.end(); ++first) {
-        auto place = std::ranges::find(after, *first);
-        for (auto second = first + 1; second != before.end() && place != after.end(); ++second) {
-            if (std::ranges::find(after, *second) < place) out.insert({*first, *second});
-        }
-    }
-    return out;
-}
-
 void add_fields(flat_order& to, const std::string& above, const json::object& fields) {
     for (const auto& [name, one] : fields) {
         std::string path = above + std::string(name);
@@ -63,6 +50,18 @@ void add_fields(flat_order& to, const std::string& above, const json::object& fi
 }
 
 } // namespace
+
+std::set<std::string> reordered(const std::vector<std::string>& before,
+                                const std::vector<std::string>& after) {
+    std::set<std::string> out;
+    for (auto first = before.begin(); first != before.end(); ++first) {
+        auto place = std::ranges::find(after, *first);
+        for (auto second = first + 1; second != before.end() && place != after.end(); ++second) {
+            if (std::ranges::find(after, *second) < place) out.insert({*first, *second});
+        }
+    }
+    return out;
+}
 
 flat_order::flat_order(const stored_order& from) : is_there(!from.content.is_null()) {
     if (!is_there) return;
@@ -117,6 +116,14 @@ void record_deeds::note(std::size_t member, const flat_order& before, const flat
     }
     for (const auto& [name, elements] : after.lists)
         own.moved.merge(reordered(lookup(before.lists, name).value_or(elements), elements));
+}
+
+void record_deeds::note_moves(std::size_t member, const flat_order& in,
+                              const std::set<std::string>& ids) {
+    for (const auto& [path, one] : in.values) {
+        if (path.ends_with("/id") && ids.contains(one.as_string().c_str()))
+            members_.at(member).moved.insert(path.substr(0, path.rfind('/')));
+    }
 }
 
 void record_deeds::note_resolution(std::size_t member, const std::string& path,

@@ -25,6 +25,10 @@ struct record_settings {
     bool keeps_removes = false;
 };
 
+// The elements that stand in another order to some other element.
+[[nodiscard]] std::set<std::string> reordered(const std::vector<std::string>& before,
+                                              const std::vector<std::string>& after);
+
 class record_deeds {
 public:
     record_deeds(record_settings how, flat_order base)
@@ -32,6 +36,8 @@ public:
 
     // One operation of a member, by what that member read before and after it.
     void note(std::size_t member, const flat_order& before, const flat_order& after);
+    // A form has moved the lines with these ids. An old form may move one to where it stands already.
+    void note_moves(std::size_t member, const flat_order& in, const std::set<std::string>& ids);
     // A member has settled a conflict at this path, maybe with the value that it read already.
     void note_resolution(std::size_t member, const std::string& path, const flat_order& after);
 

@@ -31,8 +31,8 @@ using form_order = order<2>;
 using order_change = std::function<void(form_order&)>;
 
 // Opens a form at `a`, lets `b` make `meanwhile`, and saves `edit`. False if that is refused as outdated.
-bool saves(std::vector<rule> all, const order_change& meanwhile, const order_change& edit) {
-    two_members both(std::move(all));
+bool saves(const std::vector<rule>& all, const order_change& meanwhile, const order_change& edit) {
+    two_members both(all);
     const form_order as_read{.name = "open",
                              .due = "May",
                              .seal = seal{"Olga", "lead"},

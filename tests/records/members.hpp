@@ -10,7 +10,7 @@ struct two_members : sim::story {
     sim::host& a = add("a", {"b"});
     sim::host& b = add("b", {"a"});
 
-    explicit two_members(std::vector<rule> all = {}) {
+    explicit two_members(const std::vector<rule>& all = {}) {
         for (sim::host* one : {&a, &b}) {
             one->options().conflict_rules = must(rules::make(all));
             start(*one);

@@ -1,6 +1,7 @@
 // Three members write orders while they are apart. All readers and all copies must then agree with each
 // other, and with who wrote what. docs/internals/testing.md, "The model of records".
 #include "json/exported_object.hpp"
+#include "json/text.hpp"
 #include "replica/api/area_move.hpp"
 #include "tests/records/writers.hpp"
 #include "tests/sim/archiving_office.hpp"
@@ -127,7 +128,7 @@ private:
         const flat_order before(read_order(in, key));
         auto form = forms_.extract({member, name});
         if (form && random_.chance(0.7)) {
-            writers_.save(in, key, form.mapped());
+            deeds.note_moves(member, before, writers_.save(in, key, form.mapped()));
         } else if (!random_.chance(0.2) || !resolve_one(member, key, deeds)) {
             writers_.write(in, key);
         }
@@ -174,8 +175,16 @@ private:
                 }
             };
             const json::value* lines = content.as_object().if_contains("lines");
-            for (std::size_t at = lines == nullptr ? 0 : lines->as_array().size(); at-- > 0;)
-                clean(lines->at(at).as_object(), {"lines", at});
+            for (std::size_t at = lines == nullptr ? 0 : lines->as_array().size(); at-- > 0;) {
+                const json::object& line = lines->at(at).as_object();
+                if (line.size() == 1 && line.contains(new_name_of("note"))) {
+                    apply_json(
+                        office(),
+                        {{"op", "remove"}, {"key", key_of(name)}, {"field", "lines"}, {"at", at}});
+                } else {
+                    clean(line, {"lines", at});
+                }
+            }
             clean(content.as_object(), {});
         }
         sync();

@@ -2,6 +2,7 @@
 
 #include "crdt/json_array.hpp"
 #include "find/sql.hpp"
+#include "json/text.hpp"
 #include "json/values.hpp"
 #include "tests/records/shapes.hpp"
 

@@ -2,6 +2,7 @@
 
 #include "find/shape_query.hpp"
 #include "json/shapes.hpp"
+#include "json/text.hpp"
 #include "json/values.hpp"
 
 namespace weft::records {
@@ -12,15 +13,18 @@ constexpr std::string_view common_members = R"(
     {"name": "visits", "type": "counter"}, {"name": "notes", "type": "text"},
     {"name": "tags", "type": {"set": "string"}}, {"name": "labels", "type": {"dictionary": "string"}},
     {"name": "remarks", "type": {"list": "remark"}}, {"name": "slots", "type": {"list": "slot"}}],
-    "seal": [{"name": "by", "type": "string", "default": ""}, {"name": "role", "type": "string", "default": ""}],
-    "remark": [{"name": "id", "type": "string", "default": ""}, {"name": "text", "type": "string", "default": ""}],
+    "seal": [{"name": "by", "type": "string", "default": ""},
+             {"name": "role", "type": "string", "default": ""}],
+    "remark": [{"name": "id", "type": "string", "default": ""},
+               {"name": "text", "type": "string", "default": ""}],
     "slot": [{"name": "mark", "type": {"optional": "string"}}],
     "line": [{"name": "id", "type": "string", "key": true}, {"name": "count", "type": "counter"},)";
 
 std::string shape_text(int version) {
     if (version == 1) {
         return R"({"order": [{"name": "name", "type": "string", "default": ""},
-                   {"name": "due", "type": {"optional": "string"}}, {"name": "lines", "type": {"list": "line"}},)" +
+                   {"name": "due", "type": {"optional": "string"}},
+                   {"name": "lines", "type": {"list": "line"}},)" +
                std::string(common_members) +
                R"({"name": "note", "type": "string", "default": ""}]})";
     }

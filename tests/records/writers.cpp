@@ -1,5 +1,6 @@
 #include "tests/records/writers.hpp"
 
+#include "json/text.hpp"
 #include "json/writer.hpp"
 #include "tests/records/shapes.hpp"
 
@@ -267,13 +268,15 @@ std::optional<order_writers::form> order_writers::open_form(replica& in, const s
                                : opened(must(in.map(key).get<order<2>>()));
 }
 
-void order_writers::save(replica& in, const std::string& key, const form& as_read) {
-    std::visit([&](const auto& one) { save_form(in, key, one); }, as_read);
+std::set<std::string> order_writers::save(replica& in, const std::string& key,
+                                          const form& as_read) {
+    return std::visit([&](const auto& one) { return save_form(in, key, one); }, as_read);
 }
 
 // The form changes one value, and perhaps the order of the lines. Nothing else may change.
 template <int Version>
-void order_writers::save_form(replica& in, const std::string& key, const order<Version>& as_read) {
+std::set<std::string> order_writers::save_form(replica& in, const std::string& key,
+                                               const order<Version>& as_read) {
     order<Version> edited = as_read;
     std::string written;
     std::string seen = as_read.name;
@@ -308,6 +311,12 @@ void order_writers::save_form(replica& in, const std::string& key, const order<V
                 json::value_from(wanted));
     expect_same("the counters after a form", json::value_from(after.counters),
                 json::value_from(before.counters));
+    auto ids_in = [](const order<Version>& form) {
+        std::vector<std::string> out;
+        for (const auto& one : form.lines) out.push_back(one.id);
+        return out;
+    };
+    return saved ? reordered(ids_in(as_read), ids_in(edited)) : std::set<std::string>();
 }
 
 // ---- a tool

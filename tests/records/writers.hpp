@@ -20,13 +20,15 @@ public:
     // A form, which is saved later.
     using form = std::variant<order<1>, order<2>>;
     [[nodiscard]] std::optional<form> open_form(replica& in, const std::string& key);
-    void save(replica& in, const std::string& key, const form& as_read);
+    // Gives the ids of the lines that the form has put in another order.
+    std::set<std::string> save(replica& in, const std::string& key, const form& as_read);
 
 private:
     template <int Version>
     void write_struct(replica& in, const std::string& key);
     template <int Version>
-    void save_form(replica& in, const std::string& key, const order<Version>& as_read);
+    std::set<std::string> save_form(replica& in, const std::string& key,
+                                    const order<Version>& as_read);
     template <int Version>
     order<Version> fresh_order();
     template <int Version>
