@@ -15,7 +15,7 @@
 namespace weft::c {
 namespace {
 
-using write_kind = write_list::kind;
+using batch_kind = write_list::kind;
 
 template <class Add>
 weft_code add_to(weft_batch* to, Add add) {
@@ -33,7 +33,7 @@ weft_code add_to(weft_batch* to, Add add) {
     });
 }
 
-weft_code add_write(weft_batch* to, write_kind what, weft_names path, const weft_value& content,
+weft_code add_write(weft_batch* to, batch_kind what, weft_names path, const weft_value& content,
                     std::uint64_t at = 0, std::uint64_t count = 0) {
     return add_to(to, [&](write_list& writes) { writes.add(what, path, content, at, count); });
 }
@@ -59,19 +59,17 @@ void retain(transaction& to, std::span<const std::string_view> path, const std::
     }
 }
 
-// A list takes a JSON array element by element. Refuses an array that it would not hold as given.
+// A list would take an element such as {"time":5} for a time, and WEFT_JSON means the object.
 void check_array_for_list(const untyped_handle& at, const value& array) {
     visit_object(at, [&](const found_object& found) {
         auto elements = found.type.kind == type_kind::list ? elements_of_json(array) : std::nullopt;
-        if (!elements) return;
-        const bool has_objects = holds_objects(found.there, found.type);
+        if (!elements || holds_objects(found.there, found.type)) return;
         for (const value& one : *elements) {
-            if (!to_string(one).starts_with('{') || (one.as_json() && !has_objects)) continue;
+            if (one.as_json() || !to_string(one).starts_with('{')) continue;
             throw error{errc::wrong_type,
-                        fmt::format("{} is a list, and would not take {:.80} as {}: write its "
+                        fmt::format("{} is a list, and would not take {:.80} as JSON: write its "
                                     "elements one by one, or delete it first",
-                                    at.place(), to_string(one),
-                                    one.as_json() ? "a map beside its others" : "JSON")};
+                                    at.place(), to_string(one))};
         }
     });
 }
@@ -182,14 +180,12 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
                                const value& content, std::optional<type_id> type, transaction& to) {
     const transaction::blind_reads of_types(to);
     place_below place = place_of(to, path);
-    if (type && must(place.at.types()).empty()) place.at = place.at.as(type);
-    if (one.what == kind::erase)
-        return must(place.position ? place.list.erase(*place.position, 1) : place.at.remove());
+    if (type && !must(place.at.types()).empty()) type.reset();
+    if (type) place = place_of(to, path, type);
+    if (one.what == kind::erase) return must(place.remove());
     if (one.what == kind::set && !place.is_value && content.as_json())
         check_array_for_list(place.at, content);
-    if (one.what == kind::set)
-        return must(place.is_value ? place.list.replace(*place.position, content)
-                                   : place.at.set(content));
+    if (one.what == kind::set) return must(place.set(content));
     if (place.is_value)
         throw error{errc::wrong_type,
                     "that element of " + place.at.place() + " is a value, and no object"};
@@ -201,15 +197,10 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
         return;
     }
     const type_id wanted{one.what == kind::edit ? type_kind::text : type_kind::list};
-    std::vector<type_id> there = must(place.at.types());
-    if (!there.empty() && std::ranges::count(there, wanted) == 0)
-        throw error{errc::wrong_type, place.at.place() + " holds a " + to_string(there[0]) +
-                                          ", and no " + to_string(wanted) +
-                                          "; delete or convert it first"};
-    if (there.empty() && type && *type != wanted)
+    if (type && *type != wanted)
         throw error{errc::wrong_type,
                     "that write makes a " + to_string(wanted) + ", and no " + to_string(*type)};
-    untyped_handle items = place.at.as(wanted);
+    const untyped_handle items = must(place.at.only(wanted));
     if (one.count > 0) must(items.erase(one.at, one.count));
     must(items.insert(one.at == UINT64_MAX ? std::nullopt : std::optional(one.at), {&content, 1}));
 }
@@ -221,44 +212,44 @@ extern "C" weft_code weft_batch_new(weft_batch** out) {
     });
 }
 extern "C" weft_code weft_batch_area(weft_batch* batch, const char* name) {
-    return add_write(batch, write_kind::area, nullptr, weft_text(name));
+    return add_write(batch, batch_kind::area, nullptr, weft_text(name));
 }
 extern "C" weft_code weft_batch_type(weft_batch* batch, const char* type) {
-    return add_write(batch, write_kind::type, nullptr, weft_text(type));
+    return add_write(batch, batch_kind::type, nullptr, weft_text(type));
 }
 extern "C" weft_code weft_set(weft_batch* batch, weft_names path, weft_value content) {
-    return add_write(batch, write_kind::set, path, content);
+    return add_write(batch, batch_kind::set, path, content);
 }
 extern "C" weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value content) {
-    return add_write(batch, write_kind::set_register, path, content);
+    return add_write(batch, batch_kind::set_register, path, content);
 }
 extern "C" weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by) {
-    return add_write(batch, write_kind::increment, path, weft_int(by));
+    return add_write(batch, batch_kind::increment, path, weft_int(by));
 }
 extern "C" weft_code weft_add(weft_batch* batch, weft_names path, weft_value element) {
-    return add_write(batch, write_kind::add, path, element);
+    return add_write(batch, batch_kind::add, path, element);
 }
 extern "C" weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
                                weft_value text) {
-    return add_write(batch, write_kind::edit, path, text, at, count);
+    return add_write(batch, batch_kind::edit, path, text, at, count);
 }
 extern "C" weft_code weft_insert(weft_batch* batch, weft_names path, uint64_t at,
                                  weft_value element) {
-    return add_write(batch, write_kind::insert, path, element, at);
+    return add_write(batch, batch_kind::insert, path, element, at);
 }
 extern "C" weft_code weft_retain(weft_batch* batch, weft_names path, const weft_value* kept,
                                  size_t count) {
     return add_to(batch, [&](write_list& writes) {
         for (std::size_t at = 0; at < count; ++at)
-            writes.add(write_kind::kept, nullptr, given(kept, "kept")[at]);
-        writes.add(write_kind::retain, path, weft_null());
+            writes.add(batch_kind::kept, nullptr, given(kept, "kept")[at]);
+        writes.add(batch_kind::retain, path, weft_null());
     });
 }
 extern "C" weft_code weft_remove(weft_batch* batch, weft_names path, weft_value element) {
-    return add_write(batch, write_kind::remove, path, element);
+    return add_write(batch, batch_kind::remove, path, element);
 }
 extern "C" weft_code weft_delete(weft_batch* batch, weft_names path) {
-    return add_write(batch, write_kind::erase, path, weft_null());
+    return add_write(batch, batch_kind::erase, path, weft_null());
 }
 extern "C" weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* shape,
                                 const weft_value* as_read, const weft_value* edited,
@@ -269,7 +260,7 @@ extern "C" weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* 
     });
 }
 extern "C" weft_code weft_ops(weft_batch* batch, const char* json) {
-    return add_write(batch, write_kind::json, nullptr, weft_text(json));
+    return add_write(batch, batch_kind::json, nullptr, weft_text(json));
 }
 
 } // namespace weft::c

@@ -23,11 +23,12 @@ void for_each_name(const state_view& now, const map_store& in,
 
 } // namespace
 
-place_below place_of(const object_scope& in, std::span<const std::string_view> path) {
+place_below place_of(const object_scope& in, std::span<const std::string_view> path,
+                     std::optional<type_id> asked) {
     if (path.empty()) misuse("the path is empty: it needs a key");
     if (!std::ranges::all_of(path, is_utf8)) misuse("a key or field is not UTF-8");
     boost::json::value fields = boost::json::array(path.begin() + 1, path.end());
-    return must(find_below(in, path[0], path.size() > 1 ? &fields : nullptr));
+    return must(find_below(in, path[0], path.size() > 1 ? &fields : nullptr, asked));
 }
 
 void found_object::refuse(std::string_view wanted) const {

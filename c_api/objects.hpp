@@ -7,7 +7,8 @@
 namespace weft::c {
 
 // Below the key a path may name members of a sorted set, and positions in lists.
-[[nodiscard]] place_below place_of(const object_scope& in, std::span<const std::string_view> path);
+[[nodiscard]] place_below place_of(const object_scope& in, std::span<const std::string_view> path,
+                                   std::optional<type_id> asked = {});
 
 struct found_object {
     const state_view& now;

@@ -105,6 +105,21 @@ bool is_removed(const creation& one, const map_store& other, const any_seen& the
     return their_seen.covers(one.at) && (theirs == nullptr || !theirs->has(one.at));
 }
 
+lost_stretches stretches_lost(const creation_store& before, const map_store& other,
+                              const any_seen& their_seen) {
+    lost_stretches lost;
+    for (const creation& one : before.all()) {
+        bool goes = is_removed(one, other, their_seen);
+        for (const document_writer& w : one.writers) {
+            auto& stretch = lost.all[w.first.replica];
+            const document_writer*& earliest = goes ? stretch.first : stretch.end;
+            if (earliest == nullptr || w.first < earliest->first) earliest = &w;
+        }
+    }
+    std::erase_if(lost.all, [](const auto& e) { return e.second.first == nullptr; });
+    return lost;
+}
+
 } // namespace
 
 const document_writer* creation::find(replica_id who) const {
@@ -215,19 +230,17 @@ bool loses_creations(const map_store& document, const map_store& other,
            });
 }
 
+std::function<bool(dot)> unseen_losses(const map_store& document, const map_store& other,
+                                       const any_seen& their_seen) {
+    return [lost = stretches_lost(*document.creations(), other, their_seen), &their_seen](dot one) {
+        return lost.covers(one) && !their_seen.covers(one);
+    };
+}
+
 void end_creations(map_store& document, const map_store& other, const any_seen& their_seen) {
     if (!loses_creations(document, other, their_seen)) return;
     const creation_store before = *document.creations(); // the map's children move below
-    lost_stretches lost;
-    for (const creation& one : before.all()) {
-        bool goes = is_removed(one, other, their_seen);
-        for (const document_writer& w : one.writers) {
-            auto& stretch = lost.all[w.first.replica];
-            const document_writer*& earliest = goes ? stretch.first : stretch.end;
-            if (earliest == nullptr || w.first < earliest->first) earliest = &w;
-        }
-    }
-    std::erase_if(lost.all, [](const auto& e) { return e.second.first == nullptr; });
+    lost_stretches lost = stretches_lost(before, other, their_seen);
     std::string place;
     lost.take_from(document, place);
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "crdt/any_seen.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -87,6 +88,10 @@ private:
 // Whether `other` has removed a creation of `document`.
 [[nodiscard]] bool loses_creations(const map_store& document, const map_store& other,
                                    const any_seen& their_seen);
+// Whether a write in `document` goes with the creations that `other` has removed, although `other` has not
+// seen it. The function borrows all three arguments.
+[[nodiscard]] std::function<bool(dot)>
+unseen_losses(const map_store& document, const map_store& other, const any_seen& their_seen);
 // Takes everything out of `document` that lives only by creations which `other` has removed.
 void end_creations(map_store& document, const map_store& other, const any_seen& their_seen);
 

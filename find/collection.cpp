@@ -28,9 +28,11 @@ result<void> find_objects(const weak_replica& in, object_query asked, const obje
                           result_gaps* gaps) {
     auto open = in.lock();
     if (!open) return fail(open.error());
-    auto state =
-        gaps == nullptr ? (*open)->freeze() : touch_feed::freeze(**open, gaps->is_complete);
+    if (auto here = gaps == nullptr ? (*open)->check_synced() : result<void>(); !here) return here;
+    bool is_complete = true;
+    auto state = touch_feed::freeze(**open, gaps == nullptr ? is_complete : gaps->is_complete);
     if (!state) return fail(state.error());
+    if (!is_complete) touch_feed::warn_of_first_state(**open, asked.prefix);
     matches found(std::move(asked));
     found.read_all(*state);
     found.show(*state);

@@ -95,7 +95,8 @@ public:
         if (auto good = check(key); !good) return fail(good.error());
         return map_at(key).template get<Struct>();
     }
-    // Writes the members that differ. Inside a transaction, use t.map(key).put(content) instead.
+    // Writes the members that differ. Inside a transaction, use t.map(key).put(content) instead, and for
+    // documents t.remove_wins_map(key).put(content).
     result<void> put(std::string_view key, const Struct& content) const {
         auto good = check(key);
         if (good && has_documents_)
@@ -122,7 +123,8 @@ public:
     // `find` and `live` take any number of conditions, which must all hold, any number of orders, and
     // `first`. Without arguments they give all objects, in the order of their keys.
     // Objects with an unreadable field are left out. `find` also takes a pointer to result_gaps, which names
-    // them. Without it an event does, and an area that has not come is not_here_yet.
+    // them. Without it an event does, and a named area that has not come is not_here_yet. Before the
+    // first state of the common area, `find` gives this member's own writes, and an event says so.
     template <class... Parts>
     [[nodiscard]] result<std::vector<keyed<Struct>>> find(Parts... parts) const {
         std::vector<keyed<Struct>> out;

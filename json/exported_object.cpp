@@ -272,7 +272,7 @@ private:
             if (type == nullptr && content != nullptr) {
                 auto plain = exact_value(*content);
                 if (!plain) return fail(plain.error());
-                if (auto done = list.insert({}, {&*plain, 1}); !done) return done;
+                if (auto done = list.insert({}, {&*plain, 1}, json_as::values); !done) return done;
                 continue;
             }
             auto named = type_named_by(type);

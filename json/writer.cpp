@@ -8,10 +8,7 @@
 #include "json/values.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <deque>
 #include <map>
-#include <unordered_map>
 
 namespace weft {
 namespace json = boost::json;
@@ -40,23 +37,6 @@ result<std::int64_t> integer_at(const json::object& operation, std::string_view 
     return found->get_int64();
 }
 
-// The position that `part` names in the list `at`; nothing if `at` is no list.
-result<std::optional<std::uint64_t>> position_in(const untyped_handle& at,
-                                                 const json::value& part) {
-    auto types = at.types();
-    if (!types) return fail(types.error());
-    if (types->empty() || types->front().kind != type_kind::list)
-        return std::optional<std::uint64_t>();
-    if (part.is_int64() && part.get_int64() >= 0)
-        return std::optional(static_cast<std::uint64_t>(part.get_int64()));
-    std::string_view digits = string_in(part).value_or("");
-    std::uint64_t out = 0;
-    auto read = std::from_chars(digits.data(), digits.data() + digits.size(), out);
-    if (digits.empty() || read.ec != std::errc() || read.ptr != digits.data() + digits.size())
-        return bad(at.place() + " is a list: expected a position, counted from 0");
-    return std::optional(out);
-}
-
 result<std::optional<type_id>> type_of(const json::object& operation) {
     if (!operation.contains("type")) return std::optional<type_id>();
     auto name = text_at(operation, "type");
@@ -69,7 +49,7 @@ result<std::optional<type_id>> type_of(const json::object& operation) {
 // Checks the name of the operation, and the names of its fields.
 result<void> check_names(std::string_view what, const json::object& operation) {
     static const std::map<std::string_view, std::vector<std::string_view>> own_fields = {
-        {"set", {"value"}},
+        {"set", {"value", "as"}},
         {"incr", {"by", "at_least", "at_most"}},
         {"transfer", {"amount", "to"}},
         {"add", {"members"}},
@@ -79,7 +59,7 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"reverse", {}},
         {"convert", {}},
         {"edit", {"items", "changes"}},
-        {"put", {"value"}},
+        {"put", {"value", "as"}},
         {"delete", {}},
         {"expect", {"value"}},
         {"expire", {"expires_at_ms"}},
@@ -236,53 +216,6 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
 
 } // namespace
 
-result<place_below> find_below(const object_scope& in, std::string_view key,
-                               const json::value* input, bool is_sorted_set) {
-    place_below out{in.untyped(key), in.untyped(key)};
-    if (input == nullptr) return out;
-    json::array parts = input->is_array() ? input->get_array() : json::array{*input};
-    if (auto member = parts.size() == 1 ? string_in(parts[0]) : std::nullopt) {
-        auto was_read =
-            out.at.look([&](const state_view& now, std::span<const std::string_view> path) {
-                is_sorted_set =
-                    is_sorted_set || (now.objects.root().may_hold(type_kind::sorted_set) &&
-                                      now.objects.find(path, {type_kind::map}) == nullptr &&
-                                      now.objects.find(path, {type_kind::sorted_set}) != nullptr);
-            });
-        if (was_read && is_sorted_set)
-            return place_below{out.at.field(member_name(*member)), out.list};
-    }
-    auto no_name = [] {
-        return bad("\"field\" must be a name, or an array of names, and of positions in lists");
-    };
-    if (parts.empty()) return no_name();
-    // Each step starts at the key, so a path that no object has is refused before the first. The place of
-    // a value in a list may come behind the last name.
-    if (parts.size() > limits::map_depth_max + 1)
-        return fail(errc::over_limit, "\"field\" has " + std::to_string(parts.size()) +
-                                          " names, limit " + std::to_string(limits::map_depth_max));
-    for (const json::value& part : parts) {
-        if (out.is_value)
-            return bad("element " + std::to_string(*out.position) + " of " + out.at.place() +
-                       " is a value: it has no fields or elements");
-        auto position = position_in(out.at, part);
-        if (!position) return fail(position.error());
-        out.position = *position;
-        if (out.position) {
-            out.list = out.at;
-            auto object = out.list.object_at(*out.position);
-            if (!object && object.error().code != errc::wrong_type) return fail(object.error());
-            out.is_value = !object;
-            if (object) out.at = *object;
-            continue;
-        }
-        auto name = string_in(part);
-        if (!name) return no_name();
-        out.at = out.at.field(*name);
-    }
-    return out;
-}
-
 result<void> json_writer::transfer(const json::object& operation) {
     auto amount = integer_at(operation, "amount", 0);
     if (!amount) return fail(amount.error());
@@ -299,15 +232,33 @@ result<void> json_writer::transfer(const json::object& operation) {
 
 namespace {
 
+// The same JSON, with the values of other databases, such as {"$date":…}, in weft's form.
+json::value without_extended(json::value content) {
+    if (json::object* fields = content.if_object()) {
+        if (auto extended = extended_value(*fields)) return json_of(*extended);
+        for (auto& field : *fields) field.value() = without_extended(std::move(field.value()));
+    }
+    return content;
+}
+
+result<void> insert_maps(const untyped_handle& list, std::optional<std::uint64_t> at,
+                         const json::array& given) {
+    std::vector<value> maps;
+    for (const json::value& one : given) {
+        auto parsed = parse_json(to_text(one), verbatim::arrays);
+        if (!parsed || !parsed->is_object())
+            return bad(list.place() + ": a map must be given as an object, {\"field\": value}");
+        for (auto& field : parsed->get_object())
+            field.value() = without_extended(std::move(field.value()));
+        auto content = value::of_json(to_text(*parsed));
+        if (!content) return failure_at(list, content.error());
+        maps.push_back(std::move(*content));
+    }
+    return list.insert(at, maps, json_as::imports);
+}
+
 // What a new object in a list holds at first.
 result<void> fill(const untyped_handle& fresh, type_kind kind, const json::value& from) {
-    if (kind == type_kind::map) {
-        auto parsed = parse_json(to_text(from), verbatim::arrays);
-        if (!parsed || !parsed->is_object())
-            return bad(fresh.place() + ": a map must be given as an object, {\"field\": value}");
-        auto fields = content_of(fresh, parsed->get_object(), false);
-        return fields ? fresh.put(std::move(*fields)) : fail(fields.error());
-    }
     if (kind == type_kind::counter || kind == type_kind::grow_counter) {
         if (!from.is_int64())
             return bad(fresh.place() + ": the value of a counter must be a whole number");
@@ -337,6 +288,7 @@ result<void> insert_values(const untyped_handle& target, const json::object& ope
         auto name = text_at(operation, "as");
         auto type = name ? parse_type(*name) : std::nullopt;
         if (!type) return bad("\"as\" must name the type of the new objects: map, text, counter …");
+        if (type->kind == type_kind::map) return insert_maps(target, place, input->get_array());
         for (const json::value& one : input->get_array()) {
             auto fresh = target.insert_object(place, type->kind);
             if (!fresh) return fail(fresh.error());
@@ -400,35 +352,12 @@ result<void> move_in_list(const untyped_handle& list, const json::object& operat
     return list.move(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*to));
 }
 
-// The elements for setting a list to `content`. An element that equals an object in the list is replaced by
-// that object, so the object survives. Nothing for other types, and for lists without objects.
-result<std::optional<std::vector<value>>> elements_with_objects(const untyped_handle& list,
-                                                                const value& content) {
-    std::optional<std::vector<value>> out;
-    if (!content.as_json()) return out;
-    auto reparsed = [](const json::value& one) { return *parse_json(to_text(one)); };
-    std::unordered_map<json::value, std::deque<value>> objects; // equal ones in their order
-    auto was_read = list.look([&](const state_view& now, std::span<const std::string_view> path) {
-        const object* there = now.objects.find(path, {type_kind::list});
-        if (there == nullptr || !holds_objects(*there, {type_kind::list})) return;
-        json::array all = json_of(*now.objects.around(path), *there, {type_kind::list},
-                                  {path.begin(), path.end()}, now.conflicts)
-                              ->as_array();
-        for (std::size_t at = 0; value & element : content_of_list(now, path).elements()) {
-            if (element.as_object()) objects[reparsed(all[at])].push_back(std::move(element));
-            ++at;
-        }
-    });
-    if (!was_read) return fail(was_read.error());
-    if (!objects.empty()) out = elements_of_json(content);
-    if (!out) return out;
-    for (value& one : *out) {
-        auto object = objects.find(reparsed(json_of(one)));
-        if (object == objects.end() || object->second.empty()) continue;
-        one = std::move(object->second.front());
-        object->second.pop_front();
-    }
-    return out;
+result<void> set_value(const place_below& to, const json::object& operation) {
+    auto content = value_of(operation.at("value"));
+    if (!content) return failure_at(to.at, content.error());
+    const json::value* as = operation.if_contains("as");
+    if (as != nullptr && *as != "map") return bad("\"as\" of a \"set\" can only be \"map\"");
+    return to.set(std::move(*content), as == nullptr ? json_as::neighbours : json_as::maps);
 }
 
 } // namespace
@@ -519,16 +448,14 @@ result<void> json_writer::put_document(std::string_view key, const json::value& 
 result<json::value> json_writer::write(std::string_view what, std::string_view key,
                                        std::optional<type_id> asked,
                                        const json::object& operation) {
-    bool is_sorted_set = asked && asked->kind == type_kind::sorted_set;
-    if (is_sorted_set && operation.contains("field")) {
-        asked.reset(); // no member is of that type
-    } else if (is_sorted_set && what != "delete" && what != "expect") {
+    if (asked == type_id{type_kind::sorted_set} && !operation.contains("field") &&
+        what != "delete" && what != "expect")
         return bad("a sorted_set is written member by member: 'weft put KEY MEMBER SCORE', or with "
                    "\"field\"");
-    }
-    auto to = find_below(change_, key, operation.if_contains("field"), is_sorted_set);
+    auto to = find_below(change_, key, operation.if_contains("field"), asked);
     if (!to) return fail(to.error());
-    untyped_handle target = to->at.as(asked);
+    const untyped_handle& target = to->at;
+    if (is_member_name(target.name())) asked.reset();
     if (to->is_value && what != "set" && what != "put" && what != "delete")
         return bad("element " + std::to_string(*to->position) + " of " + target.place() +
                    " is a value: \"set\" replaces it, and \"delete\" deletes it");
@@ -540,21 +467,10 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         return json_of(*counted);
     }
     if (what == "set" || what == "put") {
-        const json::value* value_field = operation.if_contains("value");
-        if (value_field == nullptr) return bad("\"" + std::string(what) + "\" needs \"value\"");
+        if (!operation.contains("value"))
+            return bad("\"" + std::string(what) + "\" needs \"value\"");
         if (what == "put" && !operation.contains("field")) return bad("\"put\" needs \"field\"");
-        auto content = value_of(*value_field);
-        if (!content) return failure_at(target, content.error());
-        if (to->is_value) {
-            done = target.replace(*to->position, *content);
-        } else {
-            result<std::optional<std::vector<value>>> elements;
-            if (!asked || asked->kind == type_kind::list)
-                elements = elements_with_objects(target, *content);
-            if (!elements) return fail(elements.error());
-            done = *elements ? target.as(type_id{type_kind::list}).add(**elements)
-                             : target.set(std::move(*content));
-        }
+        done = set_value(*to, operation);
     } else if (what == "insert") {
         done = insert_values(target, operation);
     } else if (what == "move") {
@@ -565,8 +481,9 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         done = merge_changes(target, operation);
     } else if (what == "convert") {
         auto kind = asked.value_or(type_id{type_kind::list}).kind;
-        if (!is_sequence(kind) && kind != type_kind::map)
-            return bad("\"convert\" makes lists, texts or maps: name one of them as \"type\"");
+        if (!is_sequence(kind) && kind != type_kind::map && kind != type_kind::add_wins_set)
+            return bad(
+                "\"convert\" makes lists, texts, sets or maps: name one of them as \"type\"");
         return convert(target, kind);
     } else if (what == "remove" && operation.contains("at")) {
         done = erase_at(target, operation);
@@ -581,7 +498,7 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
     } else if (what == "expect") {
         done = expect(target, asked, operation.if_contains("value"));
     } else if (what == "delete") {
-        done = to->position ? to->list.erase(*to->position, 1) : target.remove();
+        done = to->remove();
     } else {
         done = transfer(operation);
     }

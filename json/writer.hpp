@@ -1,6 +1,6 @@
 #pragma once
+#include "json/places.hpp"
 #include "replica/api/transaction.hpp"
-#include "replica/api/untyped.hpp"
 
 #include <boost/json.hpp>
 
@@ -12,19 +12,6 @@
 #include <string_view>
 
 namespace weft {
-
-// What lies below a key: an object, or a value that stands in a list.
-struct place_below {
-    untyped_handle at; // of a value: its list
-    untyped_handle list;
-    std::optional<std::uint64_t> position = {}; // in `list`, where it stands in one
-    bool is_value = false;
-};
-// `below` is a part or an array of parts: the name of a field, or a position in a list. Null: the key itself.
-// Where the key holds a sorted set, or is to hold one, the part is a member.
-[[nodiscard]] result<place_below> find_below(const object_scope& in, std::string_view key,
-                                             const boost::json::value* below,
-                                             bool is_sorted_set = false);
 
 // Applies writes that are given as JSON, inside a transaction. A write without a type takes the type of the
 // existing object (replica/api/untyped.hpp).

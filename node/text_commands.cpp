@@ -8,7 +8,7 @@ namespace weft {
 void describe_texts(CLI::App& app, const chosen_command& chosen) {
     auto [convert, converted] = new_command<convert_command>(
         app, chosen, "convert",
-        "make lists or maps of JSON that is kept as one value, or texts of registers");
+        "make lists, sets or maps of JSON that is kept as one value, or texts of registers");
     convert.footer(
         "Example:\n  weft convert user:42\n  weft convert notes --type text\n  weft convert "
         "order:7 --type map"

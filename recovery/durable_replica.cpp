@@ -279,6 +279,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
                     std::abort();
                 }).detach();
             }};
+        home.writers_can_wait = true;
         return open_replica(std::move(home), options);
     });
     p.wait_for_events();

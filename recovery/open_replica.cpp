@@ -127,6 +127,9 @@ result<void> check_options(const replica_options& options) {
                           " bytes is too small",
                       limits::audit_bytes_min);
     }
+    if (options.ack.what == ack_level::kind::replicated && options.ack.members == 0)
+        return refuse("`ack` asks for the disks of 0 members", 1);
+    if (options.ack_timeout_ms < 1) return refuse("`ack_timeout_ms` is too short", 1);
     if (auto good = check_hold(options); !good) return good;
     if (auto good = check_line_options(options); !good) return good;
     if (options.rejoin && options.join.empty()) {
@@ -471,6 +474,10 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
 result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& requested) {
     env& environment = home.doors;
     if (auto good = check_options(requested); !good) return fail(good.error());
+    if (requested.ack.what != ack_level::kind::memory && !home.writers_can_wait)
+        return fail(errc::invalid_argument,
+                    "`ack` needs replica_home::writers_can_wait, because a write on the loop's "
+                    "thread cannot wait; use commit::when there");
     replica_options options = requested;
     if (!options.transports.empty() || !options.proxy.empty())
         return fail(

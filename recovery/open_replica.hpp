@@ -20,6 +20,8 @@ struct replica_home {
     archive_environment archive = archive_environment::real();
     // Writes are refused before the process runs out of memory. A simulation turns that off.
     bool guards_memory = true;
+    // The application never writes on the loop's thread, where nothing can wait. The option `ack` needs that.
+    bool writers_can_wait = false;
 };
 
 // Opens the replica in a directory, or makes a new one if the directory is empty. It locks the directory,

@@ -74,6 +74,9 @@ inline constexpr std::string_view settled_by_write = "overwritten";
 // By the state that a peer sent; whose write it was is not known.
 inline constexpr std::string_view settled_within_state = "state_transfer";
 
+// The strategy of an entry about a write that a removed document took along.
+inline constexpr std::string_view dropped_by_remove = "remove_wins";
+
 // The next three functions make an entry, without the recording replica and the time. audit_of is for a
 // decision of the rules.
 [[nodiscard]] audit_entry audit_of(const conflict& what, const decision& made,

@@ -151,9 +151,10 @@ std::vector<std::string_view> parts_of(std::string_view text, char separator) {
     }
 }
 
-constexpr std::array<std::pair<std::string_view, strategy (*)()>, 7> plain_strategies = {{
+constexpr std::array<std::pair<std::string_view, strategy (*)()>, 8> plain_strategies = {{
     {"last_writer_wins", last_writer_wins},
     {"dominance", dominance},
+    {"agreement", agreement},
     {"max", fold_max},
     {"min", fold_min},
     {"sum", fold_sum},
@@ -180,12 +181,14 @@ result<strategy> parse_priority(std::string_view text) {
 }
 
 result<strategy> parse_strategy(std::string_view text, const std::vector<strategy>& known) {
+    auto named = [&](const strategy& s) { return s.name == text; };
+    auto found = std::find_if(known.begin(), known.end(), named);
+    // Programs may have given this name to a strategy of their own before weft had one.
+    if (found != known.end() && text == "agreement") return *found;
     for (const auto& [name, make] : plain_strategies) {
         if (text == name) return make();
     }
     if (text.starts_with("priority(")) return parse_priority(text);
-    auto named = [&](const strategy& s) { return s.name == text; };
-    auto found = std::find_if(known.begin(), known.end(), named);
     if (found != known.end()) return *found;
     std::vector<std::string_view> all = {"priority(MEMBER OR REGION, ...)", "manual"};
     for (const auto& each : plain_strategies) all.push_back(each.first);
@@ -218,6 +221,17 @@ strategy dominance() {
         return std::nullopt;
     };
     return {"dominance", defer};
+}
+
+strategy agreement() {
+    auto agreed = [](const conflict& what) -> result<std::optional<reading>> {
+        const auto& all = what.siblings;
+        if (all.empty() ||
+            std::ranges::count(all, all.front().content, &sibling::content) != std::ssize(all))
+            return std::nullopt;
+        return take(*std::ranges::min_element(all, is_later));
+    };
+    return {"agreement", agreed};
 }
 
 strategy priority(std::vector<std::string> order) {

@@ -16,6 +16,10 @@ namespace weft {
 // whenever there are several. It stands in a chain to state that a write which dominates is settled already.
 [[nodiscard]] strategy dominance();
 
+// The value that all siblings have. Defers if they differ, as a value and a remove do. It is not the
+// default, because equal values can be a true conflict: two sales that both leave a stock of 9.
+[[nodiscard]] strategy agreement();
+
 // The sibling whose writer comes first in `order`, a list of member names and regions. If several come first,
 // the one written last. A member is looked up by name, then by region. Defers if `order` has none of the
 // writers.

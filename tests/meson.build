@@ -74,6 +74,12 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
 endforeach
 
+record_program = executable('record_program', 'node/record_program.cpp',
+  dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)
+test('node_page_records', import('python').find_installation(), args: [files('node/page_records_test.py'), weft_exe],
+  env: {'WEFT_RECORD_PROGRAM': record_program.full_path()}, depends: [weft_exe, record_program], timeout: 600,
+  suite: 'node')
+
 # Random histories of real Yjs documents must have the same order here: `./dev yjs` tries many more.
 yjs_order = executable('yjs_order', 'yjs/order.cpp', dependencies: [weft, precompiled['program']],
   include_directories: root, override_options: without_work)

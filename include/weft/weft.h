@@ -158,7 +158,7 @@ weft_code weft_batch_type(weft_batch* batch, const char* type);
 // holds only maps and a register. An object of another type would be hidden behind it, as a conflict.
 weft_code weft_set_register(weft_batch* batch, weft_names path, weft_value content);
 // These write to the object that is there, or fail with WEFT_WRONG_TYPE. Where none is, they make a register,
-// a counter, a set and a text.
+// a counter, a set and a text. In a list of maps, a JSON object is written as a map (docs/structs.md).
 weft_code weft_set(weft_batch* batch, weft_names path, weft_value content);
 weft_code weft_increment(weft_batch* batch, weft_names path, int64_t by);
 weft_code weft_add(weft_batch* batch, weft_names path, weft_value element);

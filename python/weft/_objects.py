@@ -13,7 +13,7 @@ from ._errors import NotFound, WrongType
 from ._native import peek
 from ._store import (ADD, DELETE, EDIT, END, INCREMENT, INSERT, REMOVE, SET, TYPE, Path, Pending, Store, Write,
                      operation, retention, text_assignment)
-from ._values import SIMPLE, encode, frozen
+from ._values import SIMPLE, encode, for_maps, frozen, needs_maps
 
 T = TypeVar("T")
 MISSING: Any = object()
@@ -71,7 +71,17 @@ def assignment(store: Store | Pending, path: Path, value: Any) -> Iterator[Write
         yield from retention("set", path, elements)
         yield from ((ADD, path, one) for one in elements)
     else:
+        yield from whole_assignment(path, value)
+
+
+def whole_assignment(path: Path, value: Any) -> Iterator[Write]:
+    """The same for a list, or for an element of a list: weft compares it with what is stored."""
+    if not needs_maps(value):
         yield SET, path, encode(value)
+        return
+    sets: list[Path] = []
+    yield operation("set", path, value=for_maps(value, path, sets), **{"as": "map"})
+    yield from (operation("convert", one, type="set") for one in sets)
 
 
 class Counter(Place):
@@ -221,7 +231,18 @@ class List(Place, MutableSequence[Any]):
 
     def extend(self, values: Iterable[Any]) -> None:
         """Inserts elements at the end."""
-        self._store.write(*((INSERT, self._path, END, encode(one)) for one in values))
+        new = list(values)
+        if any(isinstance(one, dict) and needs_maps(one) for one in new):
+            return self._store.atomically(lambda: self._store.write(*self._insertion(len(self), new)))
+        self._store.write(*((INSERT, self._path, END, encode(one)) for one in new))
+
+    def _insertion(self, first: int, values: Iterable[Any]) -> Iterator[Write]:
+        for at, one in enumerate(values, first):
+            if isinstance(one, dict) and needs_maps(one):
+                yield INSERT, self._path, at, None
+                yield from whole_assignment(self._at(at), one)
+            else:
+                yield INSERT, self._path, at, encode(one)
 
     def pop(self, index: int = -1) -> Any:
         """Removes an element, and returns it."""
@@ -255,6 +276,10 @@ class List(Place, MutableSequence[Any]):
     def _at(self, position: int) -> Path:
         return *self._path, str(position)
 
+    def _holds_map(self, position: int) -> bool:
+        found = peek(self._store.handle, self._at(position))
+        return type(found) is tuple and found[:1] == ("map",)
+
     def __getitem__(self, index: int | slice) -> Any:
         if isinstance(index, slice):
             return frozen(self.read())[index]
@@ -264,13 +289,16 @@ class List(Place, MutableSequence[Any]):
         def write() -> None:
             old = self._positions(index)
             if not isinstance(index, slice):
-                return self._store.write((SET, self._at(old[0]), new[0]))
+                return self._store.write(*whole_assignment(self._at(old[0]), value))
             if old.step != 1:
                 raise ValueError("a slice with a step cannot be assigned")
-            self._store.write(*((DELETE, self._at(at)) for at in reversed(old)),
-                              *((INSERT, self._path, at, one) for at, one in enumerate(new, old.start)))
+            if old and len(old) == len(self) and self._holds_map(0):
+                return self._store.write(*whole_assignment(self._path, new))
+            # The new elements come first, so that they can get the types of the old ones.
+            self._store.write(*self._insertion(old.start + len(old), new),
+                              *((DELETE, self._at(at)) for at in reversed(old)))
 
-        new = [encode(one) for one in (value if isinstance(index, slice) else [value])]
+        new = list(value) if isinstance(index, slice) else []
         self._store.atomically(write)
 
     def __delitem__(self, index: int | slice) -> None:

@@ -3,7 +3,7 @@ import enum
 import json
 import math
 import numbers
-from collections.abc import Mapping
+from collections.abc import Mapping, Set as AbstractSet
 from contextlib import suppress
 from datetime import datetime, timedelta, timezone
 from typing import Any, NoReturn
@@ -51,6 +51,32 @@ def _for_json(value: Any) -> Any:
     if isinstance(out, int) and not -2**63 <= out < 2**64:
         raise OverflowError("an integer has more than 64 bits: store it as a str")
     return out
+
+
+def needs_maps(value: Any) -> bool:
+    """Whether a dict, or a list of dicts, has a field that JSON lacks: a set, a time, bytes or an endless number."""
+    if isinstance(value, (list, tuple)):
+        return all(isinstance(one, dict) for one in value) and any(map(needs_maps, value))
+    return isinstance(value, dict) and any(
+        isinstance(one, (AbstractSet, datetime, bytes, bytearray)) or needs_maps(one)
+        or (isinstance(one, float) and not math.isfinite(one)) for one in value.values())
+
+
+def for_maps(value: Any, path: tuple[str, ...], sets: list[tuple[str, ...]]) -> Any:
+    """Such a value as the HTTP API writes it. Sets become arrays, and `sets` gets their paths."""
+    if isinstance(value, dict):
+        _for_json(dict.fromkeys(value))
+        return {name: for_maps(one, (*path, name), sets) for name, one in value.items()}
+    if isinstance(value, AbstractSet):
+        sets.append(path)
+        with suppress(TypeError):  # in the order in which it is stored, if its elements have one
+            value = sorted(value)
+        return list(map(to_http, value))
+    if not isinstance(value, (list, tuple)):
+        return to_http(value)
+    if not needs_maps(value):
+        return _for_json(value)
+    return [for_maps(one, (*path, str(at)), sets) for at, one in enumerate(value)]
 
 
 def decode(kind: int, content: Any) -> Any:

@@ -186,6 +186,8 @@ private:
         out.changed = std::move(changed);
         if (job_->difference)
             out.touched.emplace(job_->difference->keys.begin(), job_->difference->keys.end());
+        if (job_->join) out.dropped = job_->join->dropped();
+        if (job_->short_join) out.dropped = job_->short_join->dropped();
         out.newest = job_->theirs.header.newest;
         out.image.objects = std::move(objects);
         out.image.header = std::move(job_->mine.header);

@@ -187,7 +187,7 @@ void replica::when_synced(std::string_view area, std::int64_t timeout_ms,
                           std::function<void(result<void>)> done) {
     member()->post_while_open(std::move(done), [name = std::string(area),
                                                 timeout_ms](const auto& self, const auto& answer) {
-        if (auto good = check_area_name(name); !good) return answer(good);
+        if (auto good = check_area_name(name); !good && !name.empty()) return answer(good);
         self->ties().all->when_synced(name, timeout_ms, answer);
     });
 }
@@ -323,7 +323,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
     };
     for (;;) {
         auto made = lock_from(0);
-        if (!std::exchange(record_is_taken, false)) return made;
+        if (!std::exchange(record_is_taken, false)) return acknowledged(std::move(made));
         auto ended = on_loop_of<bool>(
             *member(), [](area_set& set) -> result<bool> { return set.joints().end_record(); });
         if (!ended) return fail(ended.error());

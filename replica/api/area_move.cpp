@@ -91,7 +91,8 @@ private:
         const object* objects = around.find({old_path_.back(), {type_kind::list_objects}});
         std::vector<value> waiting; // plain values are inserted together
         auto insert_waiting = [&] {
-            return waiting.empty() ? result<void>() : made.insert({}, std::exchange(waiting, {}));
+            return waiting.empty() ? result<void>()
+                                   : made.insert({}, std::exchange(waiting, {}), json_as::values);
         };
         auto copy_element = [&](const value& element) -> result<void> {
             ++parts;

@@ -54,7 +54,7 @@ std::int64_t initial_sync_wait_ms(driver& engine, const core& c) {
 void wait_for_initial_sync(driver& engine, std::int64_t most_ms) {
     (void)waited_for<result<void>>([&](std::function<void(result<void>)> done) {
         engine.post_while_open(std::move(done), [most_ms](const auto& self, const auto& answer) {
-            self->ties().all->when_synced("", most_ms, answer);
+            self->ties().all->when_no_state_comes(most_ms, answer);
         });
     });
 }
@@ -178,6 +178,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
                                         bool waited_for) {
     if (auto may = may_write(); !may) return fail(may.error());
 
+    const bool is_acknowledged = driver_->options().ack.what != ack_level::kind::memory;
     left_inside left;
     std::int64_t wait_ms = 0;
     auto outcome = driver_->with_core_behind([&](core& c) -> result<commit> {
@@ -205,13 +206,26 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         if (auto whole = c.data.changes.check_end(); !whole) return fail(whole.error());
         core::committed made = c.end_change(true);
         unless_committed.open = nullptr;
-        return commit_of(made.first, made.end, made.stamp, waited_for);
+        return commit_of(made.first, made.end, made.stamp, waited_for || is_acknowledged);
     });
     if (wait_ms > 0) [[unlikely]] {
         wait_for_initial_sync(*driver_, wait_ms);
         outcome = transact_erased(change, waited_for);
+    } else if (is_acknowledged) [[unlikely]] {
+        outcome = acknowledged(std::move(outcome));
     }
     return outcome;
+}
+
+// On the loop only weft itself writes, and its services take the level from each request.
+result<commit> replica::acknowledged(result<commit> made) const {
+    const replica_options& options = driver_->options();
+    if (!made || options.ack.what == ack_level::kind::memory) return made;
+    auto is_on_loop = driver_->with_open_core(
+        [this](core&) -> result<bool> { return driver_->run().in_loop_thread(); });
+    if (is_on_loop && *is_on_loop) return made;
+    auto reached = made->wait(options.ack, options.ack_timeout_ms);
+    return reached ? made : fail(reached.error());
 }
 
 // The error for a write by a thread that is inside a transaction or a read of this replica.

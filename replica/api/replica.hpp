@@ -189,7 +189,8 @@ public:
     // area's state arrives in one step once a full member is linked. Does nothing if the area is held
     // already.
     result<void> hold(std::string_view area);
-    // Calls `done` once, on the loop, when the state of the area is here. timed_out says what it waits for.
+    // Calls `done` once, on the loop, when the state of the area is here; "" is the common area. timed_out
+    // says what it waits for.
     void when_synced(std::string_view area, std::int64_t timeout_ms,
                      std::function<void(result<void>)> done);
     template <class Rep, class Period>
@@ -637,6 +638,8 @@ private:
     // driver's reference count.
     result<commit> transact_erased(const std::function<result<void>(transaction&)>& change,
                                    bool waited_for = true);
+    // Waits for replica_options::ack.
+    result<commit> acknowledged(result<commit> made) const;
     result<commit> transact_jointly(std::vector<std::string> areas,
                                     const std::function<result<void>(transaction&)>& change);
     template <class Event, class Begin>

@@ -29,6 +29,13 @@ result<frozen_state> touch_feed::freeze(replica& of, bool& is_complete) {
     });
 }
 
+void touch_feed::warn_of_first_state(replica& of, const std::string& prefix) {
+    of.warn(
+        "collection.incomplete", "a query of '" + prefix + "' has only this member's writes",
+        "this replica started empty, and awaits the state of its peers. wait_until_synced(\"\") "
+        "waits for it, and result_gaps::is_complete says whether it is here");
+}
+
 void touch_feed::warn(replica& of, const std::string& prefix, const unreadable_object& left_out) {
     of.warn("collection.unreadable", "a query of '" + prefix + "' leaves objects out",
             left_out.why().detail);

@@ -29,6 +29,8 @@ public:
 
     // Freezes what is here, also before the first state, and says whether that has come.
     [[nodiscard]] static result<frozen_state> freeze(replica& of, bool& is_complete);
+    // Reports that a query has run before the first state came.
+    static void warn_of_first_state(replica& of, const std::string& prefix);
     // Reports the event `collection.unreadable`, but not often.
     static void warn(replica& of, const std::string& prefix, const unreadable_object& left_out);
     static void warn(replica& of, const std::optional<element_fragment>& left_out);

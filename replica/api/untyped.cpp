@@ -3,8 +3,11 @@
 #include "base/reserved_key.hpp"
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
+#include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
+#include "replica/state/type_rules.hpp"
+#include "replica/structs/plain_content.hpp"
 
 #include <algorithm>
 #include <array>
@@ -12,82 +15,8 @@
 namespace weft {
 namespace {
 
-using path_names = std::span<const std::string_view>;
-
-element_kind common_kind(std::span<const value> members) {
-    auto kind = members.empty() ? element_kind::any : element_kind_for(members.front());
-    bool alike = std::all_of(members.begin(), members.end(),
-                             [&](const value& m) { return element_kind_for(m) == kind; });
-    return alike ? kind : element_kind::any;
-}
-
-// The types that take each kind of write.
-using taking_kinds = std::span<const type_kind>;
-constexpr std::array register_kinds = {
-    type_kind::lww_register,      type_kind::mv_register, type_kind::enable_wins_flag,
-    type_kind::disable_wins_flag, type_kind::text,        type_kind::list};
-constexpr std::array set_kinds = {type_kind::add_wins_set, type_kind::remove_wins_set,
-                                  type_kind::grow_set};
-constexpr std::array sequence_kinds = {type_kind::list, type_kind::text};
-constexpr std::array counter_kinds = {type_kind::counter, type_kind::grow_counter,
-                                      type_kind::bounded_counter};
 constexpr std::array summed_kinds = {type_kind::lww_register};
 constexpr std::array bounded_kinds = {type_kind::bounded_counter};
-
-// The type for a write to `path`, whose last part is a child of `above`; null if that is not there.
-result<type_id> choose_in(const state_view& now, const map_store* above, path_names path,
-                          taking_kinds taking, type_id otherwise) {
-    if (above == nullptr) return otherwise;
-    std::optional<type_id> first;
-    std::optional<type_id> taker;
-    bool several = false;
-    const auto& children = above->children();
-    for (auto at = children.lower_bound(child_ref{path.back(), before_all_types});
-         at != children.end() && at->key.name() == path.back(); ++at) {
-        if (!is_shown(*at, path.first(path.size() - 1), &now.conflicts)) continue;
-        type_id type = at->key.type();
-        if (!first) first = type;
-        if (std::find(taking.begin(), taking.end(), type.kind) == taking.end()) continue;
-        several = taker.has_value();
-        if (!taker) taker = type;
-    }
-    if (!first) return otherwise;
-    // One set decides what its elements are; of several, the members' kind does.
-    if (taker) return several && is_set(otherwise.kind) ? otherwise : *taker;
-    if (is_sequence(first->kind) && is_set(otherwise.kind))
-        return fail(errc::wrong_type,
-                    shown(path) + " is a " + to_string(*first) +
-                        ", whose elements have positions: insert or remove them with --at N");
-    return fail(errc::wrong_type, shown(path) + " holds a " + to_string(*first) + ", and a " +
-                                      to_string(otherwise) +
-                                      " is written; delete what is there first");
-}
-
-// The map at `path`, a child of `above`; null if it is not there. Fields of anything else there would make a
-// second object beside it.
-result<const map_store*> map_in(const state_view& now, const map_store* above, path_names path,
-                                type_kind kind = type_kind::map) {
-    auto type = choose_in(now, above, path, {&kind, 1}, {kind});
-    if (!type) return fail(type.error());
-    const object* there = above == nullptr ? nullptr : above->find({path.back(), *type});
-    return there == nullptr ? nullptr : &there->as<map_store>();
-}
-
-// What the last name of a path lies in; null if that is not there.
-result<const map_store*> map_around(const state_view& now, path_names path) {
-    const map_store* above = &now.objects.root();
-    for (std::size_t depth = 1; depth < path.size() && above != nullptr; ++depth) {
-        if (is_object_name(path[depth])) {
-            const object* there = above->find({path[depth - 1], {type_kind::list_objects}});
-            above = there == nullptr ? nullptr : &there->as<map_store>();
-            continue;
-        }
-        auto map = map_in(now, above, path.first(depth), container_of(path[depth]).kind);
-        if (!map) return map;
-        above = *map;
-    }
-    return above;
-}
 
 bool counts_in_registers(const state_view& now) {
     return now.area.starts_with(redis_area_prefix) ||
@@ -105,42 +34,18 @@ result<void> write_one(store_access& all, path_names path, type_id type, action 
     return all.write(std::move(op));
 }
 
-result<void> not_a_text(path_names path, const value& content) {
-    return fail(errc::wrong_type, shown(path) + " is a text, and " + to_string(content) +
-                                      " is not a string: put it in quotes, or use --string");
-}
-
-result<void> write_sequence(store_access& all, path_names path, type_id type,
-                            const value& content) {
-    if (type.kind == type_kind::text) {
-        auto text = content.as_text();
-        if (!text) return not_a_text(path, content);
-        return edit_object(all, path, type,
-                           [&](sequence_target& to) { return assign_text(to, *text); });
-    }
-    auto elements = elements_of_json(content);
-    if (!elements)
-        return fail(errc::wrong_type,
-                    shown(path) + " is a list; set it to a JSON array, with --json");
-    return edit_object(all, path, type,
-                       [&](sequence_target& to) { return assign_elements(to, *elements); });
-}
-
-result<void> write_value(store_access& all, path_names path, type_id type, value content) {
-    if (is_sequence(type.kind)) return write_sequence(all, path, type, content);
-    if (type.kind != type_kind::enable_wins_flag && type.kind != type_kind::disable_wins_flag)
+// A multi-value register reads as an array, and is assigned one value.
+result<void> write_value(store_access& all, path_names path, type_id type, value content,
+                         json_as how = json_as::neighbours) {
+    if (is_register(type.kind) || !takes(type, write_kind::assignment))
         return write_one(all, path, type, action::write, std::move(content));
-    auto enabled = content.as_bool();
-    if (!enabled)
-        return fail(errc::wrong_type, shown(path) + " is a flag; set it to true or false");
-    return write_one(all, path, type, *enabled ? action::enable : action::disable);
+    return write_content(all, path, type, content, how);
 }
 
 result<void> write_members(store_access& all, path_names path, type_id type, action what,
                            std::span<const value> members) {
     if (type.kind == type_kind::list && what == action::add)
-        return edit_object(all, path, type,
-                           [&](sequence_target& to) { return assign_elements(to, members); });
+        return assign_list(all, path, members, json_as::neighbours);
     if (!is_set(type.kind))
         return fail(errc::wrong_type, shown(path) + ": " + to_string(type) + " is not a set");
     for (const value& element : members) {
@@ -150,17 +55,6 @@ result<void> write_members(store_access& all, path_names path, type_id type, act
                                               std::string(to_string(element.kind())) + ")");
         }
         if (auto done = write_one(all, path, type, what, element); !done) return done;
-    }
-    return {};
-}
-
-// After a remove at or below `path`. A moved object without content counts as deleted, and the positions
-// behind it would shift. So a new object takes the place of the object if it has become empty.
-result<void> keep_emptied_elements(store_access& all, path_names path) {
-    for (std::size_t depth = path.size() - 1; depth > 0; --depth) {
-        if (!is_object_name(path[depth])) continue;
-        return edit_object(all, path.first(depth), {type_kind::list},
-                           [&](sequence_target& to) { return keep_if_empty(to, path[depth]); });
     }
     return {};
 }
@@ -177,10 +71,10 @@ result<void> choose_types(const state_view& now, const map_store* above,
             if (auto done = choose_types(now, *map, path, *below); !done) return done;
         } else if (auto* members = std::get_if<std::vector<value>>(&field.content)) {
             if (!field.type)
-                type = choose_in(now, above, path, set_kinds,
-                                 {type_kind::add_wins_set, common_kind(*members)});
+                type = choose_in(now, above, path, kinds_taking(write_kind::membership),
+                                 set_type_for(*members));
         } else if (!field.type) {
-            type = choose_in(now, above, path, register_kinds, {type_kind::lww_register});
+            type = choose_in(now, above, path, kinds_taking(write_kind::assignment), {});
         }
         if (!type) return fail(type.error());
         field.type = *type;
@@ -257,12 +151,37 @@ result<type_id> untyped_handle::choose(const store_access& from, taking_kinds ta
     return out;
 }
 
-result<void> untyped_handle::set(value content) const {
+result<untyped_handle> untyped_handle::only(type_id type) const {
+    auto there = as({}).types();
+    if (!there) return fail(there.error());
+    if (!there->empty() && std::ranges::count(*there, type) == 0)
+        return fail(type_refusal(object_path::parts(path_), there->front(), type));
+    return as(type);
+}
+
+result<void> untyped_handle::set(value content, json_as how) const {
     return access_->together([&](store_access& all) -> result<void> {
-        auto type = choose(all, register_kinds, {type_kind::lww_register});
-        if (!type) return fail(type.error());
-        return write_value(all, object_path::parts(path_), *type, std::move(content));
+        constexpr type_kind list = type_kind::list;
+        auto type = how == json_as::maps ? choose(all, {&list, 1}, {list})
+                                         : choose(all, kinds_taking(write_kind::assignment), {});
+        if (type)
+            return write_value(all, object_path::parts(path_), *type, std::move(content), how);
+        return counts(all, content) ? result<void>() : fail(type.error());
     });
+}
+
+// Whether a counter of this name has that value.
+bool untyped_handle::counts(const store_access& all, const value& content) const {
+    bool out = false;
+    object_path::parts path(path_);
+    (void)all.read([&](const state_view& now) {
+        for (type_id type : shown_types(now, path)) {
+            value made;
+            out = out || (takes(type, write_kind::increment) &&
+                          *single_value(*now.objects.find(path, type), type, made) == content);
+        }
+    });
+    return out;
 }
 
 result<void> untyped_handle::put(std::vector<untyped_field> fields) const {
@@ -296,7 +215,7 @@ result<void> untyped_handle::remove_members(std::span<const value> members) cons
 
 result<void> untyped_handle::change_members(std::span<const value> members, action what) const {
     return access_->together([&](store_access& all) -> result<void> {
-        auto type = choose(all, set_kinds, {type_kind::add_wins_set, common_kind(members)});
+        auto type = choose(all, kinds_taking(write_kind::membership), set_type_for(members));
         if (!type) return fail(type.error());
         object_path::parts path(path_);
         if (what == action::remove_element && is_set(type->kind)) {
@@ -312,20 +231,19 @@ result<void> untyped_handle::change_members(std::span<const value> members, acti
     });
 }
 
-result<void> untyped_handle::insert(std::optional<std::uint64_t> at,
-                                    std::span<const value> what) const {
+result<void> untyped_handle::insert(std::optional<std::uint64_t> at, std::span<const value> what,
+                                    json_as how) const {
     return access_->together([&](store_access& all) -> result<void> {
-        auto type = choose(all, sequence_kinds, {type_kind::list});
+        constexpr type_kind list = type_kind::list;
+        const bool is_of_maps = how == json_as::maps || how == json_as::imports;
+        auto type = choose(
+            all, is_of_maps ? taking_kinds(&list, 1) : kinds_taking(write_kind::position), {list});
         if (!type) return fail(type.error());
         object_path::parts path(path_);
-        if (type->kind == type_kind::list) {
-            return edit_object(all, path, *type, [&](sequence_target& to) {
-                return at ? insert_elements(to, *at, what) : append_elements(to, what);
-            });
-        }
+        if (type->kind == list) return splice_list(all, path, {at, 0}, what, how);
         std::string text;
         for (const value& part : what) {
-            if (!part.as_text()) return not_a_text(path, part);
+            if (!part.as_text()) return fail(content_refusal(path, *type, part));
             text += *part.as_text();
         }
         return edit_object(all, path, *type, [&](sequence_target& to) {
@@ -359,10 +277,13 @@ result<untyped_handle> untyped_handle::insert_object(std::optional<std::uint64_t
     return field(name);
 }
 
-result<void> untyped_handle::replace(std::uint64_t at, const value& what) const {
-    return edit_only(type_kind::list, [&](sequence_target& to) -> result<void> {
-        if (auto gone = erase_items(to, at, 1); !gone) return gone;
-        return insert_elements(to, at, {&what, 1});
+result<void> untyped_handle::replace(std::uint64_t at, const value& what, json_as how) const {
+    return access_->together([&](store_access& all) -> result<void> {
+        constexpr type_kind list = type_kind::list;
+        auto type = choose(all, {&list, 1}, {list});
+        if (!type) return fail(type.error());
+        if (type->kind != list) return fail(type_refusal(object_path::parts(path_), *type, {list}));
+        return splice_list(all, object_path::parts(path_), {at, 1}, {&what, 1}, how);
     });
 }
 
@@ -398,7 +319,7 @@ result<void> untyped_handle::mark_as_moved(const std::vector<std::uint32_t>& pos
 
 result<void> untyped_handle::erase(std::uint64_t at, std::uint64_t count) const {
     return access_->together([&](store_access& all) -> result<void> {
-        auto type = choose(all, sequence_kinds, {type_kind::list});
+        auto type = choose(all, kinds_taking(write_kind::position), {type_kind::list});
         if (!type) return fail(type.error());
         return edit_object(all, object_path::parts(path_), *type,
                            [&](sequence_target& to) { return erase_items(to, at, count); });
@@ -458,9 +379,7 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
             if (!below) return fail(below.error());
             out += *below;
         }
-        bool fits = content && (to == type_kind::text ? content->as_text().has_value()
-                                                      : elements_of_json(*content).has_value());
-        if (!fits) return {};
+        if (!content || !can_read_as({to}, *content)) return {};
         auto beside = here.as(type_id{to}).types();
         if (!beside || !beside->empty())
             return beside ? fail(errc::wrong_type, place() + " holds a " + to_string(type_id{to}) +
@@ -468,7 +387,11 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
                           : fail(beside.error());
         ++out;
         if (auto gone = here.as(type_id{type_kind::lww_register}).remove(); !gone) return gone;
-        auto written = here.as(type_id{to}).set(std::move(*content));
+        type_id made{to};
+        if (is_set(to))
+            made.element =
+                set_type_for(elements_of_json(*content).value_or(std::vector<value>())).element;
+        auto written = write_content(all, object_path::parts(path_), made, *content);
         if (!written || moment_ms == never_ms) return written;
         return untyped_handle(all, object_path().child(path_.key())).expire_at(moment_ms);
     });
@@ -497,7 +420,7 @@ result<value> untyped_handle::add_to(const value& by, std::optional<counter_boun
         });
         if (!asked) return asked;
         auto type = bound ? choose(all, bounded_kinds, {type_kind::bounded_counter})
-                          : choose(all, counter_kinds,
+                          : choose(all, kinds_taking(write_kind::increment),
                                    {makes_counter ? type_kind::counter : type_kind::lww_register});
         if (!type && !bound) {
             if (auto other = choose(all, summed_kinds, {type_kind::lww_register})) type = other;
@@ -563,9 +486,8 @@ result<void> untyped_handle::check_known(const store_access& all, type_id counte
 
 result<void> untyped_handle::increment_bounded(store_access& all, std::int64_t by,
                                                std::optional<counter_bound> bound) const {
-    object_path::parts path(path_);
-    if (path_names(path).size() > 1)
-        return fail(errc::invalid_argument, place() + ": a bounded counter cannot be in a map");
+    if (auto good = check_place(type_kind::bounded_counter, object_path::parts(path_)); !good)
+        return good;
     bounded_counter_handle counter(all, path_);
     if (bound) {
         auto made =

@@ -2,6 +2,7 @@
 #include "base/duration.hpp"
 #include "replica/api/document_handle.hpp"
 #include "replica/api/sequence_handles.hpp"
+#include "replica/structs/json_as.hpp"
 
 #include <functional>
 #include <optional>
@@ -49,6 +50,8 @@ public:
     // The same name, for objects of that type only. A remove_wins_map is made by `put` alone, and its fields
     // are written only while it is there.
     [[nodiscard]] untyped_handle as(std::optional<type_id> type) const;
+    // The same, but wrong_type if only objects of other types have this name.
+    [[nodiscard]] result<untyped_handle> only(type_id type) const;
     // A field of the map of this name.
     [[nodiscard]] untyped_handle field(std::string_view name) const {
         return {access_, path_.child(name)};
@@ -60,13 +63,16 @@ public:
     result<untyped_handle> insert_object(std::optional<std::uint64_t> at, type_kind type) const;
 
     // Writes a register, or a flag if `content` is true or false. An existing text takes a text, and an
-    // existing list takes a JSON array; only the differences are written.
-    result<void> set(value content) const;
+    // existing list takes a JSON array; only the differences are written, also into the objects of the list.
+    // A counter takes its present value, and nothing is written. With json_as::maps it writes only a list.
+    result<void> set(value content, json_as how = json_as::neighbours) const;
     // Inserts elements into a list, or text into a text; at the end if no position is given. Where nothing
-    // is, a list is made.
-    result<void> insert(std::optional<std::uint64_t> at, std::span<const value> what) const;
-    // Replaces the element at a position of a list.
-    result<void> replace(std::uint64_t at, const value& what) const;
+    // is, a list is made. The fields of a new map get the types that its neighbours have.
+    result<void> insert(std::optional<std::uint64_t> at, std::span<const value> what,
+                        json_as how = json_as::neighbours) const;
+    // Replaces the element at a position of a list. A map that resembles `what` is edited instead.
+    result<void> replace(std::uint64_t at, const value& what,
+                         json_as how = json_as::neighbours) const;
     // As list_handle::move.
     result<void> move(std::uint64_t from, std::uint64_t to) const;
     // Puts a list in the opposite order. Its objects move, and its values are written again.
@@ -82,9 +88,9 @@ public:
                        const std::vector<older_edit>& edits) const;
     // Sets a whole text, with its formatting.
     result<void> set_parts(const std::vector<text_part>& wanted) const;
-    // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists,
-    // strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how many
-    // were converted. Do it at one replica only: two replicas would write everything twice.
+    // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists or
+    // sets, strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how
+    // many were converted. Do it at one replica only: two replicas would write everything twice.
     result<std::uint64_t> convert(type_kind to) const;
     // Reads the map of this name as a record: `visit` gets its fields, under the replica's lock. False if
     // nothing is there; wrong_type for another type, and for a field that `visit` refuses.
@@ -151,6 +157,7 @@ private:
     [[nodiscard]] result<type_id>
     choose(const store_access& from, std::span<const type_kind> taking, type_id otherwise) const;
     result<value> add_to(const value& by, std::optional<counter_bound> bound, bool whole) const;
+    [[nodiscard]] bool counts(const store_access& all, const value& content) const;
     result<std::uint64_t> convert_to_maps() const;
     result<void> edit_only(type_kind kind, const edit_history::edit& how) const;
     result<void> change_members(std::span<const value> members, action what) const;

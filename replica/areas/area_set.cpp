@@ -285,14 +285,30 @@ result<void> area_set::hold(const std::string& name) {
     return {};
 }
 
+void area_set::when_no_state_comes(std::int64_t timeout_ms, answer done) {
+    auto is_over = [this] {
+        return !member_->with_core([](core& c) { return c.links.peers.state_comes(); });
+    };
+    wait({is_over, now().after_ms(timeout_ms), [done = std::move(done)](bool) { done({}); }});
+}
+
+void area_set::when_member_is_synced(std::int64_t timeout_ms, answer done) {
+    auto is_synced = [this] {
+        return !member_->with_core([](core& c) { return c.data.initial_sync.awaits(); });
+    };
+    wait({is_synced, now().after_ms(timeout_ms), [this, done = std::move(done)](bool in_time) {
+              if (in_time) return done({});
+              if (member_ == nullptr || member_->closed())
+                  return done(fail(errc::closed, "the replica is closed"));
+              done(fail(
+                  errc::timed_out,
+                  "this replica started empty, and the state of its peers is not here yet: " +
+                      member_->with_core([](core& c) { return c.links.peers.why_no_state(); })));
+          }});
+}
+
 void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, answer done) {
-    if (name.empty()) { // the common area: only while a peer may bring its state
-        auto is_over = [this] {
-            return !member_->with_core([](core& c) { return c.links.peers.state_comes(); });
-        };
-        return wait(
-            {is_over, now().after_ms(timeout_ms), [done = std::move(done)](bool) { done({}); }});
-    }
+    if (name.empty()) return when_member_is_synced(timeout_ms, std::move(done));
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));
     driver* engine = &(*kept)->engine();
@@ -319,7 +335,8 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
         bool discovers = discovery_.is_active() || discovery_.has_news(glance);
-        if (!awaiting_writes_.empty() || (changed && (in_use() || discovers))) tick_soon();
+        if (!awaiting_writes_.empty() || (changed && (in_use() || discovers || !waiters_.empty())))
+            tick_soon();
         return;
     }
     held_area* area = engine.ties().held;

@@ -82,6 +82,8 @@ public:
     using answer = std::function<void(result<void>)>;
     void release(const std::string& name, std::int64_t timeout_ms, answer done);
     void when_synced(const std::string& name, std::int64_t timeout_ms, answer done);
+    // Waits only while a peer may bring the first state of the common area. It never fails.
+    void when_no_state_comes(std::int64_t timeout_ms, answer done);
     // Calls `then` once the area has a session with each linked member that holds it, or a little later.
     void when_linked(const std::string& name, std::function<void()> then);
     // As replica::when_peer, for all areas that the peer holds.
@@ -156,6 +158,7 @@ private:
     void count_closed(held_area& area, std::uint64_t state_bytes);
     void set_expected(held_area& area, bool expected);
     void wait(waiter one);
+    void when_member_is_synced(std::int64_t timeout_ms, answer done);
     void tick_soon();
     void tick();
     void stop();

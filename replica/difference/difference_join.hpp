@@ -44,6 +44,7 @@ public:
     // As in state_join, once it is not busy.
     [[nodiscard]] keyspace take() { return std::move(joined_); }
     [[nodiscard]] const std::vector<std::string>& changed() const { return join_.changed(); }
+    [[nodiscard]] const dropped_by_join& dropped() const { return join_.dropped(); }
 
 private:
     state_join join_;

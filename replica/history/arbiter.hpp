@@ -7,7 +7,9 @@
 #include "replica/step/subscribers.hpp"
 #include "replica/types/options.hpp"
 
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -61,6 +63,13 @@ public:
     void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
                  const std::optional<std::vector<std::string>>& keys = {});
 
+    // A removed document has taken these writes along. `moment` is a state that still had them; it is null in
+    // a replay, which reports no event.
+    void note_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,
+                      const version_vector* moment, log_index run, std::uint64_t at_ms);
+    // The same for a remove inside the document. It needs no entry, but belongs to the edits before it.
+    void note_dropped_remove(std::string_view key, const version_vector& moment);
+
     // Asks to record the decisions that were made.
     void hand_out_audits();
     // Takes the decisions that the replay made. They do not say yet which replica recorded them.
@@ -81,6 +90,7 @@ private:
     [[nodiscard]] std::size_t begin_decisions();
     void report_overtaken(const keyspace& state, const object& there,
                           std::vector<std::string_view>& path);
+    void report_dropped();
     void end_decisions(std::size_t before, log_index run, hlc stamp);
 
     const replica_options& options_;
@@ -92,6 +102,12 @@ private:
     conflict_index conflicts_;
     std::vector<conflict_index::touched> touched_; // by the change under way
     conflict_index::outcome decided_;              // entries that are not handed out yet
+    // What is not reported yet, by the key of the document.
+    struct dropped_edits {
+        std::set<std::string> writers;
+        version_vector moment;
+    };
+    std::map<std::string, dropped_edits, std::less<>> dropped_;
     std::optional<log_index> rules_since_ = log_index{};
     bool decides_anew_ = false;
 };

@@ -379,10 +379,26 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             note_for_followers(op, where);
             arbiter_.note(state_, op, at, change.stamp, where);
             if (op.what == action::resolve && !replaying) report_clash(op, change, at.replica);
+            if (where.dropped) [[unlikely]]
+                note_dropped(op, change, at, seen, replaying);
         }
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
     }
+}
+
+// The dropped writes were last seen just before the remove, or by the change that made them.
+void history::note_dropped(const operation& op, const change_view& change, dot at,
+                           const version_vector& seen, bool replaying) {
+    const bool is_remove = op.path.size() == 1; // of the document
+    version_vector moment = is_remove ? applied_ : seen;
+    if (std::uint64_t end = is_remove ? change.first : change.end; end > 1)
+        moment.advance(at.replica, end - 1);
+    if (state_.dropped().empty()) return arbiter_.note_dropped_remove(op.path.front(), moment);
+    std::optional<sibling> remove;
+    if (is_remove) remove = {at, change.stamp, std::nullopt};
+    arbiter_.note_dropped(state_.dropped(), remove, replaying ? nullptr : &moment, tail_.end(),
+                          replaying ? change.stamp.ms() : step_.wall_ms);
 }
 
 // Reports a stamp that is too far ahead. False if one of that origin was reported less than a second ago.

@@ -232,6 +232,8 @@ public:
     void check_invariants() const;
 
 private:
+    void note_dropped(const operation& op, const change_view& change, dot at,
+                      const version_vector& seen, bool replaying);
     void note_for_followers(const operation& op, const contested& where);
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;
     void know(replica_id which, const incarnation& who);

@@ -69,21 +69,12 @@ result<void> check_edit(const operation& op, author_id author) {
 }
 
 result<void> check_below_key(const operation& op) {
-    type_kind kind = op.type.kind;
-    const char* why = nullptr;
-    if (may_lie_at(kind, op.path)) [[likely]] {
-        if (op.what != action::write || !is_member_name(op.path[1])) return {};
-        auto score = value_traits<double>::unwrap(op.argument);
-        if (score && !std::isnan(*score)) return {};
-        why = "a score must be a number";
-    } else if (kind == type_kind::expiry) {
-        why = "a field cannot expire, only a whole object";
-    } else if (kind == type_kind::remove_wins_map) {
-        why = "a remove_wins_map cannot be a field: it needs a key of its own";
-    } else {
-        why = "a sorted_set needs a key of its own, and its members can hold only a score";
-    }
-    return fail(errc::invalid_argument, shown(op.path) + ": " + why);
+    if (!may_lie_at(op.type.kind, op.path)) [[unlikely]]
+        return check_place(op.type.kind, op.path);
+    if (op.what != action::write || !is_member_name(op.path[1])) return {};
+    auto score = value_traits<double>::unwrap(op.argument);
+    if (score && !std::isnan(*score)) return {};
+    return fail(errc::invalid_argument, shown(op.path) + ": a score must be a number");
 }
 
 bool adds_state(action what) {
@@ -286,9 +277,6 @@ result<void> local_changes::apply(operation&& op) {
             ? op.type.element < element_kind::boolean || op.type.element > element_kind::any
             : op.type.element != element_kind::any) {
         return fail(errc::wrong_type, where() + "invalid type: it cannot have that element kind");
-    }
-    if (op.type.kind == type_kind::bounded_counter && op.path.size() > 1) {
-        return fail(errc::invalid_argument, where() + "a bounded counter cannot be in a map");
     }
     if (op.path.size() > 1) {
         if (auto good = check_below_key(op); !good) return good;

@@ -264,7 +264,8 @@ result<void> state_transfer::take_next(const shared_bytes& run) {
     WEFT_CHECK(header.has_value());
     if (incoming_->written.covers({header->origin, header->end - 1}))
         note_keys_of(incoming_->joined, *header, run);
-    auto applied = apply_run(incoming_->joined.image, *header, run);
+    auto applied =
+        apply_run(incoming_->joined.image, *header, run, &incoming_->joined.dropped.mine);
     if (!applied) {
         snapshots_.remove(incoming_->joined.image.header.at);
         return fail(applied.error());
@@ -331,6 +332,7 @@ bool state_transfer::stand_on_joined() {
     std::uint64_t operations =
         done.joined.image.header.vector().operations_beyond(history_.applied());
     if (!done.replaces_log) report_unhashed(done);
+    const version_vector before = history_.applied();
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();
@@ -342,6 +344,10 @@ bool state_transfer::stand_on_joined() {
             (done.is_difference ? fmt::format(", by a difference of {} bytes", done.staged) : ""));
     subscribers_.add_state(done.peer, std::move(done.joined.changed));
     arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms, done.joined.touched);
+    const dropped_by_join& dropped = done.joined.dropped;
+    arbiter_.note_dropped(dropped.mine, {}, &before, history_.tail().end(), step_.wall_ms);
+    arbiter_.note_dropped(dropped.theirs, {}, &dropped.their_seen, history_.tail().end(),
+                          step_.wall_ms);
     return true;
 }
 

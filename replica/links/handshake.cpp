@@ -339,6 +339,7 @@ void handshake::open(session& s, const hello_message& hello) {
     if (s.dialed && !s.greeting.by_join) entry.dialing.connecting = false;
     if (s.dialed && s.url == entry.url) entry.dialing.misleads = false;
     entry.ever_open = true;
+    entry.may_not_count_us = s.greeting.by_join;
     entry.stopped = false;
     entry.dialing.failures = 0;
     peers_.note_away(entry, false);

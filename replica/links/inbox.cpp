@@ -18,7 +18,10 @@ void inbox::on_received(const received& got) {
     session* s = sessions_.find(got.session);
     if (s == nullptr) return;
     s->last_heard = step_.now;
-    if (peer_entry* entry = sessions_.entry_of(*s)) entry->traffic.bytes_in += got.frame_bytes;
+    if (peer_entry* entry = sessions_.entry_of(*s)) {
+        entry->traffic.bytes_in += got.frame_bytes;
+        if (s->open) entry->may_not_count_us = false;
+    }
     if (s->tries) return handshake_.hear_tried(*s, got.what);
     if (const auto* preface = std::get_if<preface_message>(&got.what))
         return handshake_.on_preface(*s, *preface);

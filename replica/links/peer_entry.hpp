@@ -107,6 +107,9 @@ struct peer_entry {
     bool paused = false;
     bool metered = false; // its line
     bool ever_open = false;
+    // This replica joins there, and has no sign yet that its Hello was read. Until then that peer may take
+    // its own disk for a majority.
+    bool may_not_count_us = false;
     bool is_cofounder = false; // it was linked with this process when neither had a list of members
     bool met = false;          // it said Hello once, perhaps to an earlier process
     bool stopped = false;      // it said so before its last link ended

@@ -178,6 +178,7 @@ void peers::check_initial_sync() {
     initial_sync::dialed_peers dialed;
     bool met_one = std::any_of(begin(), end(), [](auto& p) { return p.ever_open; });
     for (const peer_entry& p : *this) { // also a paused one, which may have something
+        dialed.unanswered = dialed.unanswered || (p.session && p.may_not_count_us);
         if (!p.dialing.dials || p.dialing.led_here) continue;
         if (p.joins && met_one && (p.met || !history_.applied().empty())) continue;
         dialed.all_linked = dialed.all_linked && p.session;
@@ -196,6 +197,15 @@ bool peers::state_comes() const {
                return (p.session && !p.counted_as.empty()) ||
                       (p.dialing.dials && !p.dialing.led_here && !nobody);
            });
+}
+
+std::string peers::why_no_state() const {
+    if (initial_sync_.is_on_its_way()) return "it is on its way";
+    std::string errors;
+    for (const peer_entry& p : *this) {
+        if (p.last_error) errors += "; " + p.shown_name() + ": " + p.last_error->detail;
+    }
+    return "no peer has answered" + errors;
 }
 
 // ---- questions

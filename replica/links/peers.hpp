@@ -53,6 +53,8 @@ public:
     // Whether a peer may have the state that this replica awaits. That is a peer that was not tried yet, or
     // one that accepted a link, even a silent one.
     [[nodiscard]] bool state_comes() const;
+    // For people: what the first state waits for.
+    [[nodiscard]] std::string why_no_state() const;
 
     [[nodiscard]] result<peer_id> find(std::string_view name_url_or_id) const;
     // See replica::id_of.

@@ -72,9 +72,14 @@ void progress_watch::poll(step_context& step, std::map<session_id, session>& ses
         return p.dialing.connecting && !p.ever_open && p.dialing.failures == 0;
     });
     for (auto at = waiting_.begin(); at != waiting_.end();) {
+        // The link of an address to join by gets the entry of the member that answers there.
+        if (at->peer && at->member.empty()) {
+            const peer_entry& entry = peers[*at->peer];
+            at->member = entry.joins ? entry.dialing.led_to : entry.name;
+        }
         std::vector<session*> with;
         for (auto& [id, s] : sessions) {
-            bool meant = at->peer ? s.peer == at->peer : !s.forked;
+            bool meant = at->peer ? s.peer == at->peer || s.name == at->member : !s.forked;
             if (s.open && meant) with.push_back(&s);
         }
         bool done = reached(*at, with, step, applied);

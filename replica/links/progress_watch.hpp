@@ -56,6 +56,7 @@ private:
         std::int64_t pause_ms = 1;
         bool sent = false; // all of `target` went to them
         bool awaits_dials = false;
+        std::string member = {}; // the peer's name, once it is known
     };
     static bool reached(waiter& one, const std::vector<session*>& with, const step_context& step,
                         const version_vector& applied);

@@ -93,6 +93,8 @@ struct operation {
 }
 // Whether an object of that type may lie at that path.
 [[nodiscard]] bool may_lie_at(type_kind kind, std::span<const std::string_view> path);
+// The same as an error, invalid_argument, that says where it may lie.
+[[nodiscard]] result<void> check_place(type_kind kind, std::span<const std::string_view> path);
 // The moment of a write to an expiry.
 [[nodiscard]] inline std::int64_t moment_in(const operation& op) {
     return op.argument.as_time_ms().value_or(never_ms);

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/state/object_path.hpp"
 #include "replica/state/path_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 
@@ -257,6 +258,19 @@ bool may_lie_at(type_kind kind, std::span<const std::string_view> path) {
     if (std::any_of(path.begin() + 1, path.end(), is_member_name))
         return path.size() == 2 && kind == type_kind::lww_register;
     return kind != type_kind::bounded_counter && kind < type_kind::expiry;
+}
+
+result<void> check_place(type_kind kind, std::span<const std::string_view> path) {
+    if (may_lie_at(kind, path)) return {};
+    const char* why = "a sorted_set needs a key of its own, and its members can hold only a score";
+    if (kind == type_kind::expiry) {
+        why = "a field cannot expire, only a whole object";
+    } else if (kind == type_kind::remove_wins_map) {
+        why = "a remove_wins_map cannot be a field: it needs a key of its own";
+    } else if (kind == type_kind::bounded_counter) {
+        why = "a bounded counter cannot be in a map";
+    }
+    return fail(errc::invalid_argument, shown(path) + ": " + why);
 }
 
 std::string_view to_string(action what) {

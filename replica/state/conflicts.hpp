@@ -91,6 +91,8 @@ public:
     // What a rule makes readers see in the register; nothing if it reads as without rules.
     [[nodiscard]] std::optional<reading> read(std::span<const std::string_view> path, type_id type,
                                               const register_store<value>& writes) const;
+    // A sibling with that dot and its writer, and nothing else.
+    [[nodiscard]] sibling written_by(dot at) const;
     // All writes of a register, in the order of their dots.
     [[nodiscard]] std::vector<sibling> siblings(const register_store<value>& writes) const;
 
@@ -151,7 +153,6 @@ private:
                                                            const counter_store& rows) const;
     void note(touched&& at, std::optional<open_conflict> now, const keyspace& state,
               std::string_view settles, std::uint64_t stamp_ms, outcome& out);
-    [[nodiscard]] sibling written_by(dot at) const;
     [[nodiscard]] conflict settled(const touched& at, const conflict* was,
                                    const keyspace& state) const;
     [[nodiscard]] reading read(const keyspace& state, const place& where) const;

@@ -115,8 +115,21 @@ void keyspace::apply_shown(const operation& op, value&& argument, const operatio
     }
     if (undo != nullptr) undo->add(op);
     is_lost_ = write == standing::dead;
+    if (is_lost_) {
+        dropped_.clear();
+        add_dropped_write(op, argument, seen.at, stamp, dropped_);
+        where.dropped = true;
+    }
     apply_at(root_, {}, 0, op, std::move(argument), seen, stamp, undo, nullptr, where);
     is_lost_ = false;
+}
+
+bool keyspace::drops_writes(const object& removed, std::string_view key,
+                            const operation_seen& seen) {
+    dropped_.clear();
+    if (const auto* map = std::get_if<map_store>(&removed.unhidden().data()))
+        find_dropped_writes(key, *map, {}, any_seen(seen), dropped_);
+    return !dropped_.empty();
 }
 
 // A write into a document that is gone. It removes what it would have replaced, and leaves nothing. Counters
@@ -244,7 +257,12 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
                         hlc stamp, undo_log* undo, const glimpse* found, contested& where) {
     bool last = depth + 1 == op.path.size();
     child_ref name{op.path[depth], type_at(op, depth)};
-    if (op.what == action::remove && std::as_const(parent).find(name) == nullptr) return;
+    if (op.what == action::remove) {
+        const object* there = std::as_const(parent).find(name);
+        if (there == nullptr) return;
+        if (had_documents_ && op.path.size() == 1 && undo == nullptr)
+            where.dropped = drops_writes(*there, name.name, seen);
+    }
     bool alone = false;
     std::size_t entries = parent.children().size();
     object& child = parent.find_or_insert(name, &alone, found);

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/state/change.hpp"
+#include "replica/state/dropped_writes.hpp"
 #include "replica/state/expiry_index.hpp"
 #include "replica/state/field_index.hpp"
 #include "replica/state/read_gate.hpp"
@@ -37,6 +38,7 @@ struct contested {
     bool came_or_went = false; // an object of the key came or went; that alone is no conflict
     bool came = false;         // with either: it came, or is shown again
     bool in_list = false;      // an object in a list got its first content, or lost its last
+    bool dropped = false;      // a removed document has taken writes along: keyspace::dropped
 
     // Whether readers saw no object of the key before, or see none now.
     [[nodiscard]] bool key_came_or_went() const {
@@ -94,6 +96,9 @@ public:
     // The last operation on a text or list, as the edits that readers see. Nothing if these cannot be given
     // in order.
     [[nodiscard]] const std::optional<std::vector<shown_change>>& shown() const { return shown_; }
+
+    // The writes that the last operation with contested::dropped has dropped.
+    [[nodiscard]] const std::vector<dropped_write>& dropped() const { return dropped_; }
 
     // All top-level objects, as the children of one map.
     [[nodiscard]] const map_store& root() const { return root_; }
@@ -183,6 +188,7 @@ private:
 
     void apply_shown(const operation& op, value&& argument, const operation_seen& seen, hlc stamp,
                      undo_log* undo, contested& where);
+    bool drops_writes(const object& removed, std::string_view key, const operation_seen& seen);
     void apply_lost(object& target, const path_hash& here, const operation& op, value&& argument,
                     const operation_seen& seen, hlc stamp);
     void apply_to_sums(object& target, const path_hash& here, const operation& op, value&& argument,
@@ -212,6 +218,7 @@ private:
     bool may_have_holes_ = false;
     bool is_lost_ = false; // the operation that is being applied saw no creation that lives
     std::optional<std::vector<shown_change>> shown_;
+    std::vector<dropped_write> dropped_;
 };
 
 // Applies operations one after the other. Most of an operation's time is spent waiting for memory. So the

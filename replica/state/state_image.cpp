@@ -71,18 +71,21 @@ error too_many_origins() {
 }
 
 void apply_change(state_image& to, replica_id origin, const change_view& change,
-                  const key_filter& wanted) {
+                  const key_filter& wanted, std::vector<dropped_write>* dropped) {
     version_vector& seen = to.header.dependencies.open(origin);
     for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
     std::uint64_t counter = change.first;
     for (const operation& op : change.operations) {
         dot at{origin, counter++};
-        if (!wanted || wanted(op.path.front()))
-            to.objects.apply(op, at, change.stamp, seen, nullptr);
+        if (wanted && !wanted(op.path.front())) continue;
+        if (to.objects.apply(op, at, change.stamp, seen, nullptr).dropped && dropped != nullptr)
+            dropped->insert(dropped->end(), to.objects.dropped().begin(),
+                            to.objects.dropped().end());
     }
 }
 
-result<void> apply_run(state_image& to, const run_header& header, const shared_bytes& run) {
+result<void> apply_run(state_image& to, const run_header& header, const shared_bytes& run,
+                       std::vector<dropped_write>* dropped) {
     auto& origins = to.header.origins;
     auto at = std::lower_bound(origins.begin(), origins.end(), header.origin,
                                [](const image_origin& o, replica_id id) { return o.id < id; });
@@ -99,7 +102,8 @@ result<void> apply_run(state_image& to, const run_header& header, const shared_b
     auto decoded = decode_run(header, run.view);
     WEFT_CHECK(decoded.has_value()); // it was applied here before
     if (const auto& who = header.who) at->who = *who;
-    for (const change_view& change : (*decoded)->changes) apply_change(to, header.origin, change);
+    for (const change_view& change : (*decoded)->changes)
+        apply_change(to, header.origin, change, {}, dropped);
     at->counter = header.end - 1;
     at->last = hash_of(run.view);
     return {};

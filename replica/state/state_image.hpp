@@ -56,15 +56,16 @@ struct state_image {
 using key_filter = std::function<bool(std::string_view key)>;
 
 // Applies a change whose causes are in the state, as far as it concerns wanted keys. What the header says of
-// its origin stays as it was.
+// its origin stays as it was. `dropped`, if given, gets the writes that removed documents take along.
 void apply_change(state_image& to, replica_id origin, const change_view& change,
-                  const key_filter& wanted = {});
+                  const key_filter& wanted = {}, std::vector<dropped_write>* dropped = nullptr);
 
 // Applies a further run of the log from which the state was taken. dot_reused if the run does not continue
 // the state's history of its origin; over_limit if its origin would be one too many. After an error nothing
 // is changed. The header's `objects` and `digest` are never updated.
 [[nodiscard]] result<void> apply_run(state_image& to, const run_header& header,
-                                     const shared_bytes& run);
+                                     const shared_bytes& run,
+                                     std::vector<dropped_write>* dropped = nullptr);
 // The error over_limit for a state with more replica ids than limits::vector_entries_max.
 [[nodiscard]] error too_many_origins();
 

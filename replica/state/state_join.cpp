@@ -36,11 +36,20 @@ bool is_removed_document(const object* one, const object* other, const version_v
                            any_seen(other_seen));
 }
 
+void find_dropped(std::string_view key, const object* one, const object* other,
+                  const version_vector& other_seen, std::vector<dropped_write>& out) {
+    if (is_removed_document(one, other, other_seen))
+        find_dropped_writes(key, one->as<map_store>(),
+                            other == nullptr ? map_store() : other->as<map_store>(),
+                            any_seen(other_seen), out);
+}
+
 } // namespace
 
 state_join::state_join(side mine, side theirs, std::size_t large)
     : mine_(std::move(mine)), theirs_(std::move(theirs)), large_(large),
       strangers_(!share_an_origin(mine_.seen, theirs_.seen)) {
+    dropped_.their_seen = theirs_.seen;
     joined_.hide_upto(mine_.objects.expiries().hidden_upto_ms(), {});
     levels_.emplace_back().begin(mine_.objects.root().children().begin(),
                                  theirs_.objects.root().children().begin());
@@ -70,6 +79,10 @@ void state_join::join_next() {
                     !is_removed_document(mine, theirs, theirs_.seen) &&
                     !is_removed_document(theirs, mine, mine_.seen);
     if (in_parts) return open(at, mine, theirs);
+    if (kind == type_kind::map && levels_.size() == 1) {
+        find_dropped(at.key().name(), mine, theirs, theirs_.seen, dropped_.mine);
+        find_dropped(at.key().name(), theirs, mine, mine_.seen, dropped_.theirs);
+    }
     join_whole(at, mine, theirs);
     left_ -= std::min(left_, size);
     leave();

@@ -37,6 +37,8 @@ public:
     }
     // The keys of what differs between the result so far and the state of this side, in order.
     [[nodiscard]] const std::vector<std::string>& changed() const { return changed_; }
+    // The writes of both sides that removed documents have taken along so far.
+    [[nodiscard]] const dropped_by_join& dropped() const { return dropped_; }
 
 private:
     // Where the join of two ordered maps stands: at the lower of two keys, or at one that both hold.
@@ -95,6 +97,7 @@ private:
     std::size_t left_ = 0;                                      // of the step
     keyspace joined_;
     std::vector<std::string> changed_;
+    dropped_by_join dropped_;
 };
 
 // The header of the joined state, except for its `objects` and `digest`. It keeps the log index of `mine`.

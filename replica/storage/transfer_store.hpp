@@ -36,6 +36,7 @@ struct joined_state {
     hlc newest; // stamp that the other side had seen
     // After a difference: the keys of which anything stored has changed, also what readers do not see.
     std::optional<std::vector<std::string>> touched = {};
+    dropped_by_join dropped = {};
 };
 
 // A peer's state on its way here. recovery/disk/transfer fulfils it on a disk. Loop thread only.

@@ -4,7 +4,9 @@
 #include "crdt/sequence/list_edits.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/state/type_rules.hpp"
 #include "replica/structs/merging.hpp"
+#include "replica/structs/plain_content.hpp"
 #include "replica/structs/record_shape.hpp"
 #include "replica/structs/stored_content.hpp"
 
@@ -186,14 +188,18 @@ private:
             before = merges ? &empty.emplace(emptied(after)) : nullptr;
         }
         if (after.what == form::value) return write_value(before, after, now);
-        if (now.content == value()) { // an imported null
+        std::string_view json = now.content ? now.content->as_json().value_or("") : "";
+        if (before == nullptr && !json.empty() && is_stored_as_json(after)) return;
+        if (now.content == value() || json == "[]" || json == "{}") { // as imports have them
             remove(now.name);
             now.type.reset();
+        } else if (!json.empty()) { // two members that converted it would double a list
+            return keep(fail(json_value_refusal(object_path::parts(path_.child(now.name)),
+                                                after.what == form::set)));
         }
-        if (now.content && now.content->as_json()) return keep_json_value(before, after, now.name);
         if (now.type && *now.type != usual_type(after) &&
             !(after.what == form::set && is_set(now.type->kind)))
-            return refuse_twin(now);
+            return refuse_twin(now, usual_type(after));
         if (after.what == form::set) return write_set(before, after, now);
         if (after.what == form::list) return write_list(before, after, now.name);
         // The member's default may differ from that of its type, which counts once the map is there.
@@ -213,21 +219,15 @@ private:
         field_writer(all_, path_.child(now.name), outcome_, is_current_).write_map(before, after);
     }
 
-    // The writer converts nothing, because two members that did so would double a list.
-    void keep_json_value(const member_tree* before, const member_tree& after,
-                         std::string_view name) {
-        bool is_same = false;
-        auto failure = read([&](const stored_fields& now) {
-            is_same = before == nullptr && is_stored(now, after);
-        });
-        if (failure || !is_same)
-            keep(fail(json_value_refusal(object_path::parts(path_.child(name)))));
+    bool is_stored_as_json(const member_tree& member) {
+        bool out = false;
+        auto failure = read([&](const stored_fields& now) { out = is_stored(now, member); });
+        return out && !failure;
     }
 
-    void refuse_twin(const stored_member& now) {
-        refuse(errc::wrong_type, now.name,
-               "holds a " + to_string(now.type.value_or(type_id{})) +
-                   ", and its member has another type; remove the field first");
+    void refuse_twin(const stored_member& now, type_id wanted) {
+        keep(fail(type_refusal(object_path::parts(path_.child(now.name)),
+                               now.type.value_or(type_id{}), wanted)));
     }
     void refuse_unknown(std::string_view name) {
         refuse(errc::not_here_yet, name, "is not known before the first state has come");
@@ -259,32 +259,17 @@ private:
                 errc::wrong_type, now.name,
                 "holds a register, which would not merge as a text; convert it first, with "
                 "'weft convert KEY --type text'");
-        if (type.kind == type_kind::list && after.shape != nullptr)
-            return write_values_of_list(after, now);
         if (is_register(type.kind)) return write_registers(after, now, type);
-        if (auto wanted = after.content.as_text(); wanted && type.kind == type_kind::text) {
-            std::string merged = base == stored ? std::string(*wanted)
-                                                : merge_texts(base.as_text().value_or(""), *wanted,
-                                                              stored.as_text().value_or(""));
-            return keep(text_handle(all_, path_.child(now.name)).assign(merged));
-        }
-        auto on = after.content.as_bool();
-        if (!on || !applies_to(action::enable, type.kind)) return refuse_twin(now);
-        apply(now.name, type, *on ? action::enable : action::disable);
-    }
-
-    void write_values_of_list(const member_tree& after, const stored_member& now) {
-        auto elements = elements_of_json(after.content);
-        keep(edit_object(all_, object_path::parts(path_.child(now.name)), {type_kind::list},
-                         [&](sequence_target& to) -> result<void> {
-                             bool has_objects =
-                                 std::ranges::any_of(to.content().elements(), [](const value& one) {
-                                     return one.as_object().has_value();
-                                 });
-                             if (elements && !has_objects) return assign_elements(to, *elements);
-                             refuse_twin(now);
-                             return {};
-                         }));
+        // A struct cannot read a list as one value.
+        if (!takes(type, write_kind::assignment) || !can_read_as(type, after.content) ||
+            (type.kind == type_kind::list && after.shape == nullptr))
+            return refuse_twin(now, after.type);
+        value wanted = after.content;
+        if (type.kind == type_kind::text && base != stored)
+            wanted = merge_texts(base.as_text().value_or(""), wanted.as_text().value_or(""),
+                                 stored.as_text().value_or(""));
+        if (outcome_)
+            keep(write_content(all_, object_path::parts(path_.child(now.name)), type, wanted));
     }
 
     // Older programs read and write the former fields. They empty an optional by removing its field, so a
@@ -504,10 +489,12 @@ result<void> write_members(store_access& all, const object_path& path, const mem
     return outcome;
 }
 
-error json_value_refusal(std::span<const std::string_view> path) {
+error json_value_refusal(std::span<const std::string_view> path, bool is_set) {
     return {errc::wrong_type,
-            shown(path) + " holds JSON as one value, so a part of it cannot be changed or moved; "
-                          "convert it first, at one member: 'weft convert KEY --type map'"};
+            shown(path) +
+                " holds JSON as one value, so a part of it cannot be changed or moved; "
+                "convert it first, at one member: 'weft convert KEY " +
+                (is_set ? "--field FIELD --type set'" : "--type map'")};
 }
 
 } // namespace weft

@@ -41,8 +41,20 @@ std::vector<value> identities_of(const std::vector<member_tree>& elements,
     return out;
 }
 
+// Counts the equal entries of two dictionaries. Texts count more, because names and ids are texts.
+std::size_t likeness_by_names(const member_tree& one, const member_tree& other) {
+    std::size_t out = 0;
+    for (const member_tree& entry : one.parts) {
+        auto same = std::ranges::find(other.parts, entry.name, &member_tree::name);
+        if (same != other.parts.end() && is_same_content(entry, *same))
+            out += entry.content.as_text() ? 3 : 1;
+    }
+    return out;
+}
+
 // Counts the equal members. Earlier ones count more, because names and ids come first.
 std::size_t likeness(const member_tree& one, const member_tree& other) {
+    if (one.what == member_tree::form::dictionary) return likeness_by_names(one, other);
     std::size_t size = std::min(one.parts.size(), other.parts.size());
     std::size_t out = 0;
     for (std::size_t at = 0; at < size; ++at)
@@ -67,7 +79,10 @@ void match_edited(const std::vector<member_tree>& before, const std::vector<memb
              from < std::min(range.end, same + shift_max); ++from) {
             if (element_key(before[from]) != key) continue;
             std::size_t alike = likeness(before[from], after[to]);
-            if (alike > 0 || (from == same && after[to].parts.size() == 1))
+            bool is_one_thing = after[to].parts.size() == 1 ||
+                                after[to].what == member_tree::form::value ||
+                                after[to].what == member_tree::form::list;
+            if (alike > 0 || (from == same && is_one_thing))
                 all.push_back({alike, std::max(from, same) - std::min(from, same), from, to});
         }
     }

@@ -42,6 +42,21 @@ enum class catch_up_policy : std::uint8_t {
     difference, // it gets only what differs, where that is much less. Subscribers learn which keys changed
 };
 
+// What an acknowledgement of a change means.
+struct ack_level {
+    // Where the change must be. The functions below make a level of each kind.
+    enum class kind : std::uint8_t { memory, disk, replicated, majority };
+    kind what = kind::disk;
+    std::uint32_t members = 1; // for replicated: disks that hold it, this replica's among them
+
+    static constexpr ack_level memory() { return {kind::memory, 0}; } // lost with the process
+    static constexpr ack_level disk() { return {kind::disk, 1}; }     // survives a power cut
+    // On the disks of `k` members, this one among them.
+    static constexpr ack_level replicated(std::uint32_t k) { return {kind::replicated, k}; }
+    // A majority of the configured members.
+    static constexpr ack_level majority() { return {kind::majority, 0}; }
+};
+
 // How a replica is opened: see open_replica. Every field has a default.
 struct replica_options {
     std::string name = {};        // of this member; 1 to 64 bytes. Empty: the directory's own
@@ -131,6 +146,10 @@ struct replica_options {
     catch_up_policy catch_up = catch_up_policy::automatic;
     // With a metered line: the time between two keep-alives, and between two dials at most. 1 s to 1 h.
     std::uint64_t keep_alive_ms = 60'000;
+    // Every write and every transaction returns only when its change has this level, as after commit::wait.
+    // After `ack_timeout_ms` it returns timed_out, and the change stays.
+    ack_level ack = ack_level::memory();
+    std::int64_t ack_timeout_ms = 30'000;
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
@@ -142,21 +161,6 @@ struct replica_options {
     [[nodiscard]] bool observes() const {
         return observer || read_only || is_partial() || line == line_kind::metered;
     }
-};
-
-// What an acknowledgement of a change means.
-struct ack_level {
-    // Where the change must be. The functions below make a level of each kind.
-    enum class kind : std::uint8_t { memory, disk, replicated, majority };
-    kind what = kind::disk;
-    std::uint32_t members = 1; // for replicated: disks that hold it, this replica's among them
-
-    static constexpr ack_level memory() { return {kind::memory, 0}; } // lost with the process
-    static constexpr ack_level disk() { return {kind::disk, 1}; }     // survives a power cut
-    // On the disks of `k` members, this one among them.
-    static constexpr ack_level replicated(std::uint32_t k) { return {kind::replicated, k}; }
-    // A majority of the configured members.
-    static constexpr ack_level majority() { return {kind::majority, 0}; }
 };
 
 // The ids that a replica had before, oldest first. Ids that wrote nothing are included, because others may

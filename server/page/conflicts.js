@@ -1,16 +1,20 @@
 // Conflicts that wait for a person: their values side by side, and a button to keep one.
-import {byId, keep, make, say} from "./elements.js";
+import {byId, keep, keepTerms, make, say} from "./elements.js";
 import {Silence, pathTo, read, readText, tolerate, untilAnswered} from "./request.js";
-import {duration, json, moment, name, parseExactly, stampTime, whole} from "./wording.js";
+import {count, duration, json, moment, name, parseExactly, stampTime, whole} from "./wording.js";
 
 const settled_max = 10;         // settled conflicts that stay on the page, with their outcome
 const steady_ms = 700;          // a click is final, so it counts only if the conflict was unchanged so long
 const settling_ms = 30_000;
+const record_ms = 5_000;
 const short_letters = 40;       // values up to there stand side by side on a phone, too
 const preview_letters = 300;
+const fields_max = 12;          // of a record, that are shown beside a conflict
 let wanted = 5;
 
-const placeOf = one => [one.key, ...one.field ?? []].map(name).join(" / ");
+const isElement = part => part?.startsWith("\x7f");
+const pathWords = path => path.map(part => isElement(part) ? "element" : name(part)).join(" / ");
+const placeOf = one => pathWords([one.key, ...one.field ?? []]);
 const isClash = one => one.kind === "type_clash";
 const isCount = one => one.kind === "bound" && one.type.endsWith("counter");
 const keyOf = one => JSON.stringify([one.key, one.field ?? [], isClash(one) ? "" : one.type]);
@@ -102,8 +106,8 @@ function boundForm(card) {
 
 function newCard(one) {
     const card = make("article", {}, make("h3", {}, make("bdi", {}, placeOf(one)), " ", make("small")), make("p"),
-        make("ul"), make("p", {className: "problem", role: "alert"}));
-    if (one.kind === "bound") card.lastChild.before(boundForm(card));
+        make("ul"), make("p", {className: "problem", role: "alert"}), make("div", {className: "record"}));
+    if (one.kind === "bound") card.querySelector(".problem").before(boundForm(card));
     return card;
 }
 
@@ -112,6 +116,7 @@ function fillCard(card, one) {
     const changed = card.conflict?.id !== one.id;
     card.conflict = one;
     say(title.lastChild, `waits for ${duration(one.age_ms)}`);
+    if (one.field) showRecord(card.lastChild, one);
     if (!changed) return;
     card.changedAt = performance.now();
     say(what, consequence(one));
@@ -120,6 +125,33 @@ function fillCard(card, one) {
     keep(siblings, one.siblings, sibling => sibling.dot, () => newSibling(card),
         (column, sibling) => fillSibling(column, sibling, one));
     if (isClash(one)) showObjects(siblings, one);
+}
+
+// The other fields of one map on the way to a conflict; null if it has none, or cannot be read.
+async function restOf(one, depth) {
+    const above = one.field.slice(0, depth);
+    const asked = new URLSearchParams({type: "map", ...depth > 0 && {field: JSON.stringify(above)}});
+    const text = await readText(`${pathTo("/v1/objects", one.key)}?${asked}`).catch(tolerate(() => {}));
+    const fields = Object.entries(text ? parseExactly(text).value : {}).filter(([field]) => field !== one.field[depth]);
+    return fields.length === 0 ? null : {title: `The rest of ${pathWords([one.key, ...above])}`, fields};
+}
+
+// What a person needs to decide: the rest of the record, from the innermost map outwards. It is read again when the
+// conflict changes, and else at most every few seconds.
+async function showRecord(into, one) {
+    if (into.readFor === one.id && performance.now() - into.readAt < record_ms) return;
+    Object.assign(into, {readFor: one.id, readAt: performance.now()});
+    const depths = one.field.map((_, depth) => depth).filter(depth => !isElement(one.field[depth])).reverse();
+    const maps = await Promise.all(depths.map(depth => restOf(one, depth).catch(() => null)));
+    if (into.readFor !== one.id) return;
+    const cut = text => text.length > preview_letters ? `${text.slice(0, preview_letters)} …` : text;
+    keep(into, maps.filter(Boolean), map => map.title,
+        map => make("section", {}, make("h4", {}, make("bdi", {}, map.title)), make("dl"), make("p", {className: "quiet"})),
+        (section, {fields}) => {
+            const [, terms, more] = section.children;
+            keepTerms(terms, fields.slice(0, fields_max).map(([field, value]) => [name(field), cut(json(value))]));
+            say(more, fields.length > fields_max ? `and ${count(fields.length - fields_max, "more field")}` : "");
+        });
 }
 
 // The siblings of a clash are types: what each object holds is asked for.

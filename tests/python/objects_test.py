@@ -118,7 +118,7 @@ def test_another_type_is_refused_with_wefts_text(r):
     "r.set('map').clear()", "r['map'] = set()", "r.set('map').__iand__({1})", "r.list('map').pop()",
     "r.list('map').clear()", "r.list('map')[0] = 1", "len(r.set('map'))", "r.map('set').clear()", "r['set'] = {}",
     "len(r.map('set'))", "r.list('text').pop()", "r.text('string').assign('x')", "r['list'] = [{'time': 5}]",
-    "r['list'] = [{'bytes': 'aa'}]", "r['rows'] = [{'n': 1}]"])
+    "r['list'] = [{'bytes': 'aa'}]", "r['rows'] = 5", "r['rows'][0] = 5"])
 def test_a_write_that_would_lose_something_is_refused(r, misuse):
     r.update(map={"0": "a"}, set={"a"}, string="a")
     r.text("text").assign("a")

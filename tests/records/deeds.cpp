@@ -209,6 +209,24 @@ void record_deeds::check_order(const flat_order& merged, const deeds_that_count&
     }
 }
 
+std::set<std::string> record_deeds::lost_writes(const flat_order& merged) const {
+    const bool is_removed_document = how_.documents && base_.is_there &&
+                                     std::ranges::any_of(members_, &member_deeds::removed_record);
+    std::set<std::string> out;
+    for (const member_deeds& one : members_) {
+        for (const auto& [path, written] : one.last) {
+            if (!written || !written->is_string() || lookup(merged.values, path) == written)
+                continue;
+            const bool is_in_view =
+                element_of(path).empty() || merged.values.contains(element_of(path));
+            if ((is_removed_document && !one.removed_record) ||
+                (how_.rule == "manual" && is_in_view))
+                out.emplace(written->as_string());
+        }
+    }
+    return out;
+}
+
 void record_deeds::check(const flat_order& merged) const {
     check_ownership(merged);
     // The remove of a document takes all concurrent edits along.

@@ -43,6 +43,8 @@ public:
 
     // Properties 4 and 5, for the record after all members have merged.
     void check(const flat_order& merged) const;
+    // For property 6: the texts that members wrote last, and that must have left a trace because they lost.
+    [[nodiscard]] std::set<std::string> lost_writes(const flat_order& merged) const;
 
 private:
     struct member_deeds {

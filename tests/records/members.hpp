@@ -5,6 +5,10 @@
 
 namespace weft::records {
 
+// All entries of a member's audit trail that match.
+[[nodiscard]] std::vector<audit_entry> audited_at(sim::story& world, replica& member,
+                                                  audit_query asked);
+
 // Changes travel only in `sync`, so those between two calls are concurrent.
 struct two_members : sim::story {
     sim::host& a = add("a", {"b"});

@@ -3,7 +3,7 @@
 #include "json/exported_object.hpp"
 #include "json/text.hpp"
 #include "replica/api/area_move.hpp"
-#include "tests/records/writers.hpp"
+#include "tests/records/members.hpp"
 #include "tests/sim/archiving_office.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -116,9 +116,33 @@ private:
         sync();
         log += "  merged: " + to_text(read_order(office(), key_of(record_names[0])).content) + '\n';
         (void)read_everywhere();
-        for (const auto& [name, of_record] : deeds)
-            of_record.check(flat_order(read_order(office(), key_of(name))));
+        for (const auto& [name, of_record] : deeds) {
+            const flat_order merged(read_order(office(), key_of(name)));
+            of_record.check(merged);
+            check_traces(key_of(name), of_record.lost_writes(merged));
+        }
         remove_lone_new_names();
+    }
+
+    // Property 6: at each member, a write that lost is a sibling, or stands in the audit trail.
+    void check_traces(const std::string& key, const std::set<std::string>& lost) {
+        for (std::size_t at = 0; at < member_count && !lost.empty(); ++at) {
+            std::set<std::string> left = lost;
+            auto strike = [&](const value& one) {
+                left.erase(std::string(one.as_text().value_or("")));
+            };
+            for (const open_conflict& one : must(members_[at]->conflicts(key))) {
+                for (const sibling& each : one.what.siblings)
+                    strike(each.content.value_or(value()));
+            }
+            for (const audit_entry& one : audited_at(*this, *members_[at], {.key = key})) {
+                for (const audited_sibling& each : one.siblings)
+                    strike(each.content.value_or(audited_value{}).content);
+            }
+            if (!left.empty())
+                throw violation(*left.begin() + " has lost, and left no trace at " +
+                                all()[at]->name());
+        }
     }
 
     void operate(std::size_t member, const std::string& name, record_deeds& deeds) {

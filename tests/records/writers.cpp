@@ -42,8 +42,7 @@ bool is_whole(const json::value& stored) {
            all_have("lines", {"id", "note", "count"}) && all_have("remarks", {"id", "text"});
 }
 
-// Each element is still the same object, and what the writer does not know is still there.
-void check_untouched(const flat_order& before, const flat_order& after, int version) {
+void check_same_objects(const flat_order& before, const flat_order& after) {
     check_ownership(after);
     std::map<std::string, std::string> path_of_id;
     for (const auto& [path, content] : after.values) {
@@ -53,6 +52,13 @@ void check_untouched(const flat_order& before, const flat_order& after, int vers
         if (auto now = path_of_id.find(to_text(content));
             now != path_of_id.end() && now->second != path)
             throw violation("the element " + now->first + " has become another object");
+    }
+}
+
+// Each element is still the same object, and what the writer does not know is still there.
+void check_untouched(const flat_order& before, const flat_order& after, int version) {
+    check_same_objects(before, after);
+    for (const auto& [path, content] : before.values) {
         std::string element = path.substr(0, path.find('/', path.find('/') + 1));
         bool in_fragment = path.starts_with("lines/") && !before.values.contains(element + "/id");
         bool is_unknown =
@@ -324,17 +330,23 @@ std::set<std::string> order_writers::save_form(replica& in, const std::string& k
 // Changes `list` as the operation must.
 json::object order_writers::draw_list_operation(const std::string& name, json::array& list) {
     std::size_t at = position(std::max<std::size_t>(list.size(), 1));
-    switch (list.empty() ? 0 : random_.below(6)) {
+    switch (list.empty() ? 0 : random_.below(8)) {
         case 0: {
             std::string owner = new_owner();
             json::object fresh;
             if (name != "slots") fresh["id"] = text(owner, "id");
+            if (!list.empty() && list[at].as_object().contains("count"))
+                fresh["count"] = random_.between(1, 9);
+            const bool is_named = list.empty() || random_.chance(0.3);
             list.insert(list.begin() + at, fresh);
-            return {{"op", "insert"},
-                    {"field", name},
-                    {"at", at},
-                    {"as", "map"},
-                    {"values", json::array{json::value(fresh)}}};
+            if (!is_named && random_.chance(0.5))
+                return {{"op", "set"}, {"field", name}, {"value", list}};
+            json::object out{{"op", "insert"},
+                             {"field", name},
+                             {"at", at},
+                             {"values", json::array{json::value(fresh)}}};
+            if (is_named) out["as"] = "map";
+            return out;
         }
         case 1:
             list.erase(list.begin() + at);
@@ -343,11 +355,21 @@ json::object order_writers::draw_list_operation(const std::string& name, json::a
             shuffle_with(random_, list);
             return {{"op", "set"}, {"field", name}, {"value", list}};
         case 3:
+        case 4:
+        case 5:
             if (const json::value* id = list[at].as_object().if_contains("id")) {
                 const char* field = name == "lines" ? "note" : "text";
                 std::string written = text(owner_in(id->as_string()), field);
                 list[at].as_object()[field] = written;
-                return {{"op", "set"}, {"field", {name, at, field}}, {"value", written}};
+                if (random_.chance(0.3))
+                    return {{"op", "set"}, {"field", {name, at, field}}, {"value", written}};
+                if (json::value* count = list[at].as_object().if_contains("count"))
+                    *count = count->as_int64() + random_.between(0, 2);
+                if (random_.chance(0.3))
+                    return {{"op", "set"}, {"field", {name, at}}, {"value", list[at]}};
+                if (random_.chance(0.3)) shuffle_with(random_, list);
+                if (random_.chance(0.3)) list.erase(list.begin() + position(list.size()));
+                return {{"op", "set"}, {"field", name}, {"value", list}};
             }
             [[fallthrough]];
         default: {
@@ -374,8 +396,11 @@ void order_writers::write_as_tool(replica& in, const std::string& key) {
     }
     operation["key"] = key;
     log_ += "a tool applies " + to_text(operation);
+    const flat_order before(read_order(in, key));
     apply_json(in, operation);
-    expect_same("what a tool wrote to " + key, read_order(in, key).content, wanted);
+    const stored_order now = read_order(in, key);
+    expect_same("what a tool wrote to " + key, now.content, wanted);
+    check_same_objects(before, flat_order(now));
 }
 
 void order_writers::write(replica& in, const std::string& key) {

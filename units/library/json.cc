@@ -7,3 +7,4 @@
 #include "json/text.cpp"
 #include "json/values.cpp"
 #include "json/writer.cpp"
+#include "json/places.cpp"

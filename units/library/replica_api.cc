@@ -24,6 +24,8 @@
 #include "replica/api/untyped.cpp"
 #include "replica/api/untyped_records.cpp"
 #include "replica/structs/member_tree.cpp"
+#include "replica/structs/plain_content.cpp"
+#include "replica/structs/stored_part.cpp"
 #include "replica/structs/merging.cpp"
 #include "replica/structs/record_shape.cpp"
 #include "replica/structs/stored_content.cpp"

@@ -6,4 +6,7 @@
 #include "tests/records/readers.cpp"
 #include "tests/records/rules_test.cpp"
 #include "tests/records/shapes.cpp"
+#include "tests/records/tools_test.cpp"
+#include "tests/records/traces_test.cpp"
+#include "tests/records/waits_test.cpp"
 #include "tests/records/writers.cpp"

@@ -8,3 +8,4 @@
 #include "tests/replica/api/replica_test.cpp"
 #include "tests/replica/api/sequences_test.cpp"
 #include "tests/replica/api/untyped_test.cpp"
+#include "tests/replica/api/write_level_test.cpp"

@@ -1,0 +1,31 @@
+#pragma once
+#include "replica/api/untyped.hpp"
+
+#include <boost/json.hpp>
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace weft {
+
+// What lies below a key: an object, or a value that stands in a list.
+struct place_below {
+    untyped_handle at; // of a value: its list
+    untyped_handle list;
+    std::optional<std::uint64_t> position = {}; // in `list`, where it stands in one
+    bool is_value = false;
+
+    // As in untyped_handle, also for an element of a list.
+    [[nodiscard]] result<void> set(value content, json_as how = json_as::neighbours) const;
+    [[nodiscard]] result<void> remove() const;
+};
+
+// `below` is a part or an array of parts: the name of a field, or the position or name of an element. Null is
+// the key itself. Where the key holds a sorted set, or one is asked for, a single part is a member. Any other
+// type that is asked for is that of the object there; invalid_argument if it cannot lie there.
+[[nodiscard]] result<place_below> find_below(const object_scope& in, std::string_view key,
+                                             const boost::json::value* below,
+                                             std::optional<type_id> asked = {});
+
+} // namespace weft
