@@ -1,5 +1,6 @@
 #include "json/changed_fields.hpp"
 
+#include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
@@ -90,6 +91,7 @@ private:
             if (holds_scalar(there) == content.as_json().has_value()) ++replaced_;
             return false;
         }
+        if (is_plain_counter(kind)) return value(there.as<counter_store>().read()) == content;
         bool takes_array = kind == type_kind::list && content.as_json();
         if (kind == type_kind::map || (set_or_list && !takes_array))
             in_the_way_.push_back(at.field(field.name));

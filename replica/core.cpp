@@ -157,13 +157,26 @@ instant core::deadline() const {
         area ? area->area_holders.due()
              : std::min({links.handshake.due(), links.old_members.due(),
                          common->member_registration.due(), common->neighbours.due()});
-    return std::min({basics.subscribers.due(), data.durability.due(), data.snapshots.due(),
-                     data.marks.due(), data.transfer.due(), links.digests.due(), links.acks.due(),
-                     links.receiver.due(), links.differences_in.due(), links.differences_out.due(),
-                     links.watchdog.due(), links.claims.due(), links.expiry.due(),
-                     links.tombstone_collection.due(), links.presence_channel.due(),
-                     links.progress.deadline(), data.indexes.due(),
-                     basics.subscribers.following().due(), of_members});
+    return std::min({basics.subscribers.due(),
+                     data.durability.due(),
+                     data.snapshots.due(),
+                     data.marks.due(),
+                     data.transfer.due(),
+                     links.digests.due(),
+                     links.acks.due(),
+                     links.receiver.due(),
+                     links.differences_in.due(),
+                     links.differences_out.due(),
+                     links.watchdog.due(),
+                     links.claims.due(),
+                     links.expiry.due(),
+                     links.tombstone_collection.due(),
+                     links.presence_channel.due(),
+                     links.progress.deadline(),
+                     data.indexes.due(),
+                     data.arbiter.due(),
+                     basics.subscribers.following().due(),
+                     of_members});
 }
 
 std::vector<effect> core::close() {
@@ -176,6 +189,7 @@ std::vector<effect> core::close() {
     links.progress.cancel(basics.step, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
     links.presence_channel.leave();
+    data.arbiter.documents().report(basics.step, basics.options.area, true);
     for (auto& [id, s] : links.sessions) {
         // An earlier release would warn of it.
         if (!is_area() && s.open && (s.greeting.features & feature_forks) != 0)

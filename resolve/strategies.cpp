@@ -226,9 +226,13 @@ strategy dominance() {
 strategy agreement() {
     auto agreed = [](const conflict& what) -> result<std::optional<reading>> {
         const auto& all = what.siblings;
-        if (all.empty() ||
-            std::ranges::count(all, all.front().content, &sibling::content) != std::ssize(all))
-            return std::nullopt;
+        auto is_as_first = [&](const sibling& one) {
+            const std::optional<value>& first = all.front().content;
+            return one.content == first ||
+                   (one.content && first && is_numeric(*one.content) && is_numeric(*first) &&
+                    !number_less(*one.content, *first) && !number_less(*first, *one.content));
+        };
+        if (all.empty() || !std::ranges::all_of(all, is_as_first)) return std::nullopt;
         return take(*std::ranges::min_element(all, is_later));
     };
     return {"agreement", agreed};

@@ -527,6 +527,14 @@ result<void> replica::remove_peer(std::string_view peer) {
 
 void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                         std::function<void(result<void>)> done) {
+    if (!driver_->is_common() && !driver_->inside() && !driver_->closed()) {
+        // Only the member knows its addresses to join by.
+        auto name = member()->with_open_core([&](core& c) -> result<std::string> {
+            return c.links.peers.find(peer).map([&](peer_id id) { return c.links.peers[id].name; });
+        });
+        if (name && !name->empty() && *name != peer)
+            return when_peer(*name, what, timeout_ms, std::move(done));
+    }
     done = driver_->outward(std::move(done));
     if (driver_->is_common() && !driver_->closed()) {
         // After the common area, wait for the other areas.

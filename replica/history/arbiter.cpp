@@ -1,12 +1,11 @@
 #include "replica/history/arbiter.hpp"
 
-#include "base/file_owner.hpp"
 #include "base/reserved_key.hpp"
 #include "base/reused.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <tuple>
@@ -15,7 +14,6 @@ namespace weft {
 namespace {
 
 constexpr std::size_t value_shown_bytes_max = 100;
-constexpr std::size_t dropped_reports_max = 10; // in one step
 
 // The value that a resolution gave. The content of a register's write has moved into the state by now.
 std::optional<value> value_chosen_by(const keyspace& state, const operation& op, dot at) {
@@ -144,53 +142,25 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
 }
 
 void arbiter::note_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,
-                           const version_vector* moment, log_index run, std::uint64_t at_ms) {
+                           const version_vector& moment, log_index run) {
     const std::size_t before = begin_decisions();
     for (const dropped_write& one : all) {
         conflict what{
             conflict_kind::delete_write, one.path, one.type, {conflicts_.written_by(one.at)}};
         what.siblings.front().stamp = one.stamp;
         what.siblings.front().content = one.content;
-        if (moment != nullptr) {
-            dropped_edits& of_key = dropped_[one.path.front()];
-            of_key.writers.insert(what.siblings.front().member);
-            of_key.moment.join(*moment);
-        }
+        const std::string& writer = what.siblings.front().member;
+        documents_.note_write(one.path.front(), writer.empty() ? to_string(one.at.replica) : writer,
+                              moment);
         if (remove) {
             what.siblings.push_back(conflicts_.written_by(remove->at));
             what.siblings.back().stamp = remove->stamp;
             arrange(what.siblings);
         }
-        // No rule decides this, so a replay with other rules records it, too.
         decided_.entries.push_back(
             audit_of(what, {reading{}, std::string(dropped_by_remove), {}}, 0));
     }
-    end_decisions(before, run, hlc::at_ms(at_ms));
-}
-
-void arbiter::note_dropped_remove(std::string_view key, const version_vector& moment) {
-    if (auto found = dropped_.find(key); found != dropped_.end()) found->second.moment.join(moment);
-}
-
-void arbiter::report_dropped() {
-    auto warn = [&](const std::string& text) {
-        step_.report(severity::warning, "document.edit_dropped", text);
-    };
-    const std::string area = options_.is_common() ? "" : " --area " + word_for_shell(options_.area);
-    std::size_t count = 0;
-    for (const auto& [key, edits] : dropped_) {
-        if (++count > dropped_reports_max) break;
-        warn(fmt::format("the document '{}' was removed while '{}' edited it, and the edit is gone "
-                         "with it. The audit trail has what was written. To bring the document "
-                         "back with the edit, run: weft revert {}{} --deleted --to '{}'",
-                         key, fmt::join(edits.writers, "', '"), word_for_shell(key), area,
-                         to_string(edits.moment)));
-    }
-    if (count > dropped_reports_max)
-        warn(fmt::format("{} more documents were removed while somebody edited them. To list "
-                         "them, run: weft audit{} --strategy {}",
-                         dropped_.size() - dropped_reports_max, area, dropped_by_remove));
-    dropped_.clear();
+    end_decisions(before, run, hlc::at_ms(step_.wall_ms));
 }
 
 // ---- decisions
@@ -238,8 +208,8 @@ void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {
 }
 
 void arbiter::hand_out_audits() {
+    documents_.report(step_, options_.area);
     if (decided_.entries.empty()) return;
-    report_dropped();
     for (audit_entry& entry : decided_.entries) {
         entry.replica = ids_.id();
         entry.member = options_.name;

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/history/own_ids.hpp"
+#include "replica/history/removed_documents.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/read_gate.hpp"
 #include "replica/step/clocks.hpp"
@@ -7,9 +8,7 @@
 #include "replica/step/subscribers.hpp"
 #include "replica/types/options.hpp"
 
-#include <map>
 #include <optional>
-#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -63,12 +62,11 @@ public:
     void rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
                  const std::optional<std::vector<std::string>>& keys = {});
 
-    // A removed document has taken these writes along. `moment` is a state that still had them; it is null in
-    // a replay, which reports no event.
+    // A removed document has taken these writes along. `moment` is a state that still had them.
     void note_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,
-                      const version_vector* moment, log_index run, std::uint64_t at_ms);
-    // The same for a remove inside the document. It needs no entry, but belongs to the edits before it.
-    void note_dropped_remove(std::string_view key, const version_vector& moment);
+                      const version_vector& moment, log_index run);
+    [[nodiscard]] removed_documents& documents() { return documents_; }
+    [[nodiscard]] instant due() const { return documents_.due(); }
 
     // Asks to record the decisions that were made.
     void hand_out_audits();
@@ -90,7 +88,6 @@ private:
     [[nodiscard]] std::size_t begin_decisions();
     void report_overtaken(const keyspace& state, const object& there,
                           std::vector<std::string_view>& path);
-    void report_dropped();
     void end_decisions(std::size_t before, log_index run, hlc stamp);
 
     const replica_options& options_;
@@ -102,12 +99,7 @@ private:
     conflict_index conflicts_;
     std::vector<conflict_index::touched> touched_; // by the change under way
     conflict_index::outcome decided_;              // entries that are not handed out yet
-    // What is not reported yet, by the key of the document.
-    struct dropped_edits {
-        std::set<std::string> writers;
-        version_vector moment;
-    };
-    std::map<std::string, dropped_edits, std::less<>> dropped_;
+    removed_documents documents_;
     std::optional<log_index> rules_since_ = log_index{};
     bool decides_anew_ = false;
 };

@@ -169,6 +169,8 @@ result<void> history::apply_own(const operation& op) {
     note_sums(op);
     contested found = own_.apply(op, state_, applied_);
     own_.note_key(at, found);
+    if (found.dropped) [[unlikely]]
+        note_own_remove(op.path.front());
     note_for_followers(op, found);
     arbiter_.note(state_, op, at, own_.so_far().stamp, found);
     return {};
@@ -394,11 +396,20 @@ void history::note_dropped(const operation& op, const change_view& change, dot a
     version_vector moment = is_remove ? applied_ : seen;
     if (std::uint64_t end = is_remove ? change.first : change.end; end > 1)
         moment.advance(at.replica, end - 1);
-    if (state_.dropped().empty()) return arbiter_.note_dropped_remove(op.path.front(), moment);
+    removed_documents& documents = arbiter_.documents();
+    is_remove ? documents.note_remove(op.path.front(), moment)
+              : documents.note_write(op.path.front(), {}, moment);
+    if (replaying) return; // it would add entries about what an earlier release has applied
     std::optional<sibling> remove;
     if (is_remove) remove = {at, change.stamp, std::nullopt};
-    arbiter_.note_dropped(state_.dropped(), remove, replaying ? nullptr : &moment, tail_.end(),
-                          replaying ? change.stamp.ms() : step_.wall_ms);
+    arbiter_.note_dropped(state_.dropped(), remove, moment, tail_.end());
+}
+
+void history::note_own_remove(std::string_view key) {
+    version_vector before = applied_;
+    if (dot first = own_.so_far().first; first.counter > 1)
+        before.advance(first.replica, first.counter - 1);
+    arbiter_.documents().note_remove(key, std::move(before));
 }
 
 // Reports a stamp that is too far ahead. False if one of that origin was reported less than a second ago.

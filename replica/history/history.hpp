@@ -234,6 +234,7 @@ public:
 private:
     void note_dropped(const operation& op, const change_view& change, dot at,
                       const version_vector& seen, bool replaying);
+    void note_own_remove(std::string_view key);
     void note_for_followers(const operation& op, const contested& where);
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;
     void know(replica_id which, const incarnation& who);

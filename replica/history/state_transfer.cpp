@@ -345,9 +345,8 @@ bool state_transfer::stand_on_joined() {
     subscribers_.add_state(done.peer, std::move(done.joined.changed));
     arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms, done.joined.touched);
     const dropped_by_join& dropped = done.joined.dropped;
-    arbiter_.note_dropped(dropped.mine, {}, &before, history_.tail().end(), step_.wall_ms);
-    arbiter_.note_dropped(dropped.theirs, {}, &dropped.their_seen, history_.tail().end(),
-                          step_.wall_ms);
+    arbiter_.note_dropped(dropped.mine, {}, before, history_.tail().end());
+    arbiter_.note_dropped(dropped.theirs, {}, dropped.their_seen, history_.tail().end());
     return true;
 }
 

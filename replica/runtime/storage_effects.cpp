@@ -158,7 +158,11 @@ void storage_effects::perform(note_mark& what) {
 }
 
 void storage_effects::perform(record_audit& what) {
+    // A replay of the log makes all other entries again.
+    bool is_only_record =
+        std::ranges::count(what.entries, dropped_by_remove, &audit_entry::strategy) > 0;
     audits_.add(std::move(what.entries));
+    if (is_only_record) return once_audits_are_durable([] {});
     if (!writes_.runs_wait()) audits_.write();
 }
 

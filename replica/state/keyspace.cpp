@@ -124,12 +124,14 @@ void keyspace::apply_shown(const operation& op, value&& argument, const operatio
     is_lost_ = false;
 }
 
-bool keyspace::drops_writes(const object& removed, std::string_view key,
+// Says whether it is a document.
+bool keyspace::find_dropped(const object& removed, std::string_view key,
                             const operation_seen& seen) {
     dropped_.clear();
-    if (const auto* map = std::get_if<map_store>(&removed.unhidden().data()))
-        find_dropped_writes(key, *map, {}, any_seen(seen), dropped_);
-    return !dropped_.empty();
+    const auto* map = std::get_if<map_store>(&removed.unhidden().data());
+    if (map == nullptr || !loses_creations(*map, {}, any_seen(seen))) return false;
+    find_dropped_writes(key, *map, {}, any_seen(seen), dropped_);
+    return true;
 }
 
 // A write into a document that is gone. It removes what it would have replaced, and leaves nothing. Counters
@@ -260,8 +262,8 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
     if (op.what == action::remove) {
         const object* there = std::as_const(parent).find(name);
         if (there == nullptr) return;
-        if (had_documents_ && op.path.size() == 1 && undo == nullptr)
-            where.dropped = drops_writes(*there, name.name, seen);
+        if (had_documents_ && op.path.size() == 1)
+            where.dropped = find_dropped(*there, name.name, seen);
     }
     bool alone = false;
     std::size_t entries = parent.children().size();

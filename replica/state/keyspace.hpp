@@ -38,7 +38,7 @@ struct contested {
     bool came_or_went = false; // an object of the key came or went; that alone is no conflict
     bool came = false;         // with either: it came, or is shown again
     bool in_list = false;      // an object in a list got its first content, or lost its last
-    bool dropped = false;      // a removed document has taken writes along: keyspace::dropped
+    bool dropped = false;      // it removed a document, or wrote into a removed one
 
     // Whether readers saw no object of the key before, or see none now.
     [[nodiscard]] bool key_came_or_went() const {
@@ -97,7 +97,7 @@ public:
     // in order.
     [[nodiscard]] const std::optional<std::vector<shown_change>>& shown() const { return shown_; }
 
-    // The writes that the last operation with contested::dropped has dropped.
+    // The writes that the last operation with contested::dropped has dropped; often none.
     [[nodiscard]] const std::vector<dropped_write>& dropped() const { return dropped_; }
 
     // All top-level objects, as the children of one map.
@@ -188,7 +188,7 @@ private:
 
     void apply_shown(const operation& op, value&& argument, const operation_seen& seen, hlc stamp,
                      undo_log* undo, contested& where);
-    bool drops_writes(const object& removed, std::string_view key, const operation_seen& seen);
+    bool find_dropped(const object& removed, std::string_view key, const operation_seen& seen);
     void apply_lost(object& target, const path_hash& here, const operation& op, value&& argument,
                     const operation_seen& seen, hlc stamp);
     void apply_to_sums(object& target, const path_hash& here, const operation& op, value&& argument,

@@ -71,6 +71,10 @@ error type_refusal(path_names path, type_id held, type_id wanted) {
         return {errc::wrong_type,
                 shown(path) + " is a " + to_string(held) +
                     ", whose elements have positions: insert or remove them with --at N"};
+    if (takes(held, write_kind::increment) && wanted == type_id{})
+        return {errc::wrong_type,
+                shown(path) + " holds a " + to_string(held) +
+                    ", and a register is written; increment it, or delete it first"};
     bool converts = held == type_id{} && is_sequence(wanted.kind);
     return {errc::wrong_type, shown(path) + " holds a " + to_string(held) + ", and a " +
                                   to_string(wanted) + " is written; delete " +

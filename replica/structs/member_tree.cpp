@@ -1,5 +1,6 @@
 #include "replica/structs/member_tree.hpp"
 
+#include "base/file_owner.hpp"
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
 #include "replica/api/sequence_handles.hpp"
@@ -194,8 +195,11 @@ private:
             remove(now.name);
             now.type.reset();
         } else if (!json.empty()) { // two members that converted it would double a list
-            return keep(fail(json_value_refusal(object_path::parts(path_.child(now.name)),
-                                                after.what == form::set)));
+            if (after.what != form::set)
+                return keep(fail(json_value_refusal(object_path::parts(path_.child(now.name)))));
+            return refuse(errc::wrong_type, now.name,
+                          "holds a JSON array, and no set; convert it first, at one member: " +
+                              conversion_of(now.name, "set"));
         }
         if (now.type && *now.type != usual_type(after) &&
             !(after.what == form::set && is_set(now.type->kind)))
@@ -217,6 +221,27 @@ private:
             }
         }
         field_writer(all_, path_.child(now.name), outcome_, is_current_).write_map(before, after);
+    }
+
+    // The command that converts one field.
+    std::string conversion_of(std::string_view name, const char* type) {
+        const object_path field = path_.child(name);
+        const object_path::parts parts(field);
+        const path_names path = parts;
+        std::string out = "weft convert " + word_for_shell(field.key());
+        keep(all_.read([&](const state_view& now) {
+            if (!now.area.empty()) out += " --area " + word_for_shell(std::string(now.area));
+            for (std::size_t at = 1; at < path.size(); ++at) {
+                std::string word(path[at]);
+                if (is_object_name(word)) {
+                    const std::vector<value> all = content_of_list(now, path.first(at)).elements();
+                    word = std::to_string(std::ranges::find(all, value::of_object(word)) -
+                                          all.begin());
+                }
+                out += " --field " + word_for_shell(word);
+            }
+        }));
+        return out + " --type " + type;
     }
 
     bool is_stored_as_json(const member_tree& member) {
@@ -257,8 +282,9 @@ private:
         if (after.shape != nullptr && after.type.kind == type_kind::text && is_register(type.kind))
             return refuse(
                 errc::wrong_type, now.name,
-                "holds a register, which would not merge as a text; convert it first, with "
-                "'weft convert KEY --type text'");
+                "holds a register, which would not merge as a text; convert it first, at one "
+                "member: " +
+                    conversion_of(now.name, "text"));
         if (is_register(type.kind)) return write_registers(after, now, type);
         // A struct cannot read a list as one value.
         if (!takes(type, write_kind::assignment) || !can_read_as(type, after.content) ||
@@ -489,12 +515,10 @@ result<void> write_members(store_access& all, const object_path& path, const mem
     return outcome;
 }
 
-error json_value_refusal(std::span<const std::string_view> path, bool is_set) {
+error json_value_refusal(std::span<const std::string_view> path) {
     return {errc::wrong_type,
-            shown(path) +
-                " holds JSON as one value, so a part of it cannot be changed or moved; "
-                "convert it first, at one member: 'weft convert KEY " +
-                (is_set ? "--field FIELD --type set'" : "--type map'")};
+            shown(path) + " holds JSON as one value, so a part of it cannot be changed or moved; "
+                          "convert it first, at one member: 'weft convert KEY --type map'"};
 }
 
 } // namespace weft

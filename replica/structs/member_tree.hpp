@@ -52,7 +52,7 @@ struct member_tree {
                                          const member_tree* before, const member_tree& after,
                                          bool is_current = false);
 
-// The error for a change of a part of the JSON value at `path`, which a member may read as a set.
-[[nodiscard]] error json_value_refusal(std::span<const std::string_view> path, bool is_set = false);
+// The error for a change of a part of the JSON value at `path`.
+[[nodiscard]] error json_value_refusal(std::span<const std::string_view> path);
 
 } // namespace weft

@@ -95,7 +95,7 @@ public:
 
     // `old` are the elements from position `first` on that `wanted` replaces.
     void splice(std::uint32_t first, std::span<const stored_part> old,
-                std::span<const value> wanted, const usual_types& usual) {
+                std::span<const value> wanted, const usual_types& usual, bool may_edit = true) {
         std::vector<member_tree> before;
         std::vector<member_tree> after;
         for (const stored_part& one : old) before.push_back(tree_of_json(one.content));
@@ -115,7 +115,7 @@ public:
             const element_origin from = origins[at].value_or(element_origin{});
             const stored_part* was = origins[at] ? &old[from.at] : nullptr;
             if (was != nullptr && !is_same_content(before[from.at], after[at]) &&
-                !edit_element(*was, wanted[at], usual))
+                !(may_edit && edit_element(*was, wanted[at], usual)))
                 was = nullptr;
             if (was != nullptr && !from.moved) {
                 stays[from.at] = true;
@@ -133,7 +133,7 @@ public:
             if (!stays[at]) how.erased.push_back(first + at);
         }
         edit({type_kind::list}, [&](sequence_target& to) {
-            auto made = to.create();
+            auto made = how.inserted.empty() ? to.create() : result<void>();
             return made ? rearrange(to, how) : made;
         });
         for (const new_object& one : fresh) {
@@ -281,6 +281,16 @@ bool is_list_of_maps(std::span<const stored_part> elements) {
            });
 }
 
+// In a swap, the first assignment gives what another element has, and the second replaces that other one.
+// Neither is an edit: concurrent writes would land on the wrong element.
+bool is_part_of_swap(const state_view& now, path_names path, std::size_t at, const value& wanted) {
+    const std::vector<stored_part> all = stored_elements(now, path, 0, SIZE_MAX);
+    return std::ranges::any_of(all, [&](const stored_part& other) {
+        return &other != &all.at(at) && (is_same_json(other.content, wanted) ||
+                                         is_same_json(other.content, all.at(at).content));
+    });
+}
+
 } // namespace
 
 result<void> write_content(store_access& all, path_names path, type_id type, const value& content,
@@ -319,6 +329,7 @@ result<void> splice_list(store_access& all, path_names path, element_range old,
     std::vector<stored_part> near;
     std::uint64_t first = 0;
     std::uint64_t in_front = 0; // how many of `near` are
+    bool may_edit = true;
     bool makes_maps = how == json_as::maps || how == json_as::imports;
     auto may_be_map = [](const value& one) { return is_json_object(as_json_object(one)); };
     if (how != json_as::values && std::ranges::any_of(wanted, may_be_map)) {
@@ -330,6 +341,7 @@ result<void> splice_list(store_access& all, path_names path, element_range old,
             near =
                 stored_elements(now, path, first - in_front, in_front + old.count + neighbours_max);
             bool edits_map = old.count > 0 && in_front < near.size() && near[in_front].type;
+            may_edit = !edits_map || !is_part_of_swap(now, path, first, wanted.front());
             // The plain edit below names a position behind the end.
             makes_maps = first <= size && old.count <= size - first &&
                          (makes_maps || edits_map || is_list_of_maps(near));
@@ -341,7 +353,8 @@ result<void> splice_list(store_access& all, path_names path, element_range old,
     if (makes_maps) {
         content_writer writer(all, path, how);
         writer.splice(static_cast<std::uint32_t>(first),
-                      std::span(near).subspan(in_front, old.count), wanted, usual_types_of(near));
+                      std::span(near).subspan(in_front, old.count), wanted, usual_types_of(near),
+                      may_edit);
         return writer.outcome;
     }
     return edit_object(all, path, {type_kind::list}, [&](sequence_target& to) -> result<void> {

@@ -92,6 +92,9 @@ BOOST_AUTO_TEST_CASE(what_is_stored_already_is_not_written_again) {
     sets_list('[' + std::string(tea) + ']');
     applies(R"("op":"set","field":["l",0],"value":)" + std::string(tea));
     applies(R"("op":"set","field":"visits","value":4)");
+    must(a->transact([](transaction& t) -> result<void> {
+        return json_writer(t).put_fields("o", {{"visits", 4}}).map([](std::size_t) {});
+    }));
     BOOST_TEST((must(a->freeze()).applied() == before));
     BOOST_TEST(tries(R"("op":"set","field":"visits","value":5)").find("holds a counter") !=
                std::string::npos);
@@ -108,6 +111,18 @@ BOOST_AUTO_TEST_CASE(the_field_id_names_an_element) {
     sync();
     BOOST_TEST(shown_at(b, "o") ==
                R"({"l":[{"id":3,"v":"y","was":3},{"id":1,"v":"x","was":1},{"id":4,"v":"x"}]})");
+}
+
+BOOST_AUTO_TEST_CASE(a_swap_puts_no_concurrent_edit_on_the_other_element) {
+    applies(R"("op":"set","field":"l","as":"map","value":[{"k":"rust","v":1},{"k":"dent","v":1}])");
+    sync();
+    later();
+    must(element(b, 0).put("of", "rust"));
+    must(element(b, 1).put("of", "dent"));
+    applies(R"("op":"set","field":["l",0],"value":{"k":"dent","v":1})");
+    applies(R"("op":"set","field":["l",1],"value":{"k":"rust","v":1})");
+    sync();
+    BOOST_TEST(shown_at(b, "o") == R"({"l":[{"k":"dent","v":1},{"k":"rust","v":1}]})");
 }
 
 BOOST_AUTO_TEST_CASE(a_field_keeps_its_type_unless_it_is_a_register_or_becomes_null) {
@@ -173,7 +188,8 @@ BOOST_AUTO_TEST_CASE(an_array_in_place_of_a_set_is_converted_as_the_refusal_says
     auto add = [&] {
         return a->map("o").update<order<1>>([](order<1>& one) { one.tags.insert("y"); });
     };
-    BOOST_TEST(add().error().detail.find("--type set") != std::string::npos);
+    BOOST_TEST(add().error().detail.find("weft convert o --field tags --type set") !=
+               std::string::npos);
     applies(R"("op":"convert","field":"tags","type":"set")");
     must(add());
     BOOST_TEST(shown_at(a, "o") == R"({"tags":["x","y"]})");

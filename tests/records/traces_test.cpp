@@ -56,6 +56,7 @@ struct removed_job : two_members {
         run_ms(10);
         edit_job(b);
         sync();
+        run_ms(6'000); // for the event about the last edit
     }
     void expect_back_by_advice_of(sim::host& member) {
         std::optional<result<revert_report>> answer;
@@ -96,6 +97,28 @@ BOOST_FIXTURE_TEST_CASE(the_advice_at_the_member_that_removed_brings_the_edit_ba
 BOOST_FIXTURE_TEST_CASE(the_advice_at_the_member_that_edited_brings_the_edit_back, removed_job) {
     remove_while_b_edits();
     expect_back_by_advice_of(b);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_newest_advice_has_the_edits_of_all_members, removed_job) {
+    sim::host& c = open("c", {"a"});
+    sync();
+    later();
+    cut("a", "c");
+    must(a->remove_wins_map("job").put("office", 1));
+    must(a->remove("job"));
+    must(b->remove_wins_map("job").put("first", 2));
+    must(c->remove_wins_map("job").put("second", 3));
+    run_ms(10);
+    must(c.stop());
+    must(a.stop());
+    start(a);
+    network().heal_all();
+    wait_until([&] { return sim::reported(a, "document.edit_dropped", "while 'b' edited"); });
+    start(c);
+    wait_until([&] { return sim::reported(a, "document.edit_dropped", "while 'b', 'c' edited"); });
+    go_back({.keys = {"job"}, .to = {advised_moment(a)}, .deleted = true});
+    BOOST_TEST(shown_at(a, "job") == R"({"due":"May","first":2,"office":1,"result":"open",)"
+                                     R"("second":3,"seen":true,"site":"Pier"})");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_remove_that_has_seen_all_leaves_no_trace, removed_job) {
@@ -141,13 +164,14 @@ BOOST_AUTO_TEST_CASE(agreement_settles_equal_values_and_leaves_others_to_a_perso
     both.later();
     for (sim::host* one : {&both.a, &both.b}) {
         must((*one)->map("job").put("result", "pass"));
+        must((*one)->map("job").put("size", one == &both.a ? value(7) : value(7.0)));
         must((*one)->map("job").put("grade", one->name()));
     }
     both.sync();
     const auto waiting = must(both.a->conflicts());
     BOOST_REQUIRE(waiting.size() == 1U);
     BOOST_TEST(waiting.front().what.path.back() == "grade");
-    BOOST_TEST(audited_at(both, *both.a, {.strategy = "agreement"}).size() == 1U);
+    BOOST_TEST(audited_at(both, *both.a, {.strategy = "agreement"}).size() == 2U);
     const strategy own =
         custom("agreement", [](const conflict&) { return std::optional(value(7)); });
     BOOST_TEST(

@@ -66,6 +66,10 @@ BOOST_AUTO_TEST_CASE(a_wait_for_an_address_follows_it_to_its_member) {
         fresh->when_peer("sim:office", what, 20'000, keep_answer());
         if (what == peer_wait::until_it_gave_all) start(office);
         must(awaited());
+        must(fresh->area("site").counter("n").increment());
+        const auto site = must(fresh->open_area("site"));
+        site->when_peer("sim:office", what, 20'000, keep_answer());
+        must(awaited());
     }
 }
 

@@ -1,0 +1,71 @@
+#include "replica/history/removed_documents.hpp"
+
+#include "base/file_owner.hpp"
+#include "resolve/audit_trail.hpp"
+
+#include <fmt/format.h>
+
+namespace weft {
+namespace {
+
+constexpr std::uint64_t documents_kept_min = 1'000;
+constexpr std::size_t documents_reported_max = 10; // at once
+constexpr std::int64_t documents_report_ms = 5'000;
+
+} // namespace
+
+removed_documents::document& removed_documents::entry(std::string_view key) {
+    if (all_.size() >= 2 * documents_kept_min + unreported_.size()) {
+        std::erase_if(all_, [&](const auto& one) {
+            return one.second.used + documents_kept_min < uses_ && !unreported_.contains(one.first);
+        });
+    }
+    auto found = all_.find(key);
+    document& out = found != all_.end() ? found->second : all_[std::string(key)];
+    out.used = ++uses_;
+    return out;
+}
+
+void removed_documents::note_remove(std::string_view key, version_vector before) {
+    document& one = entry(key);
+    one.moment = std::move(before);
+    one.has_remove = true;
+    if (!unreported_.contains(key)) one.writers.clear();
+}
+
+void removed_documents::note_write(std::string_view key, const std::string& writer,
+                                   const version_vector& moment) {
+    document& one = entry(key);
+    one.moment.join(moment);
+    if (!writer.empty()) one.writers.insert(writer);
+    if (!one.writers.empty()) unreported_.emplace(key);
+}
+
+void removed_documents::report(step_context& step, const std::string& area, bool is_last) {
+    if (unreported_.empty() || (step.now < next_ && !is_last)) return;
+    next_ = step.now.after_ms(documents_report_ms);
+    auto warn = [&](const std::string& text) {
+        step.report(severity::warning, "document.edit_dropped", text);
+    };
+    const std::string in_area = area.empty() ? "" : " --area " + word_for_shell(area);
+    std::size_t count = 0;
+    for (const std::string& key : unreported_) {
+        if (++count > documents_reported_max) break;
+        const document& one = all_.at(key);
+        warn(fmt::format(
+            "the document '{}' was removed while '{}' edited it, and the edit is gone with it. The "
+            "audit trail has what was written. To bring the document back {}, run: weft revert "
+            "{}{} --deleted --to '{}'",
+            key, fmt::join(one.writers, "', '"),
+            one.has_remove ? "with the edit"
+                           : "as its editor had it, without what others wrote meanwhile",
+            word_for_shell(key), in_area, to_string(one.moment)));
+    }
+    if (count > documents_reported_max)
+        warn(fmt::format("{} more documents were removed while somebody edited them. To list "
+                         "them, run: weft audit{} --strategy {}",
+                         unreported_.size() - documents_reported_max, in_area, dropped_by_remove));
+    unreported_.clear();
+}
+
+} // namespace weft
