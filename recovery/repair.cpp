@@ -4,6 +4,7 @@
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/numbered_file.hpp"
+#include "recovery/disk/reserved_space.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/repair_areas.hpp"
 #include "recovery/replay.hpp"
@@ -145,6 +146,7 @@ result<void> salvage::read_segment(const std::string& name) {
         byte_view rest = content.view.subspan(offset);
         std::optional<record> found;
         if (may_follow(rest, index - first, offset)) found = parse_record(first, offset, rest);
+        if (!found && !lost && is_reserved_space(rest)) break;
         bool is_run = found && found->kind == record_kind::run;
         if (!found || (is_run && !read_run_header(found->payload))) {
             if (!lost) damaged(name, offset, problem_of(rest));
@@ -160,7 +162,7 @@ result<void> salvage::read_segment(const std::string& name) {
         }
         offset += found->size;
     }
-    if (header && !lost) position_ = header->start + content.view.size();
+    if (header && !lost) position_ = header->start + offset;
     return {};
 }
 

@@ -130,7 +130,8 @@ result<replayed_state> replay_directory(env& environment, std::span<const snapsh
                             {.cluster = options.cluster,
                              .segment_bytes_target = segment_bytes(options),
                              .from = start->at,
-                             .durable = known ? known->durable : 0},
+                             .durable = known ? known->durable : 0,
+                             .reserves_space = options.is_common()},
                             [&](log_index, const shared_bytes& run) {
                                 return start->state->data.history.replay(run, wall_ms);
                             });

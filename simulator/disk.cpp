@@ -84,7 +84,9 @@ bytes sim_directory::after_power_cut(const inode& what, random_generator& random
     std::size_t safe = out.size(); // bytes before this were durable and never cut off since
     std::uint64_t kept = random.below(what.unsynced.size() + 1);
     for (std::uint64_t i = 0; i < kept; ++i) {
-        perform(out, what.unsynced[static_cast<std::size_t>(i)], true);
+        // Writes that keep the size of a file, such as those into reserved space, land in any order.
+        const write& one = what.unsynced[static_cast<std::size_t>(i)];
+        if (one.kind != write_kind::overwrite || !random.chance(0.25)) perform(out, one, true);
         safe = std::min(safe, out.size());
     }
     const write* next =

@@ -2,6 +2,7 @@
 // usage: counted_work NAME      prints how many operations `counted` has made
 #include "base/check.hpp"
 #include "base/random.hpp"
+#include "bench/support/orders.hpp"
 #include "server/redis/session.hpp"
 
 #include <fmt/core.h>
@@ -15,9 +16,9 @@ namespace {
 constexpr std::size_t keys = 10'000;
 constexpr std::size_t operations = 32'000;
 
-[[gnu::noinline]] void counted(const std::function<void()>& work) {
+[[gnu::noinline]] void counted(const std::function<void()>& work, std::size_t count = operations) {
     work();
-    fmt::print("{}\n", operations);
+    fmt::print("{}\n", count);
 }
 
 std::vector<std::string> random_names(std::string_view pattern) {
@@ -51,6 +52,29 @@ void registers(sim::simulation& world, replica& member, std::string_view what) {
     write();
     counted([&] { world.run_ms(5'000); });
     WEFT_CHECK(a.status()->vector == b->area("site").status()->vector);
+}
+
+// A put of a new order, or an update of one of its fields.
+void records(sim::simulation& world, replica& member, bool updates) {
+    constexpr std::size_t count = 1'000;
+    replica area = member.area("site");
+    world.run_ms(1'000);
+    auto orders = area.documents<bench::order>("order:");
+    const bench::order content = bench::order_of(0);
+    auto put = [&] {
+        for (std::size_t at = 0; at < count; ++at)
+            WEFT_CHECK(orders.put(bench::order_key(at), content));
+    };
+    if (!updates) return counted(put, count);
+    put();
+    world.run_ms(5'000);
+    counted(
+        [&] {
+            for (std::size_t at = 0; at < count; ++at)
+                WEFT_CHECK(
+                    orders.update(bench::order_key(at), [](bench::order& one) { ++one.placed; }));
+        },
+        count);
 }
 
 // Pipelines of 16, from their bytes to the answers.
@@ -91,6 +115,8 @@ int main(int argc, char** argv) try {
     WEFT_CHECK(a.start());
     if (what == "write" || what == "read" || what == "remote change") {
         registers(world, *a, what);
+    } else if (what == "put record" || what == "update record") {
+        records(world, *a, what == "update record");
     } else {
         redis_commands(world, *a, commands.at(what));
     }

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace weft {
 
@@ -13,14 +14,18 @@ extent counted_order::sum(std::uint32_t of) const {
     return out;
 }
 
-extent counted_order::total() const { return empty() ? extent{} : sum(root_); }
+extent counted_order::total() const {
+    if (empty()) return {};
+    return nodes_.empty() ? only_size_ : sum(root_);
+}
 
 counted_order::place counted_order::last() const {
-    if (empty()) return {};
+    if (empty() || nodes_.empty()) return first();
     return {last_, nodes_[last_].count - 1U};
 }
 
 counted_order::place counted_order::of(std::uint32_t number) const {
+    if (nodes_.empty()) return first();
     std::uint32_t leaf = leaf_of_[number];
     const auto& all = nodes_[leaf].below;
     std::uint32_t slot = 0;
@@ -29,6 +34,7 @@ counted_order::place counted_order::of(std::uint32_t number) const {
 }
 
 counted_order::place counted_order::next(place where) const {
+    if (nodes_.empty()) return {};
     const node& n = nodes_[where.leaf];
     return where.slot + 1U < n.count ? place{where.leaf, where.slot + 1U} : place{n.next, 0};
 }
@@ -36,12 +42,13 @@ counted_order::place counted_order::next(place where) const {
 counted_order::place counted_order::previous(place where) const {
     if (where.leaf == none) return last();
     if (where.slot > 0) return {where.leaf, where.slot - 1U};
-    std::uint32_t leaf = nodes_[where.leaf].previous;
+    std::uint32_t leaf = nodes_.empty() ? none : nodes_[where.leaf].previous;
     return leaf == none ? place{} : place{leaf, nodes_[leaf].count - 1U};
 }
 
 counted_order::found counted_order::find(std::uint32_t position,
                                          std::uint32_t extent::* measure) const {
+    if (nodes_.empty()) return {first(), position};
     for (std::uint32_t at = root_;;) {
         const node& n = nodes_[at];
         std::uint32_t slot = 0;
@@ -53,7 +60,7 @@ counted_order::found counted_order::find(std::uint32_t position,
 
 extent counted_order::before(place where) const {
     extent out;
-    std::uint32_t at = where.leaf;
+    std::uint32_t at = nodes_.empty() ? none : where.leaf;
     std::uint32_t slot = where.slot;
     while (at != none) {
         const node& n = nodes_[at];
@@ -74,12 +81,11 @@ bool counted_order::precedes(place a, place b) const {
 
 std::uint32_t counted_order::make(std::uint8_t height) {
     std::uint32_t out = 0;
-    if (free_.empty()) {
+    if (free_ == none) {
         out = static_cast<std::uint32_t>(nodes_.size());
-        nodes_.emplace_back();
+        nodes_.push_back({});
     } else {
-        out = free_.back();
-        free_.pop_back();
+        out = std::exchange(free_, nodes_[free_].next);
         nodes_[out] = {};
     }
     nodes_[out].height = height;
@@ -159,7 +165,15 @@ void counted_order::grow(std::uint32_t from, std::uint32_t slot, extent differen
 }
 
 void counted_order::insert(place where, std::uint32_t number, extent size) {
-    if (leaf_of_.size() <= number) leaf_of_.resize(number + std::size_t{1}, none);
+    if (nodes_.empty() && empty()) {
+        root_ = first_ = last_ = 0;
+        only_ = number;
+        only_size_ = size;
+        return;
+    }
+    while (leaf_of_.size() <= number || (nodes_.empty() && leaf_of_.size() <= only_))
+        leaf_of_.push_back(none);
+    if (nodes_.empty()) put(make(0), 0, only_, only_size_);
     if (empty()) {
         root_ = first_ = last_ = make(0);
         where = {root_, 0};
@@ -172,6 +186,7 @@ void counted_order::insert(place where, std::uint32_t number, extent size) {
 }
 
 void counted_order::erase(place where) {
+    if (nodes_.empty()) return (void)(root_ = first_ = last_ = none);
     const node& leaf = nodes_[where.leaf];
     leaf_of_[leaf.below[where.slot]] = none;
     grow(leaf.above, leaf.slot, extent{} - leaf.sizes[where.slot]);
@@ -189,7 +204,7 @@ void counted_order::take_out(std::uint32_t from, std::uint32_t slot) {
         (n.next == none ? last_ : nodes_[n.next].previous) = n.previous;
         (n.previous == none ? first_ : nodes_[n.previous].next) = n.next;
     }
-    free_.push_back(from);
+    n.next = std::exchange(free_, from);
     if (n.above == none) {
         root_ = none;
     } else {
@@ -198,12 +213,11 @@ void counted_order::take_out(std::uint32_t from, std::uint32_t slot) {
 }
 
 std::size_t counted_order::memory_bytes() const {
-    return nodes_.capacity() * sizeof(node) +
-           (free_.capacity() + leaf_of_.capacity()) * sizeof(std::uint32_t);
+    return nodes_.heap_bytes() + leaf_of_.heap_bytes();
 }
 
 void counted_order::check_invariants() const {
-    if (empty()) return;
+    if (empty() || nodes_.empty()) return;
     std::vector<std::uint32_t> open = {root_};
     std::vector<std::uint32_t> leaves;
     while (!open.empty()) {

@@ -1,8 +1,9 @@
 #pragma once
+#include "base/short_vector.hpp"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <vector>
 
 namespace weft {
 
@@ -25,7 +26,8 @@ struct extent {
 
 // Small numbers (0, 1, 2 …) in an order that the caller chooses, each with an extent.
 //
-//   structure  a B+ tree; leaves hold the numbers, and each node holds the extents of what is below it
+//   structure  a B+ tree; leaves hold the numbers, and each node holds the extents of what is below it.
+//              Until a second number comes there is no node
 //   cost       find by position, position of a number, insert, erase, resize: O(log n); neighbours: O(1)
 //   invalid    insert and erase move other numbers: keep no `place` across them
 class counted_order {
@@ -51,7 +53,8 @@ public:
     [[nodiscard]] place first() const { return {first_, 0}; }
     [[nodiscard]] place last() const;
     [[nodiscard]] std::uint32_t at(place where) const { // none behind the last
-        return where.leaf == none ? none : nodes_[where.leaf].below[where.slot];
+        if (where.leaf == none) return none;
+        return nodes_.empty() ? only_ : nodes_[where.leaf].below[where.slot];
     }
     [[nodiscard]] place of(std::uint32_t number) const; // the number must be there
     [[nodiscard]] place next(place where) const;        // behind the last there is none
@@ -68,7 +71,10 @@ public:
     void insert(place where, std::uint32_t number, extent size);
     void erase(place where); // `where` must be the place of a number
     // Adds `difference` to the extent of the number at `where`.
-    void resize(place where, extent difference) { grow(where.leaf, where.slot, difference); }
+    void resize(place where, extent difference) {
+        nodes_.empty() ? (void)(only_size_ += difference)
+                       : grow(where.leaf, where.slot, difference);
+    }
 
     [[nodiscard]] std::size_t memory_bytes() const; // of the nodes and the index
     void check_invariants() const;
@@ -94,9 +100,12 @@ private:
     void adopt(std::uint32_t parent, std::uint32_t from_slot);
     [[nodiscard]] extent sum(std::uint32_t of) const;
 
-    std::vector<node> nodes_;
-    std::vector<std::uint32_t> free_;
-    std::vector<std::uint32_t> leaf_of_; // by number
+    short_vector<node> nodes_;
+    short_vector<std::uint32_t> leaf_of_; // by number
+    std::uint32_t free_ = none;           // an unused node, whose `next` is the next one
+    // While there is no node: the one number, at the place {0, 0}.
+    std::uint32_t only_ = none;
+    extent only_size_;
     std::uint32_t root_ = none;
     std::uint32_t first_ = none; // leaf
     std::uint32_t last_ = none;  // leaf

@@ -9,6 +9,8 @@
 namespace weft {
 namespace {
 
+constexpr item_id unnamed_item{author_id{author_id_max}, UINT32_MAX};
+
 // The items of the elements at these positions, and all other items that name the same objects.
 std::vector<item_range> all_items_of(const list_content& list,
                                      std::span<const std::uint32_t> positions) {
@@ -48,9 +50,11 @@ result<void> insert_at_place(sequence_target& to, std::uint32_t place,
     std::vector<value> empty;
     for (std::size_t at = 0; at < elements.size(); ++at) {
         auto name = elements[at].as_object();
-        if (!name || !is_object_name(*name) || to.has_content(*name)) continue;
-        if (elements[at] != unnamed_object(type_in_object_name(*name)))
+        if (!name || !is_object_name(*name)) continue;
+        if (item_in_object_name(*name) != unnamed_item) {
+            if (to.has_content(*name)) continue;
             empty.push_back(elements[at]);
+        }
         name_anew(to, elements, at);
     }
     empty.insert(empty.begin(), elements.begin(), elements.end());
@@ -66,7 +70,7 @@ result<void> insert_at_place(sequence_target& to, std::uint32_t place,
 } // namespace
 
 value unnamed_object(std::uint8_t type) {
-    return value::of_object(object_name(type, {author_id{author_id_max}, UINT32_MAX}));
+    return value::of_object(object_name(type, unnamed_item));
 }
 
 void name_anew(const sequence_target& to, std::span<value> elements, std::size_t at) {

@@ -2,7 +2,6 @@
 
 #include "base/check.hpp"
 
-#include <algorithm>
 #include <array>
 
 namespace weft {
@@ -51,11 +50,14 @@ std::string object_name(std::uint8_t type, item_id first) {
 }
 
 bool is_object_name(std::string_view name) {
-    return name.size() > name_clock_at && name[0] == name_lead &&
-           name.size() <= name_clock_at + name_clock_digits_max && name[1] >= type_base &&
-           name[1] <= 'z' && std::ranges::all_of(name.substr(2), [](char one) {
-               return digit_value(one) < name_digits.size();
-           });
+    if (name.size() <= name_clock_at || name[0] != name_lead ||
+        name.size() > name_clock_at + name_clock_digits_max || name[1] < type_base || name[1] > 'z')
+        return false;
+    // The number of digits is a power of two, so only a character that is no digit sets that bit.
+    std::size_t all = digit_value(name[name_clock_at]);
+    for (std::size_t at = 2; at < name_clock_at; ++at) all |= digit_value(name[at]);
+    for (char one : name.substr(name_clock_at + 1)) all |= digit_value(one);
+    return all < name_digits.size();
 }
 
 std::uint8_t type_in_object_name(std::string_view name) {

@@ -14,8 +14,7 @@ constexpr std::uint64_t dead_bytes_min = 4'096;
 bool is_pair(char lead) { return static_cast<unsigned char>(lead) >= 0xF0; }
 
 // The run that follows a place in the index of an author; `none` if that place is the last.
-std::uint32_t following_run(const std::vector<std::vector<std::uint32_t>>& pages, std::size_t page,
-                            std::size_t place) {
+std::uint32_t following_run(const auto& pages, std::size_t page, std::size_t place) {
     if (place + 1 < pages[page].size()) return pages[page][place + 1];
     return page + 1 < pages.size() ? pages[page + 1][0] : counted_order::none;
 }
@@ -75,11 +74,11 @@ std::uint32_t sequence::number_of(author_id id) {
     std::uint32_t known = find_author(id);
     if (known != none) return known;
     auto fresh = static_cast<std::uint32_t>(authors_.size());
-    by_id_.insert(
+    const std::uint32_t* later =
         std::upper_bound(by_id_.begin(), by_id_.end(), id,
-                         [this](author_id i, std::uint32_t n) { return i < authors_[n].id; }),
-        fresh);
-    authors_.emplace_back().id = id;
+                         [this](author_id i, std::uint32_t n) { return i < authors_[n].id; });
+    by_id_.insert(static_cast<std::size_t>(later - by_id_.begin()), fresh);
+    authors_.push_back({}).id = id;
     return fresh;
 }
 
@@ -216,16 +215,16 @@ std::uint32_t sequence::put(const run_entry& fresh, counted_order::place where) 
         runs_.push_back(fresh);
     } else {
         number = free_.back();
-        free_.pop_back();
+        free_.shorten(free_.size() - 1);
         runs_[number] = fresh;
     }
     order_.insert(where, number, fresh.shown());
     marks_ += fresh.kind == item_kind::mark ? 1 : 0;
 
     auto& pages = authors_[fresh.author].pages;
-    if (pages.empty()) pages.emplace_back();
+    if (pages.empty()) pages.push_back({});
     if (pages.back().empty() || runs_[pages[0][0]].clock > fresh.clock) {
-        pages[0].insert(pages[0].begin(), number);
+        pages[0].insert(0, number);
         return number;
     }
     auto [page, before] = find_run({fresh.author, fresh.clock});
@@ -234,17 +233,17 @@ std::uint32_t sequence::put(const run_entry& fresh, counted_order::place where) 
         // What is appended leaves full pages behind.
         std::size_t kept =
             before + 1 == here.size() && page + 1 == pages.size() ? here.size() : here.size() / 2;
-        std::vector<std::uint32_t> rest(here.begin() + static_cast<std::ptrdiff_t>(kept),
-                                        here.end());
-        here.resize(kept);
+        run_page rest;
+        for (std::size_t at = kept; at < here.size(); ++at) rest.push_back(here[at]);
+        here.shorten(kept);
         if (before + 1 > kept || kept == page_runs_max) {
-            rest.insert(rest.begin() + static_cast<std::ptrdiff_t>(before + 1 - kept), number);
+            rest.insert(before + 1 - kept, number);
         } else {
-            here.insert(here.begin() + static_cast<std::ptrdiff_t>(before + 1), number);
+            here.insert(before + 1, number);
         }
-        pages.insert(pages.begin() + static_cast<std::ptrdiff_t>(page + 1), std::move(rest));
+        pages.insert(page + 1, std::move(rest));
     } else {
-        here.insert(here.begin() + static_cast<std::ptrdiff_t>(before + 1), number);
+        here.insert(before + 1, number);
     }
     return number;
 }
@@ -253,9 +252,8 @@ void sequence::remove(std::uint32_t number) {
     const run_entry& gone = runs_[number];
     auto& pages = authors_[gone.author].pages;
     auto [page, place] = find_run({gone.author, gone.clock});
-    pages[page].erase(pages[page].begin() + static_cast<std::ptrdiff_t>(place));
-    if (pages[page].empty() && pages.size() > 1)
-        pages.erase(pages.begin() + static_cast<std::ptrdiff_t>(page));
+    pages[page].erase(place);
+    if (pages[page].empty() && pages.size() > 1) pages.erase(page);
     order_.erase(order_.of(number));
     marks_ -= gone.kind == item_kind::mark ? 1 : 0;
     free_.push_back(number);
@@ -628,23 +626,22 @@ void sequence::restore(const item_range& items) {
 
 // The memory of the sequence without the authors' buffers.
 std::size_t sequence::structure_bytes() const {
-    return sizeof *this + runs_.capacity() * sizeof(run_entry) + order_.memory_bytes() +
-           (free_.capacity() + by_id_.capacity()) * sizeof(std::uint32_t) +
-           authors_.capacity() * sizeof(author_entry);
+    return sizeof *this + runs_.heap_bytes() + order_.memory_bytes() + free_.heap_bytes() +
+           by_id_.heap_bytes() + authors_.heap_bytes();
 }
 
 std::uint64_t sequence::state_bytes() const {
     std::uint64_t content = live_bytes_ + dead_bytes_;
-    std::uint64_t indexes = runs() * (sizeof(std::uint32_t) + 1) + authors_.size() * 96;
+    std::uint64_t indexes = runs() * (sizeof(std::uint32_t) + 1) + authors_.size() * 16;
     return structure_bytes() + 64 + content + content / 8 + indexes;
 }
 
 std::size_t sequence::memory_bytes() const {
     std::size_t out = structure_bytes();
     for (const author_entry& each : authors_) {
-        out += each.text.capacity() + each.values.capacity() * sizeof(value) +
-               each.pages.capacity() * sizeof(std::vector<std::uint32_t>);
-        for (const auto& page : each.pages) out += page.capacity() * sizeof(std::uint32_t);
+        out +=
+            each.text.capacity() + each.values.capacity() * sizeof(value) + each.pages.heap_bytes();
+        for (const auto& page : each.pages) out += page.heap_bytes();
         for (const value& v : each.values) out += v.heap_bytes();
     }
     return out;

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/codec.hpp"
+#include "base/short_vector.hpp"
 #include "base/whole_characters.hpp"
 #include "crdt/sequence/counted_order.hpp"
 #include "crdt/sequence/item_id.hpp"
@@ -251,10 +252,14 @@ private:
     private:
         mutable std::atomic<std::uint32_t> number_{none};
     };
+    // Most lists and texts are one run of one author, and need no memory outside for their structure.
+    using run_page = short_vector<std::uint32_t, 2>;
+    using run_pages = short_vector<run_page, 1>;
     struct author_entry {
-        author_id id{};
-        std::uint32_t next = 0;                        // clock
-        std::vector<std::vector<std::uint32_t>> pages; // its runs by clock
+        author_entry() : id(), next() {}
+        author_id id;
+        std::uint32_t next; // clock
+        run_pages pages;    // its runs by clock
         std::string text;
         std::vector<value> values;
     };
@@ -292,15 +297,15 @@ private:
     void write(const item_run& what, std::uint32_t in_front_of);
     bool extend_typed_run(const item_run& what);
 
-    std::vector<run_entry> runs_;
-    std::vector<std::uint32_t> free_; // unused places in runs_
-    counted_order order_;             // of runs' numbers
-    std::vector<author_entry> authors_;
-    std::vector<std::uint32_t> by_id_; // numbers of authors
-    std::uint64_t dead_bytes_ = 0;     // memory for the content of deleted items
-    std::uint64_t live_bytes_ = 0;     // memory for the content of the other items
-    std::uint32_t marks_ = 0;          // how many runs of marks there are, deleted ones too
-    bool has_moved_objects_ = false;   // kept in memory only, and never unset
+    short_vector<run_entry, 1> runs_;
+    short_vector<std::uint32_t> free_; // unused places in runs_
+    counted_order order_;              // of runs' numbers
+    short_vector<author_entry, 1> authors_;
+    short_vector<std::uint32_t, 2> by_id_; // numbers of authors
+    std::uint64_t dead_bytes_ = 0;         // memory for the content of deleted items
+    std::uint64_t live_bytes_ = 0;         // memory for the content of the other items
+    std::uint32_t marks_ = 0;              // how many runs of marks there are, deleted ones too
+    bool has_moved_objects_ = false;       // kept in memory only, and never unset
     // Lets typing continue without a search. `typed_` is the run that was written last, or `none`. It is set
     // only while the item behind that run is its `before`, and no other run has been added, removed or
     // changed. `typed_at_` is its place in `order_`, and `typed_end_` the visible position of its end.

@@ -162,7 +162,8 @@ result<void> write_history(env environment, restored& what) {
         auto facts = files.facts();
         if (!facts) return fail(facts.error());
         who.where = *facts;
-        auto log = open_wal(files, environment.run, environment.events, {.cluster = who.cluster},
+        auto log = open_wal(files, environment.run, environment.events,
+                            {.cluster = who.cluster, .reserves_space = false},
                             [](log_index, const shared_bytes&) -> result<void> { return {}; });
         if (!log) return fail(log.error());
         if (auto started = (*log)->start(); !started) return started;

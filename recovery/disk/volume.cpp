@@ -96,6 +96,7 @@ public:
     result<void> close() override {
         if (!link_->open || !end_record()) return {};
         auto synced = log_.sync_and_mark();
+        if (synced) synced = log_.give_back_space();
         stop();
         return synced;
     }

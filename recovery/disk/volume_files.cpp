@@ -35,8 +35,8 @@ std::uint64_t bytes_worth_reading(const volume_file& file, std::size_t at, std::
 
 volume_files::volume_files(disk& real, const volume_options& options, std::function<void()> changed,
                            std::function<void()> synced)
-    : log_(real, options.cluster, std::move(synced)), segment_bytes_(options.segment_bytes),
-      on_change_(std::move(changed)) {}
+    : log_(real, options.cluster, options.segment_bytes, std::move(synced)),
+      segment_bytes_(options.segment_bytes), on_change_(std::move(changed)) {}
 
 result<void> volume_files::open(env& environment, const volume_options& options) {
     auto found = replay_volume(environment, options, index_);

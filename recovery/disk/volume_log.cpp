@@ -13,8 +13,10 @@ constexpr std::size_t volume_readers_max = 16;
 
 } // namespace
 
-volume_log::volume_log(disk& files, std::string cluster, std::function<void()> synced)
-    : files_(files), cluster_(std::move(cluster)), on_synced_(std::move(synced)) {}
+volume_log::volume_log(disk& files, std::string cluster, std::uint64_t segment_bytes,
+                       std::function<void()> synced)
+    : files_(files), cluster_(std::move(cluster)), on_synced_(std::move(synced)),
+      space_(segment_bytes) {}
 
 result<void> volume_log::resume(replayed_volume found, bool copied) {
     if (found.segments.empty()) return {};
@@ -155,14 +157,20 @@ void volume_log::write_queue() {
 // All or nothing: half a record must never be followed by another.
 result<void> volume_log::write_first() {
     if (needs_next_file()) {
+        if (auto back = give_back_space(); !back) return back;
         auto made = files_.create(volume_segment_name(segments_[segment_at(written_)].number));
         if (!made) return fail(made.error());
         newest_ = {written_, 0, std::move(*made)};
         ++directory_changes_;
     }
     byte_view content = queue_.front().content;
-    if (auto written = newest_.handle->append(content.subspan(cut_bytes_)); !written) {
-        auto restored = newest_.handle->truncate(written_ - newest_.start + cut_bytes_);
+    const std::uint64_t file_bytes = written_ - newest_.start + cut_bytes_;
+    const std::array parts{content.subspan(cut_bytes_)};
+    // The header of a file stands alone, so that a torn one is told from damage.
+    if (auto written = file_bytes <= cut_bytes_ ? newest_.handle->append(parts[0])
+                                                : space_.write(*newest_.handle, file_bytes, parts);
+        !written) {
+        auto restored = space_.cut(*newest_.handle, file_bytes);
         return restored ? written : fail(errc::io_failed, restored.error().detail);
     }
     cut_bytes_ = 0;
@@ -170,6 +178,11 @@ result<void> volume_log::write_first() {
     size_bytes_ = written_ - segments_.front().start;
     queue_.pop_front();
     return {};
+}
+
+result<void> volume_log::give_back_space() {
+    if (!newest_.handle) return {};
+    return space_.give_back(*newest_.handle, written_ - newest_.start + cut_bytes_);
 }
 
 void volume_log::begin_sync() {

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "clock/version_vector.hpp"
+#include "recovery/disk/reserved_space.hpp"
 #include "recovery/disk/volume_format.hpp"
 #include "recovery/disk/volume_replay.hpp"
 
@@ -26,7 +27,8 @@ public:
     using segment = replayed_volume::segment;
 
     // `synced` is called on the loop whenever a sync that `advance` began has ended.
-    volume_log(disk& files, std::string cluster, std::function<void()> synced);
+    volume_log(disk& files, std::string cluster, std::uint64_t segment_bytes,
+               std::function<void()> synced);
     // Goes on behind what a start found. Stores the raised doubts: a cut may wait for space, a copy may not.
     [[nodiscard]] result<void> resume(replayed_volume found, bool copied);
 
@@ -46,6 +48,8 @@ public:
     [[nodiscard]] result<void> sync_now();
     // The same, and then adds an empty record that proves all others durable.
     [[nodiscard]] result<void> sync_and_mark();
+    // Cuts the space that is reserved behind the records off, as a clean stop does.
+    [[nodiscard]] result<void> give_back_space();
     // After a full disk, lets `advance` try again.
     void retry() { may_write_ = true; }
 
@@ -107,6 +111,7 @@ private:
     disk& files_;
     std::string cluster_;
     std::function<void()> on_synced_;
+    reserved_space space_; // of the newest file
     area_store::doubts doubted_;
     std::uint64_t next_file_ = 1;
     std::deque<segment> segments_; // the newest may have no file yet

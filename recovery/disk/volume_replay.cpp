@@ -2,6 +2,7 @@
 
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
+#include "recovery/disk/reserved_space.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -54,6 +55,9 @@ private:
         if (!header) return take_bad_header(header.error().detail);
         if (auto taken = take_header(*header); !taken) return taken;
         while (at_.offset < content_.size() && !out_.cut) {
+            if (is_reserved_space(
+                    byte_view(content_).subspan(static_cast<std::size_t>(at_.offset))))
+                break;
             if (rolled_) return damaged("bytes follow the roll mark");
             auto record = parse_volume_record(
                 at_, byte_view(content_).subspan(static_cast<std::size_t>(at_.offset)));
@@ -222,6 +226,8 @@ private:
             environment_.events.on({severity::warning, "areas.tail_cut",
                                     path(at_.segment) + ": cut at byte " +
                                         std::to_string(at_.offset) + ": " + cut_why_});
+        } else if (at_.offset < content_.size()) { // reserved space
+            if (auto shortened = out_.newest->truncate(at_.offset); !shortened) return shortened;
         }
         // After a failed sync of an earlier process, the system writes only bytes that are written again.
         std::uint64_t start = out_.segments.back().start;

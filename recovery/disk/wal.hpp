@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/limits.hpp"
+#include "recovery/disk/reserved_space.hpp"
 #include "replica/storage/log.hpp"
 
 #include <algorithm>
@@ -27,6 +28,7 @@ struct wal_options {
     log_index from{};
     // Log position up to which the log is known from elsewhere to have been durable; the identity says so.
     std::uint64_t durable = 0;
+    bool reserves_space = true; // false for files that are themselves kept in a log
 };
 
 // A torn tail: from `offset` of `file` on nothing counts, nor do the files after it.
@@ -122,6 +124,7 @@ private:
         std::uint64_t start = 0; // log position: the bytes of all segments before it
         version_vector before;   // of all runs before it
         std::uint64_t size = 0;
+        bool ends_reserved = false;   // as it was found
         std::vector<place> places;    // sparse, ascending
         shared_bytes content;         // as it was read, until all of it is known to be durable
         std::unique_ptr<file> handle; // while not durable, or the last
@@ -152,6 +155,7 @@ private:
 
     [[nodiscard]] segment_header header() const;
     result<void> roll();
+    [[nodiscard]] result<void> give_back_space();
     result<void> add_segment();
     result<void> write(std::span<const byte_view> parts);
     result<void> write_mark(record_kind kind);
@@ -174,6 +178,7 @@ private:
     loop& loop_;
     event_sink& events_;
     wal_options options_;
+    reserved_space space_; // of the last segment
     log_report report_;
     std::vector<std::string> names_; // of the segments found, until `start`
 

@@ -384,6 +384,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (where.dropped) [[unlikely]]
                 note_dropped(op, change, at, seen, replaying);
         }
+        left.end_change();
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
     }

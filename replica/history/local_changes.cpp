@@ -77,6 +77,13 @@ result<void> check_below_key(const operation& op) {
     return fail(errc::invalid_argument, shown(op.path) + ": a score must be a number");
 }
 
+// A write of a register in a map, at any depth.
+bool is_field_write(const operation& op) {
+    return op.what == action::write && op.path.size() > 1 &&
+           op.type.kind == type_kind::lww_register &&
+           container_of(op.path[1]).kind == type_kind::map;
+}
+
 bool adds_state(action what) {
     return what != action::remove && what != action::remove_element && what != action::reset &&
            what != action::transfer && what != action::retract && what != action::resolve &&
@@ -179,6 +186,8 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     }
     emptied_.clear();
     unlisted_.clear();
+    checked_level_ = 0;
+    last_field_.next_counter = 0;
     allowed_bytes_ = options_.state_bytes_max;
     if (const memory_budget* all = options_.memory.get()) {
         std::uint64_t of_others = all->used_bytes() - counted_bytes_;
@@ -251,8 +260,10 @@ result<void> local_changes::apply(operation&& op) {
             !good)
             return good;
     }
-    if (std::uint32_t level = level_of_object(op); level > 1 && level <= types_level) {
+    if (std::uint32_t level = level_of_object(op);
+        level > 1 && level <= types_level && level > checked_level_) {
         if (auto good = check_readable(level, where() + "its type"); !good) return good;
+        checked_level_ = level;
         formats_.may_hold(level);
     }
     // Of an expiry, `reset` ends objects that are hidden. It is no operation of a run.
@@ -280,7 +291,8 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (op.path.size() > 1) {
         if (auto good = check_below_key(op); !good) return good;
-        if (adds_state(op.what)) note_unlisted(op);
+        if (adds_state(op.what) && (is_object_name(op.path.back()) || !is_in_last_map(op)))
+            note_unlisted(op);
     }
     if (is_set(op.type.kind) && op.what != action::remove &&
         !admits(op.type.element, op.argument)) {
@@ -297,13 +309,41 @@ result<void> local_changes::apply(operation&& op) {
     if (!state.may_hold_level_4() && !op.in_document && history_.own().pending().moments() == 0)
         [[likely]]
         return write(std::move(op));
-    carries_later_ = false;
-    if (auto ready = prepare(op); !ready) return ready;
+    return prepare_and_write(std::move(op));
+}
+
+bool local_changes::follows_field_write(const operation& op) const {
+    return last_field_.next_counter == history_.own().next_counter() && is_field_write(op) &&
+           (last_field_.in_document || !op.in_document) && !history_.objects().may_hold_sums() &&
+           op.path.front() == last_field_.map.front();
+}
+
+bool local_changes::is_in_last_map(const operation& op) const {
+    return last_field_.next_counter == history_.own().next_counter() &&
+           std::ranges::equal(op.path.first(op.path.size() - 1), last_field_.map, same_name);
+}
+
+result<void> local_changes::prepare_and_write(operation&& op) {
     std::string_view key = op.path.front();
+    carries_later_ = false;
+    if (follows_field_write(op)) {
+        op.in_document = last_field_.in_document;
+        op.moment = last_field_.moment;
+    } else if (auto ready = prepare(op); !ready) {
+        return ready;
+    }
+    const bool is_field = is_field_write(op);
+    if (is_field) {
+        if (!is_in_last_map(op)) last_field_.map.assign(op.path.begin(), op.path.end() - 1);
+        last_field_.in_document = op.in_document;
+        last_field_.moment = op.moment;
+    }
+    last_field_.next_counter = 0;
     bool removes_key =
         op.what == action::remove && op.path.size() == 1 && op.type.kind != type_kind::list_objects;
     bool carries_later = carries_later_;
     if (auto written = write(std::move(op)); !written) return written;
+    if (is_field) last_field_.next_counter = history_.own().next_counter();
     if (carries_later) history_.carry_later();
     return removes_key ? drop_unused_moment(key) : result<void>();
 }

@@ -69,6 +69,9 @@ private:
     // `op` has passed the checks that need no state.
     [[nodiscard]] result<void> write(operation&& op);
     [[nodiscard]] result<void> make_room();
+    [[nodiscard]] result<void> prepare_and_write(operation&& op);
+    [[nodiscard]] bool follows_field_write(const operation& op) const;
+    [[nodiscard]] bool is_in_last_map(const operation& op) const;
     // Each call that can add the first operation of a change sees to the start mark first.
     [[nodiscard]] bool is_start_marked() const { return unmarked_id_ == replica_id{}; }
     [[nodiscard]] result<void> write_start_mark();
@@ -126,6 +129,15 @@ private:
     bool ends_expired_ = false;  // such a remove is not kept, whatever rules say
     // Keys with an expiry of which the open change took something away. They keep it if it fills them again.
     std::set<std::string, std::less<>> emptied_;
+    std::uint32_t checked_level_ = 0; // all members read it, as the open change has found
+    // The last write of a field. What was found for its key also holds for such a write right behind it.
+    struct field_write {
+        std::uint64_t next_counter = 0; // behind it; 0 if there is none
+        std::vector<std::string> map;   // the path of its map
+        bool in_document = false;
+        std::int64_t moment = 0;
+    };
+    field_write last_field_;
     byte_writer increment_; // of a register, while it is applied
 };
 

@@ -132,6 +132,7 @@ void open_change::apply_pending(keyspace& state, const version_vector& applied, 
     std::size_t done = 0;
     for (const auto& change : pending_.ended()) {
         apply_some(change.end - std::exchange(done, change.end), change.stamp, nullptr);
+        left.end_change();
         ended(change.stamp);
     }
     apply_some(all.size() - done, stamp_, at_end ? nullptr : &undo_);

@@ -35,13 +35,6 @@ void write_leaf(Store& mine, typename Store::entry fresh, const operation_seen& 
     return count > 1 || (count == 1 && writes.begin()->payload.content.is_absent());
 }
 
-// Of fewer objects than this most lie in a cache anyway.
-constexpr std::size_t worth_fetching = 2'000;
-
-type_id type_at(const operation& op, std::size_t depth) {
-    return depth + 1 == op.path.size() ? op.type : container_of(op.path[depth + 1]);
-}
-
 } // namespace
 
 void undo_log::add(std::span<const std::string_view> path, type_id type) {
@@ -210,55 +203,11 @@ void keyspace::apply_to_sums(object& target, const path_hash& here, const operat
     weight_.add(weigh(here, target));
 }
 
-[[gnu::flatten]] void keyspace::series::fetch() {
-    const map_store::children_type& all = into_.root_.children();
-    std::size_t count = std::min(left_.size(), together);
-    next_ = 0;
-    fetched_ = count < 2 || all.size() < worth_fetching ? 0 : count;
-    if (fetched_ == 0) return;
-    auto& places = places_ ? *places_ : places_.emplace();
-    if (readers_ != nullptr) readers_->open();
-    auto name = [&](std::size_t i) { return child_ref{left_[i].path[0], type_at(left_[i], 0)}; };
-    struct sighting {
-        const map_store::children_type::entry* entry;
-        std::size_t of;
-    };
-    std::array<sighting, together> unsure;
-    std::array<const object*, together> found;
-    // Leaves and values lie in pages of their own. In a short loop the processor looks up several at once.
-    all.approach(std::span(places).first(count), name);
-    for (std::size_t i = 0; i < count; ++i) places[i].fetch();
-    for (std::size_t i = 0; i < count; ++i) unsure[i] = {all.sight(places[i], name(i)), i};
-    while (count > 0) { // about every tenth key shares its tag with an earlier one in its leaf
-        std::size_t sure = 0;
-        for (auto [entry, i] : std::span(unsure).first(std::exchange(count, 0))) {
-            if (entry == nullptr) continue;
-            if (child_less::equal(entry->key, name(i))) {
-                found[sure++] = &entry->value;
-            } else {
-                unsure[count++] = {all.sight(places[i], name(i)), i};
-            }
-        }
-        for (std::size_t i = 0; i < sure; ++i) found[i]->fetch();
-    }
-    if (readers_ != nullptr) readers_->close();
-}
-
-contested keyspace::series::take(dot at, hlc stamp, const version_vector& dependencies,
-                                 undo_log* undo) {
-    if (next_ == together) fetch();
-    const auto* where = next_ < fetched_ ? &(*places_)[next_] : nullptr;
-    ++next_;
-    operation& op = left_.front();
-    left_ = left_.subspan(1);
-    return into_.apply(op, std::move(op.argument), at, stamp, dependencies, undo, where);
-}
-
 void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::size_t depth,
                         const operation& op, value&& argument, const operation_seen& seen,
                         hlc stamp, undo_log* undo, const glimpse* found, contested& where) {
     bool last = depth + 1 == op.path.size();
-    child_ref name{op.path[depth], type_at(op, depth)};
+    child_ref name{op.path[depth], last ? op.type : container_of(op.path[depth + 1])};
     if (op.what == action::remove) {
         const object* there = std::as_const(parent).find(name);
         if (there == nullptr) return;
@@ -281,6 +230,7 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
         }
         where.object = before || (writes && is_contested(child)) || op.what == action::resolve;
     } else {
+        last_map_ = {&child.as<map_store>(), here};
         apply_at(child.as<map_store>(), here, depth + 1, op, std::move(argument), seen, stamp, undo,
                  nullptr, where);
     }

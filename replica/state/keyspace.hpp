@@ -173,6 +173,15 @@ public:
 private:
     using glimpse = map_store::children_type::glimpse;
 
+    // The map into which an operation has written a register. The map is live then, and its document knows
+    // the writer. So the next such write of that change there can begin at this map, and not at the root.
+    struct written_map {
+        map_store* fields = nullptr;
+        path_hash hash;
+    };
+    contested apply_beside(const operation& op, value&& argument, const operation_seen& seen,
+                           hlc stamp);
+
     // `argument` is the argument of `op`, and may have been moved out of it. `found`, if not null, is the
     // prefetched place of its key.
     contested apply(const operation& op, value&& argument, dot at, hlc stamp,
@@ -219,6 +228,7 @@ private:
     bool is_lost_ = false; // the operation that is being applied saw no creation that lives
     std::optional<std::vector<shown_change>> shown_;
     std::vector<dropped_write> dropped_;
+    written_map last_map_; // only a series reads it, right after the operation that has set it
 };
 
 // Applies operations one after the other. Most of an operation's time is spent waiting for memory. So the
@@ -234,12 +244,16 @@ public:
     [[nodiscard]] const operation& next() const { return left_.front(); }
     // Applies `next()`, as keyspace::apply does, but for the argument, which is moved away.
     contested take(dot at, hlc stamp, const version_vector& dependencies, undo_log* undo);
+    // Call it between two changes. Within a change, the keyspace may be copied only while the gate is open.
+    void end_change() { last_ = nullptr; }
 
 private:
     static constexpr std::size_t together = 32;
 
     void fetch();
+    [[nodiscard]] bool is_beside_last(const operation& op) const;
 
+    const operation* last_ = nullptr; // if it has set keyspace::last_map_
     keyspace& into_;
     std::span<operation> left_;
     read_gate* readers_;

@@ -42,10 +42,14 @@ class field_writer {
     using form = member_tree::form;
 
 public:
-    field_writer(store_access& all, const object_path& path, result<void>& outcome, bool is_current)
-        : all_(all), path_(path), outcome_(outcome), is_current_(is_current) {}
+    // `is_new` says that the map holds nothing. Then it is written without being read.
+    field_writer(store_access& all, const object_path& path, result<void>& outcome, bool is_current,
+                 bool is_new = false)
+        : all_(all), path_(path), outcome_(outcome), is_current_(is_current), is_new_(is_new) {}
 
     void write_map(const member_tree* before, const member_tree& after) {
+        if (before == nullptr && !is_new_)
+            read([&](const stored_fields& now) { is_new_ = now.is_empty(); });
         if (after.what == form::choice && before != nullptr) {
             const member_tree& which = after.parts.front();
             if (which.content != before->parts.front().content) {
@@ -54,6 +58,15 @@ public:
             } else if (look_at(which).content.value_or(which.content) != which.content) {
                 return refuse(errc::outdated, which.name, "has changed meanwhile; read it again");
             }
+        }
+        if (after.what == form::record && is_new_) {
+            // Lists come first, because they read the state. So all registers are applied together.
+            for (bool lists : {true, false}) {
+                for (const member_tree& one : after.parts) {
+                    if ((one.what == form::list) == lists) write_field(nullptr, one);
+                }
+            }
+            return;
         }
         if (after.what == form::record) {
             for (std::size_t at = 0; at < after.parts.size(); ++at)
@@ -100,6 +113,10 @@ private:
     std::optional<unreadable_object> read(Visit visit) {
         std::optional<unreadable_object> failure;
         object_path::parts parts(path_);
+        if (is_new_) {
+            visit(stored_fields(nullptr, parts, nullptr, failure));
+            return failure;
+        }
         auto look = [&](const state_view& now) {
             awaits_state_ = now.awaits_state;
             visit(stored_fields(now.objects.find(parts, {type_kind::map}), parts, &now.conflicts,
@@ -125,10 +142,16 @@ private:
 
     void apply(std::string_view name, type_id type, action what, const value& argument = {},
                std::int64_t amount = 0) {
-        object_path field = path_.child(name);
-        object_path::parts parts(field);
+        if (field_.empty()) {
+            const object_path::parts parts(path_);
+            const path_names names = parts;
+            field_.reserve(names.size() + 1);
+            field_.assign(names.begin(), names.end());
+            field_.emplace_back();
+        }
+        field_.back() = name;
         if (outcome_)
-            keep(all_.write({parts, type, what, false, argument.borrowed(), amount, nullptr}));
+            keep(all_.write({field_, type, what, false, argument.borrowed(), amount, nullptr}));
     }
 
     void remove(std::string_view name) {
@@ -148,6 +171,10 @@ private:
 
     stored_member look_at(const member_tree& member) {
         stored_member out;
+        if (is_new_ && member.former.empty()) {
+            out.name = member.name;
+            return out;
+        }
         read([&](const stored_fields& now) {
             out.name = now.name_in_use(member.name, member.former);
             const auto* there = now.find(out.name, usual_type(member));
@@ -220,7 +247,8 @@ private:
                 if (!is_same_content(defaults, after)) before = &defaults;
             }
         }
-        field_writer(all_, path_.child(now.name), outcome_, is_current_).write_map(before, after);
+        field_writer(all_, path_.child(now.name), outcome_, is_current_, is_new_)
+            .write_map(before, after);
     }
 
     // The command that converts one field.
@@ -454,7 +482,7 @@ private:
         bool needs_key = one.moves && one.lacks_key; // or else it would read as a fragment
         if (!needs_key && one.before != nullptr && is_same_content(*one.before, after)) return;
         object_path path = list.child(one.object);
-        field_writer fields(all_, path, outcome_, is_current || is_current_);
+        field_writer fields(all_, path, outcome_, is_current || is_current_, one.before == nullptr);
         fields.write_map(one.before, after);
         for (const member_tree& part : after.parts) {
             if (needs_key && is_required_key(part)) fields.write_field(nullptr, part);
@@ -465,7 +493,6 @@ private:
     // knew: those that do not stay where they are lose their places.
     static result<void> arrange(sequence_target& to, std::vector<planned_element>& plan,
                                 std::set<item_id> leaving) {
-        if (auto made = to.create(); !made) return made;
         std::map<item_id, std::uint32_t> position_of;
         to.content().for_each(0, [&](item_id item, std::string_view, const value*) {
             position_of.emplace(item, position_of.size());
@@ -484,16 +511,16 @@ private:
             }
             std::vector<value>& row = how.inserted[next];
             inserted.emplace_back(&one, next, row.size());
-            row.push_back(one.object.empty()
-                              ? unnamed_object(static_cast<std::uint8_t>(type_kind::map))
-                              : value::of_object(one.object));
+            static const value unnamed = unnamed_object(static_cast<std::uint8_t>(type_kind::map));
+            row.push_back(one.object.empty() ? unnamed : value::of_object(one.object));
         }
         for (item_id item : leaving) {
             if (auto there = position_of.find(item); there != position_of.end())
                 how.erased.push_back(there->second);
         }
         std::ranges::sort(how.erased);
-        auto done = rearrange(to, how);
+        auto done = how.inserted.empty() ? to.create() : result<void>();
+        if (done) done = rearrange(to, how);
         for (auto [one, position, index] : inserted)
             one->object = how.inserted[position][index].as_object().value_or("");
         return done;
@@ -503,7 +530,9 @@ private:
     const object_path& path_;
     result<void>& outcome_;
     bool is_current_; // as in write_members
+    bool is_new_;
     bool awaits_state_ = false;
+    std::vector<std::string_view> field_; // the path of the field that is written
 };
 
 } // namespace

@@ -109,6 +109,7 @@ bool is_same_content(const member_tree& one, const member_tree& other) {
 
 std::vector<std::optional<element_origin>> match_elements(const std::vector<member_tree>& before,
                                                           const std::vector<member_tree>& after) {
+    if (before.empty()) return std::vector<std::optional<element_origin>>(after.size());
     std::set<std::string> ambiguous{""};
     for (const auto* elements : {&before, &after}) {
         std::set<std::string> keys;

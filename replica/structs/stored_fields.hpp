@@ -52,6 +52,8 @@ public:
     [[nodiscard]] const entry* find(std::string_view name, type_id preferred = {}) const;
     // The first of these names that has a field, or else the oldest.
     [[nodiscard]] std::string_view name_in_use(std::string_view name, former_fields former) const;
+    // True if it has no field, also none that rules hide.
+    [[nodiscard]] bool is_empty() const { return map_->live_children() == 0; }
     // The names of all fields, in order.
     [[nodiscard]] std::vector<std::string_view> names() const;
 

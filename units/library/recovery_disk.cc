@@ -21,3 +21,5 @@
 #include "recovery/disk/volume_salvage.cpp"
 #include "recovery/disk/vote_file.cpp"
 #include "recovery/disk/wal.cpp"
+#include "recovery/disk/wal_reading.cpp"
+#include "recovery/disk/reserved_space.cpp"

@@ -13,6 +13,7 @@
 #include "replica/api/presence_calls.cpp"
 #include "replica/api/primary.cpp"
 #include "replica/api/replica.cpp"
+#include "replica/api/commit.cpp"
 #include "replica/api/replica_probe.cpp"
 #include "replica/api/reset_calls.cpp"
 #include "replica/api/scoped_subscription.cpp"

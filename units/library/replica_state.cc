@@ -13,6 +13,7 @@
 #include "replica/state/fork_notes.cpp"
 #include "replica/state/keyspace.cpp"
 #include "replica/state/keyspace_expiry.cpp"
+#include "replica/state/keyspace_series.cpp"
 #include "replica/state/dropped_writes.cpp"
 #include "replica/state/type_rules.cpp"
 #include "replica/state/keyspace_unload.cpp"

@@ -10,3 +10,4 @@
 #include "tests/base/random_test.cpp"
 #include "tests/base/result_test.cpp"
 #include "tests/base/secret_file_test.cpp"
+#include "tests/base/short_vector_test.cpp"

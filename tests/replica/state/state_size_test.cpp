@@ -1,5 +1,7 @@
+#include "bench/support/orders.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/state/conflicts.hpp"
+#include "simulator/simulation.hpp"
 #include "tests/replica/operations.hpp"
 #include "tests/sanitized.hpp"
 
@@ -184,6 +186,26 @@ BOOST_AUTO_TEST_CASE(nothing_is_counted_once_all_is_removed) {
     for (std::size_t i = 0; i < objects; ++i) all.set({name(i), "in", "field"}, letters(100));
     for (std::size_t i = 0; i < objects; ++i) all.apply({name(i)}, type_kind::map, action::remove);
     BOOST_TEST(all.by.state.state_bytes() == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(an_order_with_five_lines_allocates_less_than_2800_bytes) {
+    keyspace kept;
+    {
+        sim::simulation world({.seed = 1});
+        sim::host& a = world.add({.name = "a"});
+        BOOST_REQUIRE(a.start());
+        auto orders = a->documents<bench::order>("order:");
+        for (std::size_t at = 0; at < objects; ++at) {
+            BOOST_REQUIRE(orders.put(bench::order_key(at), bench::order_of(at)));
+            if (at % 100 == 0) world.run_ms(1);
+        }
+        BOOST_REQUIRE(a->read([&](const keyspace& all) { kept = all; }));
+    }
+    const std::int64_t before = allocated_bytes;
+    kept = {};
+    const std::int64_t each = (before - allocated_bytes) / std::int64_t{objects};
+    BOOST_TEST(each > 1'000, "the state is still shared");
+    BOOST_TEST(each < 2'800);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
