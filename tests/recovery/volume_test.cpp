@@ -1,4 +1,5 @@
 #include "recovery/disk/identity.hpp"
+#include "recovery/disk/reserved_space.hpp"
 #include "recovery/disk/volume_format.hpp"
 #include "tests/recovery/volume_world.hpp"
 
@@ -171,7 +172,10 @@ BOOST_AUTO_TEST_CASE(random_operations_match_a_plain_model_across_restarts) {
             trial.confirm();
             if (round % 2 == 0) {
                 trial.world.loop.run(); // cleaning ends
-                BOOST_TEST(trial.world.store->size_bytes() == trial.world.real_bytes().size());
+                const std::string real = trial.world.real_bytes();
+                BOOST_REQUIRE(trial.world.store->size_bytes() <= real.size());
+                const byte_view rest = as_bytes(real).subspan(trial.world.store->size_bytes());
+                BOOST_TEST((rest.empty() || is_reserved_space(rest)));
             }
             trial.world.store->close().value();
             trial.open().value();
