@@ -42,7 +42,7 @@ std::uint64_t heap_bytes_of(const std::string& text) {
 std::uint64_t bytes_of(const open_conflict& one) {
     constexpr std::uint64_t tree_node = 32;
     std::uint64_t path = 0;
-    for (const std::string& part : one.what.path) path += sizeof part + heap_bytes_of(part);
+    for (const std::string& part : one.what.path) path += sizeof(std::string) + heap_bytes_of(part);
     std::uint64_t out = tree_node + sizeof(conflict_index::place) + sizeof one + 2 * path +
                         heap_bytes_of(one.made.strategy);
     for (const sibling& s : one.what.siblings)
