@@ -42,6 +42,7 @@ public:
     [[nodiscard]] const T* end() const { return items_ + size_; }
     [[nodiscard]] T& operator[](std::size_t at) { return items_[checked(at)]; }
     [[nodiscard]] const T& operator[](std::size_t at) const { return items_[checked(at)]; }
+    // The last item; there must be one.
     [[nodiscard]] T& back() { return (*this)[size() - 1]; }
     [[nodiscard]] const T& back() const { return (*this)[size() - 1]; }
 

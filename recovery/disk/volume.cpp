@@ -227,7 +227,7 @@ private:
 
 } // namespace
 
-result<std::unique_ptr<area_store>> open_volume(env& environment, volume_options options) {
+result<std::unique_ptr<area_store>> open_volume(env& environment, const volume_options& options) {
     WEFT_CHECK(options.cluster.size() <= cluster_bytes_max);
     auto out = std::make_unique<disk_volume>(environment, options);
     if (auto opened = out->open(environment, options); !opened) return fail(opened.error());

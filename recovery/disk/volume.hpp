@@ -23,7 +23,7 @@ struct volume_options {
 //   log_damaged    what had been durable is unreadable; names file, offset and remedy
 //   wrong_cluster, incompatible
 [[nodiscard]] result<std::unique_ptr<area_store>> open_volume(env& environment,
-                                                              volume_options options);
+                                                              const volume_options& options);
 
 // Whether a file of that name is part of a volume.
 [[nodiscard]] bool is_volume_file(std::string_view name);

@@ -75,6 +75,7 @@ result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
     if (others_) {
         engine.reset();
         return waited_for<result<void>>(
+            // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): `when` takes the callback over
             [&](auto answer) { when(level, timeout_ms, std::move(answer)); });
     }
     core::committed change{first_, end_, stamp_};

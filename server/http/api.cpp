@@ -3,8 +3,8 @@
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
+#include "json/places.hpp"
 #include "json/values.hpp"
-#include "json/writer.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/object_pages.hpp"
 #include "server/http/presence_api.hpp"
@@ -561,7 +561,7 @@ bool api::is_watch(const http_request& request) {
 
 result<api::watching> api::watch(const http_request& asked, change_callback on_change,
                                  std::function<void(std::string line)> on_line,
-                                 std::function<void(error why)> on_end) {
+                                 const std::function<void(error why)>& on_end) {
     const route& to = *route_of(asked);
     if (auto good = check_request(asked, to); !good) return fail(good.error());
     auto allowed = permitted(asked, to);

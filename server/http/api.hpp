@@ -123,7 +123,7 @@ public:
     [[nodiscard]] static bool is_watch(const http_request& request);
     [[nodiscard]] result<watching> watch(const http_request& request, change_callback on_change,
                                          std::function<void(std::string line)> on_line,
-                                         std::function<void(error why)> on_end);
+                                         const std::function<void(error why)>& on_end);
 
     // The memory of bodies that are being read, of answers, and of what watchers have not taken. The server
     // keeps this count.

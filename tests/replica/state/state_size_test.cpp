@@ -77,7 +77,7 @@ struct growing {
     void set(std::vector<std::string> path, value content) {
         apply(std::move(path), type_kind::lww_register, action::write, std::move(content));
     }
-    void insert(std::string key, type_kind kind, value content, bool behind = false) {
+    void insert(std::string key, type_kind kind, const value& content, bool behind = false) {
         item_run run;
         run.kind = kind == type_kind::list ? item_kind::element : item_kind::text;
         std::array<value, 1> element = {content};
