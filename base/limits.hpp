@@ -50,7 +50,17 @@ inline constexpr std::size_t held_back_runs_max = 100'000;
 // stay, up to log_tail_bytes_kept.
 inline constexpr std::size_t log_tail_bytes_max = 32U << 20U;
 inline constexpr std::size_t log_tail_bytes_kept = 4U << 20U;
-inline constexpr std::uint32_t handshake_ms_max = 5'000; // to open a link and a session
+// While a link and its session open, each answer of the peer may take handshake_ms_max. All layers of the
+// link together (proxy, TLS, WebSocket) may take whole_handshake_ms_max.
+inline constexpr std::uint32_t handshake_ms_max = 5'000;
+inline constexpr std::uint32_t whole_handshake_ms_max = 20'000;
+// The program of an exec: link may take so long until its Hello, because it logs in first.
+inline constexpr std::uint32_t program_start_ms_max = 60'000;
+// The longest pause between two dials after a refused login, and after a program that ended at once.
+inline constexpr std::uint32_t login_pause_ms_max = 900'000;
+inline constexpr std::uint32_t program_pause_ms_max = 60'000;
+// After idle links were cut, the time between keep-alives shrinks, but not below this.
+inline constexpr std::uint32_t shortened_keep_alive_ms_min = 5'000;
 // A listener with TLS or WebSockets closes a connection that sends nothing for this long.
 inline constexpr std::uint32_t first_byte_ms_max = 3'000;
 inline constexpr std::size_t listener_handshakes_max =

@@ -144,4 +144,10 @@ std::string time_text(std::uint64_t unix_ms) {
     return date_text(static_cast<std::int64_t>(unix_ms / 1'000)) + "Z";
 }
 
+std::string exact_time_text(std::int64_t unix_ms) {
+    std::int64_t ms = (unix_ms % 1'000 + 1'000) % 1'000;
+    std::string fraction = ms == 0 ? "" : "." + std::to_string(1'000 + ms).substr(1);
+    return date_text((unix_ms - ms) / 1'000) + fraction + "Z";
+}
+
 } // namespace weft

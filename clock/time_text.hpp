@@ -16,5 +16,7 @@ namespace weft {
 
 // "2026-11-22T22:40:11Z"
 [[nodiscard]] std::string time_text(std::uint64_t unix_ms);
+// The same with the milliseconds, unless they are 0: "2026-11-22T22:40:11.250Z". Also before 1970.
+[[nodiscard]] std::string exact_time_text(std::int64_t unix_ms);
 
 } // namespace weft

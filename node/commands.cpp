@@ -3,6 +3,7 @@
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
+#include "clock/time_text.hpp"
 #include "json/values.hpp"
 #include "node/client.hpp"
 #include "node/terminal.hpp"
@@ -109,6 +110,14 @@ json::array members_from_args(const std::vector<std::string>& texts, bool as_str
 std::string plain(const json::value& content) {
     bool text = content.is_string() && !verbatim_text(content);
     return text ? std::string(content.as_string()) : to_text(content);
+}
+
+std::string readable(const json::value& content) {
+    constexpr std::int64_t year_10000_ms = 253'402'300'800'000;
+    std::string out = plain(content);
+    auto held = out.starts_with(R"({"time":)") ? value_of(content) : result<value>();
+    std::int64_t ms = held ? held->as_time_ms().value_or(INT64_MAX) : INT64_MAX;
+    return ms < -year_10000_ms / 5 || ms >= year_10000_ms ? out : exact_time_text(ms);
 }
 
 std::string plain_or_dash(const json::value& content) {

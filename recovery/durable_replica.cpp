@@ -1,5 +1,6 @@
 #include "base/check.hpp"
 #include "base/descriptors.hpp"
+#include "base/first_directory.hpp"
 #include "base/offer_line.hpp"
 #include "base/one_line.hpp"
 #include "base/path_text.hpp"
@@ -73,6 +74,19 @@ private:
     std::uint64_t last_overhead_ = 0;  // memory beside the state
     std::uint64_t usual_overhead_ = 0; // the same after some was given back
 };
+
+// These files are read again, and these stores opened, long after the start.
+void resolve_paths(replica_options& options) {
+    const first_directory home;
+    tls_files& tls = options.tls;
+    for (std::string* path :
+         {&tls.secret, &tls.cert, &tls.key, &tls.ca, &options.archive.url, &options.backups.url})
+        *path = home.resolve(*path);
+    for (store_options* store : {&options.archive.store, &options.backups.store}) {
+        for (std::string* path : {&store->key_file, &store->credentials_file, &store->ca_file})
+            *path = home.resolve(*path);
+    }
+}
 
 // Fills the registry, and takes what is for it out of the options.
 result<void> add_transports(transport_registry& all, const transport_context& with,
@@ -247,6 +261,7 @@ replica& durable_replica::get() const {
 result<durable_replica> open_replica(std::string directory, replica_options options,
                                      std::function<void(const log_event&)> on_event) {
     if (options.name.empty()) options.name = member_name_in(directory);
+    resolve_paths(options);
     std::unique_ptr<durable_replica::parts, durable_replica::end> made;
     try {
         made.reset(new durable_replica::parts);

@@ -49,10 +49,13 @@ public:
                             ? number_in_file(files + (is_version_1 ? "usage_in_bytes" : "current"))
                             : std::nullopt;
             if (limit && used && *limit < INT64_MAX / 2) {
-                for (std::string cached : {"active_file", "inactive_file", "slab_reclaimable"})
-                    *used -=
-                        number_in_file(files + "stat", is_version_1 ? "total_" + cached : cached)
-                            .value_or(0);
+                std::string all = is_version_1 ? "total_" : "";
+                for (const char* cached : {"active_file", "inactive_file"})
+                    *used -= number_in_file(files + "stat", all + cached).value_or(0);
+                // Version 1 does not tell cached names from the kernel's other memory, which is small.
+                *used -= (is_version_1 ? number_in_file(files + "kmem.usage_in_bytes")
+                                       : number_in_file(files + "stat", "slab_reclaimable"))
+                             .value_or(0);
                 bound(*limit, *used);
             }
             if (path.find('/') == std::string::npos) return;

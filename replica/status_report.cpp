@@ -21,13 +21,27 @@ bool is_refused(const peer_entry& p) {
 
 // What a member without a link is taken to have. Other members vouch for it only about this replica's own
 // changes. It gets all other changes from the members that wrote them.
-version_vector confirmed_unlinked(const peer_entry& p, const version_vector& here, replica_id own) {
+version_vector confirmed_unlinked(const peer_entry& p, const last_contact* before,
+                                  const version_vector& here, replica_id own) {
     version_vector out = p.has;
+    if (before != nullptr) out.join(before->has);
     if (p.lag.vouched <= p.heard) return out;
     for (const auto& one : here.entries()) {
         if (one.replica != own) out.advance(one.replica, one.counter);
     }
     return out;
+}
+
+// Of a peer that has not linked since the start. It gets some time to dial before it counts as away.
+void add_last_contact(peer_status& peer, const peer_entry& p, const last_contact& before,
+                      instant now) {
+    constexpr std::int64_t returns_ms = 2 * std::int64_t{limits::backoff_ms_max};
+    if (p.lag.vouched == instant{}) peer.lag_ms = std::max(peer.lag_ms, now.ms_since(before.heard));
+    peer.stopped = before.stopped && !p.blocked && !p.paused && !is_refused(p);
+    if (!before.stopped && now.ms_since(p.plan.should_link_since) < returns_ms) return;
+    peer.state = peer_state::failed;
+    if (peer.error.empty())
+        peer.error = to_string({errc::unreachable, "it has not linked since this member started"});
 }
 
 peer_status status_of(const peer_entry& p, const history_parts& data, const link_parts& links,
@@ -45,9 +59,10 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     peer.digest_compared_ms = p.digest.compared.ns < 0 ? -1 : now.ms_since(p.digest.compared);
     peer.digest_mismatch = p.digest.mismatch;
     peer.digest_mismatch_keys = p.digest.mismatch_keys;
+    const last_contact* before = links.peers.recalled(p);
     missing_part lacks = data.history.lacked_by(
         p.session ? links.sessions.at(*p.session).their_applied
-                  : confirmed_unlinked(p, data.history.applied(), data.ids.id()));
+                  : confirmed_unlinked(p, before, data.history.applied(), data.ids.id()));
     peer.lag_ms = links.lags.lag_ms(p, now);
     peer.lag_ops = lacks.operations;
     peer.lag_changes = lacks.changes;
@@ -79,6 +94,7 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         peer.state = p.was_tried() ? peer_state::failed : peer_state::initializing;
         if (p.last_error) peer.error = to_string(*p.last_error);
         peer.stopped = p.stopped && !p.blocked && !p.paused;
+        if (before != nullptr) add_last_contact(peer, p, *before, now);
     }
     if (p.blocked) {
         peer.state = peer_state::blocked;
@@ -261,6 +277,8 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
             } else if (p.plan.should_link) {
                 m.state = member_state::away;
                 if (p.ever_open) m.heard_ms = now.ms_since(p.heard);
+                if (const last_contact* before = links.peers.recalled(p))
+                    m.heard_ms = now.ms_since(before->heard);
             }
         }
         out.members.push_back(std::move(m));

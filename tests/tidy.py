@@ -46,7 +46,7 @@ LAYERS = {
     "recovery/archive/restore.cpp": ["recovery", "transport"],
     # It connects to a service of its own.
     "recovery/stores/s3_connection.cpp": ["recovery", "transport/name_lookup.hpp", "transport/sockets.hpp",
-                                   "transport/stream_url.hpp"],
+                                   "transport/stream_url.hpp", "transport/tls_authorities.hpp"],
 }
 EVERYTHING = [*LAYERS, "include/weft", "tests", "bench", "examples"]
 for folder in ("include/weft", "tests", "bench", "examples"):

@@ -63,6 +63,8 @@ result<void> link_ends(members_view partial, members_view full, const plan_shape
 
     for (const member* end : partial) {
         std::vector<const member*> servers = common[group_of(*end)];
+        if (end->metered && (by_region ? shape.inside : shape.kind) == plan_kind::mesh)
+            servers.clear();
         std::erase_if(servers, [&](const member* m) { return !can_link(*end, *m); });
         add_servers(*end, full, shape, servers);
         if (servers.empty()) {

@@ -20,10 +20,16 @@ struct member {
     // It holds only some areas. A plan links it with full members, and lets no traffic of others depend on
     // it.
     bool partial = false;
-    bool metered = false; // its bytes have a price, so a plan prefers others as relays
+    // Its bytes have a price. A plan prefers others as relays, and gives it as few links as it can.
+    bool metered = false;
 
     bool operator==(const member&) const = default;
 };
+
+// Whether a metered member can depend on this one for its only link.
+[[nodiscard]] inline bool can_serve_metered(const member& one) {
+    return !one.partial && !one.metered && !one.url.empty();
+}
 
 // Whether there are full and partial members. If all are partial, a plan treats them as full ones.
 [[nodiscard]] inline bool has_both_kinds(const std::vector<member>& all) {

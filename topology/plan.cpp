@@ -36,16 +36,21 @@ void link_voters(members_view members, std::vector<planned_link>& links) {
     }
 }
 
-// Full members are inside and partial ones at the ends. Listed links stay as they are listed.
+// Full members are inside and partial ones at the ends. Listed links stay as they are listed. In a mesh,
+// metered members are at the ends too, or each of their changes would pass their line once for every member.
 links_made links_of_all(members_view members, const plan_shape& shape) {
-    std::vector<const member*> full;
-    std::vector<const member*> partial;
-    for (const member* m : members) (m->partial ? partial : full).push_back(m);
-    if (full.empty() || partial.empty() || shape.kind == plan_kind::links)
+    bool spares_metered =
+        shape.kind == plan_kind::mesh &&
+        std::ranges::any_of(members, [](const member* m) { return can_serve_metered(*m); });
+    std::vector<const member*> inside;
+    std::vector<const member*> ends;
+    for (const member* m : members)
+        (m->partial || (spares_metered && m->metered) ? ends : inside).push_back(m);
+    if (inside.empty() || ends.empty() || shape.kind == plan_kind::links)
         return links_for(members, shape);
-    auto links = links_for(full, shape);
+    auto links = links_for(inside, shape);
     if (!links) return links;
-    if (auto done = link_ends(partial, full, shape, *links); !done) return fail(done.error());
+    if (auto done = link_ends(ends, inside, shape, *links); !done) return fail(done.error());
     return links;
 }
 

@@ -38,7 +38,7 @@ using links_made = result<std::vector<planned_link>>;
 
 // Links each partial member with full members, whose own links are planned without the partial ones.
 //
-//   mesh      with all full members
+//   mesh      with all full members; a metered member, partial or not, with `redundancy` of them
 //   star      with the hubs
 //   tree      with `redundancy` of the cheapest full members
 //   regions   as the plan inside says, in its own region. If that region has too few full members that are

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] virtual std::string explain(const error_code& failure) const {
         return failure.message();
     }
+    // Why the other side has closed the stream, if the stream knows more than that it has.
+    [[nodiscard]] virtual std::optional<error> why_ended() const { return {}; }
     // The names in the certificate of the other side; nothing if members do not know each other by
     // certificates.
     [[nodiscard]] virtual std::optional<std::vector<std::string>> certified() const { return {}; }

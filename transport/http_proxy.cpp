@@ -8,6 +8,22 @@
 
 namespace weft {
 namespace net = boost::asio;
+namespace {
+
+// A proxy should answer a wrong password with 407. tinyproxy answers 401.
+error refusal_of_proxy(const std::string& status, bool has_credentials) {
+    std::string what = "the proxy answers CONNECT with status " + status;
+    if (status != "407" && status != "401")
+        return {errc::unreachable, what + ": it must allow that host and port, and reach them"};
+    if (!has_credentials)
+        return {errc::unauthenticated,
+                what + ": give it a user and a password, as http://USER:PASSWORD@HOST:PORT"};
+    return {errc::unauthenticated,
+            what + ": it refuses the user and password that were given. Correct them; weft "
+                   "sends them by Basic authentication only"};
+}
+
+} // namespace
 
 result<http_proxy> http_proxy::parse(std::string_view url) {
     auto parts = boost::urls::parse_uri(url);
@@ -45,25 +61,24 @@ net::awaitable<result<std::unique_ptr<byte_stream>>> begin_tunnel(std::unique_pt
         if (failure) co_return fail(errc::unreachable, "the proxy: " + failure.message());
         text.erase(0, size);
     }
-    // Byte by byte, because what follows the header is the peer's.
-    while (!text.ends_with("\n\r\n") && !text.ends_with("\n\n")) {
-        char next = 0;
-        byte_stream::error_code failure;
-        if (raw->read(net::buffer(&next, 1), failure) == 1) text += next;
-        if (would_block(failure)) std::tie(failure) = co_await raw->readable();
-        if (failure || text.size() > answer_bytes_max)
-            co_return fail(errc::unreachable,
-                           "the proxy did not answer CONNECT as an HTTP proxy does");
+    // Any number of interim answers (1xx) may come before the real one: RFC 9110, 15.2.
+    std::string status = "1";
+    for (std::size_t left = answer_bytes_max; status.starts_with('1');) {
+        text.clear();
+        // Byte by byte, because what follows the header is the peer's.
+        while (!text.ends_with("\n\r\n") && !text.ends_with("\n\n")) {
+            char next = 0;
+            byte_stream::error_code failure;
+            if (raw->read(net::buffer(&next, 1), failure) == 1) text += next;
+            if (would_block(failure)) std::tie(failure) = co_await raw->readable();
+            if (failure || text.size() > left)
+                co_return fail(errc::unreachable,
+                               "the proxy did not answer CONNECT as an HTTP proxy does");
+        }
+        left -= text.size();
+        status = text.starts_with("HTTP/1.") && text.size() > 12 ? text.substr(9, 3) : "?";
     }
-    std::string status = text.starts_with("HTTP/1.") && text.size() > 12 ? text.substr(9, 3) : "?";
-    if (!status.starts_with('2')) {
-        co_return fail(
-            errc::unreachable,
-            "the proxy answers CONNECT with status " + status +
-                (status == "407"
-                     ? ": give it a user and a password, as http://USER:PASSWORD@HOST:PORT"
-                     : ": it must allow that host and port, and reach them"));
-    }
+    if (!status.starts_with('2')) co_return fail(refusal_of_proxy(status, !credentials.empty()));
     if (!inside) co_return std::move(raw);
     co_return co_await inside(std::move(raw), std::move(dialed));
 }

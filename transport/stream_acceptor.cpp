@@ -2,6 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "base/limits.hpp"
+#include "transport/handshake_watch.hpp"
 #include "transport/registry.hpp"
 #include "transport/stream_url.hpp"
 
@@ -35,14 +36,14 @@ std::string peer_of(const stream::socket& socket, std::string_view scheme) {
     return url_of(scheme, from.to_string(), remote.port());
 }
 
-// Shuts a connection down after some time, in one direction or both, unless this object is destroyed before.
+// Ends the reading of a connection after some time, unless this object is destroyed before.
 class deadline {
 public:
-    deadline(stream::socket& of, milliseconds most, stream::socket::shutdown_type what)
-        : timer_(of.get_executor(), most) {
-        timer_.async_wait([=, socket = &of, weak = std::weak_ptr(alive_)](error_code cancelled) {
+    deadline(stream::socket& of, milliseconds most) : timer_(of.get_executor(), most) {
+        timer_.async_wait([socket = &of, weak = std::weak_ptr(alive_)](error_code cancelled) {
             error_code ignored;
-            if (!cancelled && !weak.expired()) socket->shutdown(what, ignored);
+            if (!cancelled && !weak.expired())
+                socket->shutdown(stream::socket::shutdown_receive, ignored);
         });
     }
 
@@ -167,8 +168,7 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
                                             std::shared_ptr<void> slot) {
     std::string from = "from " + std::string(url_rest(peer)) + ": ";
     {
-        deadline patience(raw->socket(), milliseconds(limits::first_byte_ms_max),
-                          stream::socket::shutdown_receive);
+        deadline patience(raw->socket(), milliseconds(limits::first_byte_ms_max));
         co_await raw->readable();
     }
     if (!next_byte(raw->socket().native_handle())) {
@@ -191,9 +191,14 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
     result<std::unique_ptr<byte_stream>> made;
     {
         counted one(shared_->greeting);
-        deadline patience(raw->socket(), milliseconds(limits::handshake_ms_max),
-                          stream::socket::shutdown_both);
-        made = co_await upgrade_(std::move(raw), std::string());
+        auto end = [](stream::socket& slow, const std::string& /*why*/) {
+            error_code ignored;
+            slow.shutdown(stream::socket::shutdown_both, ignored);
+        };
+        handshake_watch watch(std::move(raw->socket()), milliseconds(limits::handshake_ms_max),
+                              end);
+        std::unique_ptr<byte_stream> watched = watch.stream();
+        made = co_await upgrade_(std::move(watched), std::string());
     }
     if (made) {
         give(std::move(*made), std::move(peer), std::move(slot));

@@ -164,6 +164,10 @@ private:
             if (would_block(failure)) continue;
             if (failure) {
                 std::string stranger = frames_read_ == 0 ? other_protocol(first_) : std::string();
+                if (auto why = stream_->why_ended(); why && stranger.empty()) {
+                    lose(why->code, why->detail);
+                    co_return;
+                }
                 lose(errc::link_lost, !stranger.empty()            ? stranger
                                       : write_failure_             ? write_failure_->message()
                                       : failure == net::error::eof ? "closed by the peer"

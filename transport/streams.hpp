@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -26,6 +27,9 @@ public:
 
     // Is released on the loop when the stream has ended, such as the threads that serve it.
     std::shared_ptr<void> keeps;
+    // If set, is asked on the loop why the other end has closed the stream. After the code `unauthenticated`,
+    // the pauses between dials grow to minutes.
+    std::function<std::optional<error>()> why_ended;
 
 private:
     friend class descriptor_stream;

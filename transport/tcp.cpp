@@ -1,10 +1,13 @@
 #include "transport/tcp.hpp"
 
 #include "base/descriptors.hpp"
+#include "base/first_directory.hpp"
 #include "base/limits.hpp"
+#include "transport/handshake_watch.hpp"
 #include "transport/http_proxy.hpp"
 #include "transport/name_lookup.hpp"
 #include "transport/own_listener.hpp"
+#include "transport/registry.hpp"
 #include "transport/sockets.hpp"
 #include "transport/stream_acceptor.hpp"
 #include "transport/stream_link.hpp"
@@ -171,7 +174,8 @@ public:
     // NOLINTNEXTLINE(bugprone-exception-escape): of lack of memory only, and then it should end
     ~unix_listener() override {
         std::error_code ignored;
-        std::filesystem::remove(path_, ignored); // before closing: a successor's file stays
+        // Before closing, so that a successor's file stays.
+        std::filesystem::remove(home_.resolve(path_), ignored);
         accepting_->close();
     }
     std::string url() const override { return "unix:" + path_; }
@@ -179,6 +183,7 @@ public:
 private:
     std::shared_ptr<stream_acceptor> accepting_;
     std::string path_;
+    first_directory home_;
 };
 
 // ---- Dialing ---------------------------------------------------------------------------------
@@ -268,20 +273,13 @@ private:
             if (over()) co_return;
             if (!failure && !is_connected_to_itself()) {
                 address_deadline_.cancel();
-                auto raw = std::make_unique<plain_stream>(std::move(socket_));
-                result<std::unique_ptr<byte_stream>> made;
-                if (upgrade_) {
-                    greeting_ = &raw->socket();
-                    made = co_await upgrade_(std::move(raw), url_);
-                    greeting_ = nullptr;
-                } else {
-                    made = std::move(raw);
-                }
+                deadline_.cancel();
+                auto made = co_await upgrade();
                 if (over()) co_return;
                 if (made) {
                     finish(make_stream_link(std::move(*made), url_, std::move(shared), nullptr));
                 } else {
-                    finish(fail(errc::unreachable, url_ + ": " + made.error().detail));
+                    finish(fail(made.error().code, url_ + ": " + made.error().detail));
                 }
                 co_return;
             }
@@ -294,6 +292,23 @@ private:
             socket_.close(ignored);
         }
         unreachable(why);
+    }
+
+    // Builds the layers of the scheme on the connected socket.
+    net::awaitable<result<std::unique_ptr<byte_stream>>> upgrade() {
+        if (!upgrade_) co_return std::make_unique<plain_stream>(std::move(socket_));
+        auto give_up = [this](stream::socket& /*slow*/, const std::string& why) {
+            finish(fail(errc::unreachable,
+                        url_ + ": " + why + "; the peer, a proxy or the network is too slow"));
+        };
+        handshake_watch watch(std::move(socket_), milliseconds(timeout_ms_), give_up);
+        std::unique_ptr<byte_stream> raw = watch.stream();
+        greeting_ = &raw->socket();
+        auto made = co_await upgrade_(std::move(raw), url_);
+        greeting_ = nullptr;
+        if (!made && made.error().code != errc::unauthenticated)
+            made.error().code = errc::unreachable;
+        co_return made;
     }
 
     // TCP connects a socket to itself if the kernel picks the dialed port of this machine for it.
@@ -321,7 +336,7 @@ private:
     stream::socket socket_;
     stream::socket* greeting_ = nullptr; // the connected socket, while it is upgraded
     bool has_addresses_ = false;         // its addresses are known
-    net::steady_timer deadline_;         // for all
+    net::steady_timer deadline_;         // until a connection is made
     net::steady_timer address_deadline_; // for one address
 };
 
@@ -460,7 +475,7 @@ public:
 
     void dial(std::string_view url, std::uint32_t timeout_ms, dial_handler done) override {
         auto one = begin(url, timeout_ms, std::move(done));
-        auto path = parse_unix(url);
+        auto path = parse_unix("unix:" + home_.resolve_if_left(std::string(url_rest(url))));
         if (!path) return one->refuse(path.error());
         stream::endpoint there = net::local::stream_protocol::endpoint(*path);
         one->start({there}, shared_);
@@ -477,6 +492,8 @@ private:
         if (!failure) probe.connect(where, failure);
         return failure == net::error::connection_refused;
     }
+
+    first_directory home_;
 };
 
 } // namespace

@@ -5,6 +5,7 @@
 #include "base/file_owner.hpp"
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
+#include "transport/tls_authorities.hpp"
 
 #include <array>
 #include <cctype>
@@ -498,7 +499,7 @@ result<tls_keys::context> client_context(const std::string& ca) {
     tls_keys::context made = new_context();
     SSL_CTX_set_verify(made.get(), SSL_VERIFY_PEER, verify_certificate);
     if (ca.empty()) {
-        SSL_CTX_set_default_verify_paths(made.get());
+        trust_system_authorities(made.get());
     } else if (auto done = use_authorities(made.get(), ca); !done) {
         return fail(done.error());
     }

@@ -136,7 +136,8 @@ int resolve(client& node, const conflicts_command& args) {
 
 std::string sibling_line(const json::object& one) {
     std::string what = "removed";
-    if (const json::value* content = one.if_contains("value")) what = to_text(*content);
+    if (const json::value* content = one.if_contains("value"))
+        what = readable(*content) == plain(*content) ? to_text(*content) : readable(*content);
     std::string by = plain_or_dash(one.at("member"));
     if (!one.at("region").is_null()) by += " (" + plain_or_dash(one.at("region")) + ")";
     return what + "  " + by + "  " + plain_or_dash(one.at("hlc")) + "  " +

@@ -18,6 +18,7 @@ namespace {
 std::optional<json::object> nested_map(const json::value& content) {
     auto text = verbatim_text(content);
     if (!text || !text->starts_with('{') || *text == "{}") return std::nullopt;
+    if (auto held = value_of(content); held && held->as_time_ms()) return std::nullopt;
     auto fields = parse_json(*text, verbatim::parts);
     if (!fields || to_text(*fields) != *text) return std::nullopt;
     return fields->as_object();
@@ -39,7 +40,7 @@ void print_fields(const json::object& fields, std::size_t indent) {
             print_line(name);
             print_fields(*nested, indent + 2);
         } else {
-            print_line(padded(name, indent + width) + "  " + plain(field.value()));
+            print_line(padded(name, indent + width) + "  " + readable(field.value()));
         }
     }
 }
@@ -88,12 +89,12 @@ int run(const get_command& args) {
     } else if (const json::object* map = parts->if_object()) {
         print_fields(*map, 0);
     } else if (const json::array* items = parts->if_array()) {
-        for (const json::value& item : *items) print_content(plain(item));
+        for (const json::value& item : *items) print_content(readable(item));
     } else if (auto data = bytes_in(content); data && ::isatty(STDOUT_FILENO) != 1) {
         if (std::fwrite(data->data(), 1, data->size(), stdout) != data->size())
             throw output_lost(errno);
     } else {
-        print_content(plain(content));
+        print_content(readable(content));
     }
     return done;
 }

@@ -23,7 +23,7 @@ int print_values(client& node, const keys_command& args) {
             } else if (args.json) {
                 print_content(to_text(each));
             } else {
-                table.push_back({plain(one.at("key")), plain(one.at("value"))});
+                table.push_back({plain(one.at("key")), readable(one.at("value"))});
             }
         }
         if (!table.empty()) print_table(table);

@@ -20,7 +20,7 @@ int show_presence(client& node, bool as_json) {
     for (const json::value& one : answer->at("members").as_array()) {
         std::string age = one.at("local") == true ? "self" : plain(one.at("age_ms")) + " ms";
         for (const auto& entry : one.at("entries").as_object())
-            table.push_back({plain(one.at("member")), age, entry.key(), plain(entry.value())});
+            table.push_back({plain(one.at("member")), age, entry.key(), readable(entry.value())});
     }
     if (table.size() > 1) {
         print_table(table, 4);

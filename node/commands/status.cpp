@@ -4,6 +4,7 @@
 #include "node/terminal.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <vector>
 
@@ -289,6 +290,8 @@ bool is_unreachable(const json::object& peer) {
     return state_of_peer(peer) == "failed" || state_of_peer(peer) == "blocked";
 }
 
+constexpr std::string_view all_is_well = "all is well";
+
 std::string verdict_of(const json::object& status,
                        const std::vector<std::pair<std::string, std::string>>& lines) {
     auto warnings = static_cast<std::uint64_t>(
@@ -307,10 +310,25 @@ std::string verdict_of(const json::object& status,
     if (warnings > 0) out += ", " + counted(warnings, "warning");
     if (away > 0) out += ", " + counted(away, "peer") + " away or blocked";
     if (behind > 0) out += ", " + counted(behind, "peer") + " far behind";
-    return out.empty() ? "all is well" : "see below: " + out.substr(2);
+    return out.empty() ? std::string(all_is_well) : "see below: " + out.substr(2);
 }
 
-void print_status(const json::object& status) {
+// The status is never "all is well" while a health check says otherwise. Some checks have lines of their own.
+void add_health(const json::object& status, const json::object& checks,
+                std::vector<std::pair<std::string, std::string>>& to) {
+    constexpr std::array<std::string_view, 7> with_own_line{"archive", "areas", "clock", "expiry",
+                                                            "join",    "state", "peer"};
+    bool seems_well = verdict_of(status, to) == all_is_well;
+    for (const auto& [name, found] : checks) {
+        const json::value& one = found.at(0);
+        std::string_view kind(name.data(), std::min(name.find(':'), name.size()));
+        if (one.at("status") != "pass" &&
+            (seems_well || std::ranges::count(with_own_line, kind) == 0))
+            to.emplace_back("WARNING", std::string(name) + ": " + plain(one.at("output")));
+    }
+}
+
+void print_status(const json::object& status, const json::object& checks) {
     const json::value* version = status.if_contains("version");
     std::vector<std::pair<std::string, std::string>> lines{
         {"replica",
@@ -441,6 +459,7 @@ void print_status(const json::object& status) {
                                           " differ though they saw the same changes" +
                                           (keys.empty() ? "" : "; in: " + keys));
     }
+    add_health(status, checks, lines);
     lines.emplace(lines.begin(), "status", verdict_of(status, lines));
     for (const auto& [name, content] : lines) print_line(padded(name, 9) + "  " + content);
 
@@ -475,9 +494,14 @@ int run(const status_command& args) {
     if (!answer) return complain(answer.error());
     if (args.json) {
         print_content(to_text(*answer));
-    } else {
-        print_status(answer->as_object());
+        return done;
     }
+    json::object checks; // they are of the whole member, and the oldest nodes have none
+    if (args.area.empty()) {
+        if (auto health = ask_at_once(args.dir, "health"))
+            checks = health->at("checks").as_object();
+    }
+    print_status(answer->as_object(), checks);
     return done;
 }
 

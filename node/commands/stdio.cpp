@@ -38,7 +38,8 @@ void copy_stream(int from, int to) {
 
 int link_directory(const stdio_command& args) {
     replica_options options{.name = member_name_in(args.dir),
-                            .cluster = cluster_name_or_default(args.cluster, args.dir)};
+                            .cluster = cluster_name_or_default(args.cluster, args.dir),
+                            .stands_in = true};
     if (options.name.empty()) options.name = default_member_name(args.dir);
     std::signal(SIGHUP, SIG_IGN); // the end of the input closes the replica cleanly
     std::promise<void> ended;

@@ -13,9 +13,10 @@ error not_here(const std::string& what) {
     return {errc::not_found, "this replica's own log does not reach back to " + what};
 }
 
-// The newest one up to that time. Marks are found by their places in the log, and get later with them.
+// The newest mark that is not `too_new`, and whose clock is not doubted. Marks are found by their places in
+// the log, and get later with them.
 result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
-                                             std::uint64_t wall_ms) {
+                                             const std::function<bool(const time_mark&)>& too_new) {
     std::optional<time_mark> best;
     log_index low{};
     log_index high = next(end);
@@ -24,7 +25,7 @@ result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
             log_index{(static_cast<std::uint64_t>(low) + static_cast<std::uint64_t>(high)) / 2};
         auto some = marks.read(middle, 1);
         if (!some) return fail(some.error());
-        if (some->empty() || some->front().wall_ms > wall_ms) {
+        if (some->empty() || too_new(some->front())) {
             high = middle;
             continue;
         }
@@ -32,6 +33,11 @@ result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
         if (!some->front().clock_doubted) best = std::move(some->front());
     }
     return best;
+}
+
+result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
+                                             std::uint64_t wall_ms) {
+    return newest_mark(marks, end, [&](const time_mark& one) { return one.wall_ms > wall_ms; });
 }
 
 // Whether some mark up to that time was made after the clock had been set back.
@@ -69,12 +75,23 @@ void local_moment::find(callback done) {
 }
 
 // A member may write in an area before the area's state has come. Its marks and its log of that time lack
-// what others had, and a revert to them would delete that.
+// what others had, and a revert to them would delete that. A time before a later state or difference is
+// refused too, because that does not say which of its changes are older. The moment before a change is simply
+// what was here then.
 void local_moment::refuse_before_state(engine_port& engine) {
     if (parse_vector(wanted_.at)) return;
-    done_ = [done = std::move(done_), area = engine.area(),
-             came = engine.position().floor](result<moment> found) {
+    version_vector of_others;
+    for (const auto& [id, writer] : engine.origins()) {
+        if (writer.name != engine.options().name) of_others.advance(id, 1);
+    }
+    done_ = [done = std::move(done_), area = engine.area(), came = engine.position().floor,
+             of_others, is_partial = engine.options().is_partial()](result<moment> found) {
         if (!found || found->upto.covers(came)) return done(std::move(found));
+        // A partial member gets no change of another member before the first state.
+        bool had_area = !is_partial || std::ranges::any_of(found->upto.entries(), [&](auto e) {
+            return of_others.at(e.replica) > 0;
+        });
+        if (found->change && had_area) return done(std::move(found));
         done(fail(errc::not_found, "this member got area '" + area +
                                        "' only after that moment, or has since taken a state or a "
                                        "difference in place of its changes"));
@@ -122,27 +139,47 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         false);
 }
 
+// What came as a state is in no run of the log. It belongs to the moment if a change before the moment builds
+// on it, or if a mark before the moment has it.
 void local_moment::find_change(engine_port& engine, dot operation) {
     at_ = engine.log().first();
     found_.upto = engine.log().floor();
+    bool took_state = !found_.upto.covers(engine.position().floor);
     scan(
-        [this, operation](const run_header& header, const shared_bytes& run) -> result<bool> {
+        [this, operation, took_state](const run_header& header,
+                                      const shared_bytes& run) -> result<bool> {
             bool holds_it = header.origin == operation.replica &&
                             header.first <= operation.counter && operation.counter < header.end;
-            if (!holds_it) {
+            if (!holds_it && !took_state) {
                 found_.upto.advance(header.origin, header.end - 1);
                 return false;
             }
             auto decoded = decode_run(header, run.view);
             if (!decoded) return fail(decoded.error());
             for (const change_view& change : (*decoded)->changes) {
-                if (operation.counter < change.end) break;
+                for (const auto& e : change.dependencies) found_.upto.advance(e.replica, e.counter);
+                if (holds_it && operation.counter < change.end) break;
                 found_.upto.advance(header.origin, change.end - 1);
             }
+            if (!holds_it) return false;
+            if (auto added = took_state ? add_mark_before(operation) : result<void>(); !added)
+                return fail(added.error());
             found_.change = weft::find_change(**decoded, operation, found_.upto);
             return true;
         },
         true);
+}
+
+result<void> local_moment::add_mark_before(dot operation) {
+    auto engine = engine_.lock();
+    auto mark = newest_mark(engine->marks(), at_, [&](const time_mark& one) {
+        return one.at > at_ || one.vector().covers(operation);
+    });
+    if (!mark) return fail(mark.error());
+    if (*mark) found_.upto.join((*mark)->vector());
+    // The run is in the log, but its change had come with the state before.
+    if (found_.upto.covers(operation)) return fail(not_here("the change " + wanted_.before));
+    return {};
 }
 
 void local_moment::scan(std::function<result<bool>(const run_header&, const shared_bytes&)> take,

@@ -29,6 +29,7 @@ private:
               bool must_end);
     void refuse_before_state(engine_port& engine);
     void find_time(engine_port& engine, std::uint64_t wall_ms);
+    [[nodiscard]] result<void> add_mark_before(dot operation);
     void find_change(engine_port& engine, dot operation);
 
     std::weak_ptr<engine_port> engine_;

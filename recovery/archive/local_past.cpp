@@ -11,6 +11,11 @@ error too_old(const std::string& what) {
     return {errc::not_found, "this replica's own log and snapshots do not reach back to " + what};
 }
 
+error came_as_state() {
+    return {errc::not_found, "some changes of that moment came here in a state or a difference, "
+                             "and the snapshot that held them is gone"};
+}
+
 } // namespace
 
 void local_past::build(callback done) {
@@ -24,8 +29,8 @@ void local_past::build(callback done) {
     read_state();
 }
 
-// Starts from the newest snapshot before the moment. Without one, the log must hold the cluster's whole
-// history.
+// Starts from the newest snapshot before the moment. Without one, the log must hold the whole history up to
+// the moment.
 result<void> local_past::choose_start(engine_port& engine) {
     const auto& kept = engine.snapshots().kept();
     for (auto one = kept.rbegin(); one != kept.rend(); ++one) {
@@ -45,7 +50,7 @@ result<void> local_past::choose_start(engine_port& engine) {
         return {};
     }
     next_ = engine.log().first();
-    bool whole = next_ == log_index{} && engine.position().floor.empty();
+    bool whole = next_ == log_index{} && (is_exact_ || engine.position().floor.empty());
     return whole ? result<void>{} : fail(too_old("that moment"));
 }
 
@@ -114,6 +119,7 @@ void local_past::read_log() {
             size += run.view.size();
             next_ = next(next_);
             if (header->first > upto_.at(header->origin)) continue;
+            if (header->first > read_.at(header->origin) + 1) return finish(fail(came_as_state()));
             read_.advance(header->origin, header->end - 1);
             wanted.push_back(std::move(run));
         }

@@ -13,9 +13,11 @@ namespace weft {
 // goes on: the loop reads, a worker builds. Loop thread only.
 class local_past : public std::enable_shared_from_this<local_past> {
 public:
+    // Unless `is_exact`, the vector stands for a time, and may lack older changes that came later in a state.
     local_past(const std::shared_ptr<engine_port>& from, worker& work, version_vector upto,
-               key_filter wanted)
-        : engine_(from), worker_(work), upto_(std::move(upto)), wanted_(std::move(wanted)) {}
+               bool is_exact, key_filter wanted)
+        : engine_(from), worker_(work), upto_(std::move(upto)), is_exact_(is_exact),
+          wanted_(std::move(wanted)) {}
 
     using callback = std::function<void(result<std::shared_ptr<past>>)>;
     // `done` is called once, unless this or the replica goes before. not_found: they do not reach back so
@@ -39,6 +41,7 @@ private:
     std::weak_ptr<engine_port> engine_;
     worker& worker_;
     version_vector upto_;
+    bool is_exact_;
     key_filter wanted_;
     callback done_;
     std::unique_ptr<file> snapshot_;

@@ -4,6 +4,7 @@
 #include "transport/name_lookup.hpp"
 #include "transport/sockets.hpp"
 #include "transport/stream_url.hpp"
+#include "transport/tls_authorities.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -222,7 +223,7 @@ result<std::unique_ptr<s3_connection>> open_s3_connection(s3_endpoint to,
     trusted.set_verify_mode(net::ssl::verify_peer);
     error_code failure;
     if (to.ca_file.empty()) {
-        trusted.set_default_verify_paths(failure);
+        trust_system_authorities(trusted.native_handle());
     } else {
         trusted.load_verify_file(to.ca_file, failure);
     }

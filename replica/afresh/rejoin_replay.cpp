@@ -167,6 +167,7 @@ std::vector<void_change> rejoin_replay::listed(const set_aside& all) {
 // ---- one change
 
 result<void> rejoin_replay::write_again(const attempt& at) {
+    changes_.lift_budgets();
     const old_change& old = at.old;
     for (std::size_t i = 0; i < old.change.operations.size(); ++i) {
         if (std::size_t end = behind_expired(old.change.operations, i); end > i) {

@@ -5,6 +5,7 @@
 #include "replica/runtime/driver.hpp"
 #include "transport/pieces/paced_line.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace weft {
@@ -38,6 +39,26 @@ std::uint64_t bytes_to_send(const core& c, const session& s, bool has_line) {
 }
 
 } // namespace
+
+void add_lags_in_areas(driver& member, std::vector<peer_status>& peers) {
+    auto add = [&](core& c) -> result<void> {
+        for (const peer_entry& p : c.links.peers) {
+            if (!p.session) continue;
+            const version_vector& has = c.links.sessions.at(*p.session).their_applied;
+            if (has.covers(c.applied())) continue;
+            auto sum = std::ranges::find(peers, p.name, &peer_status::name);
+            if (sum == peers.end()) continue;
+            missing_part lacks = c.data.history.lacked_by(has);
+            sum->lag_ms = std::max(sum->lag_ms, c.links.lags.lag_ms(p, member.now()));
+            sum->lag_ops += lacks.operations;
+            sum->lag_changes += lacks.changes;
+            sum->lag_bytes += lacks.bytes;
+        }
+        return {};
+    };
+    if (peers.empty() || !member.ties().all->in_use()) return;
+    for (const auto& area : member.ties().all->open_engines()) (void)area->with_open_core(add);
+}
 
 std::vector<link_progress> progress_of_links(driver& member) {
     struct open_link {

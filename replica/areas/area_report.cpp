@@ -1,4 +1,5 @@
 // What an area_set says of its areas: their status, their totals, and events.
+#include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -118,6 +119,25 @@ area_totals area_set::totals(bool reaches_only_partial) {
     }
     out.disk_bytes = store_->size_bytes();
     return out;
+}
+
+// The core of the common area keeps the history of each peer's lag, and warns of it.
+void area_set::report_lags() {
+    std::map<std::string, std::int64_t> longest_ms;
+    for (const std::string& name : open_) {
+        const held_area::in_memory& open = *find(name)->open;
+        if (!open.last.has_lag || open.closing) continue;
+        open.engine->with_core([&](core& c) {
+            for (const peer_entry& p : c.links.peers) {
+                if (!p.session || !c.links.sessions.at(*p.session).lag.probing) continue;
+                std::int64_t& longest = longest_ms[p.name];
+                longest = std::max(longest, c.links.lags.lag_ms(p, now()));
+            }
+        });
+    }
+    pace_.next_lag_report =
+        longest_ms.empty() ? instant::never() : now().after_ms(limits::heartbeat_ms);
+    member_->with_core([&](core& c) { c.links.lags.follow_areas(std::move(longest_ms)); });
 }
 
 // A later task calls back, because a callback may do anything with areas.

@@ -365,6 +365,10 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         pace_.next_expiry_check = now();
         tick_soon();
     }
+    if (glance.has_lag && pace_.next_lag_report == instant::never()) {
+        pace_.next_lag_report = now().after_ms(limits::heartbeat_ms);
+        tick_soon();
+    }
     if (glance.is_to_be_released && partial_ && !glance.awaits) {
         removed_.insert(area->name);
         tick_soon();
@@ -424,6 +428,7 @@ void area_set::tick() {
         }
     }
     if (member_ != nullptr && now() >= pace_.next_expiry_check) check_expiries();
+    if (member_ != nullptr && now() >= pace_.next_lag_report) report_lags();
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tick(now());
     if (member_ != nullptr) check_awaited_writes();
@@ -447,8 +452,9 @@ void area_set::tick() {
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
 
-    instant due = std::min({pace_.next_idle_check, pace_.next_expiry_check, discovery_.due(now()),
-                            view_.awaits() ? instant::never() : offers_.due()});
+    instant due =
+        std::min({pace_.next_idle_check, pace_.next_expiry_check, pace_.next_lag_report,
+                  discovery_.due(now()), view_.awaits() ? instant::never() : offers_.due()});
     if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty())
         due = std::min(due, now().after_ms(waiters_poll_ms));
     if (due == instant::never()) return pace_.next->cancel();

@@ -35,6 +35,15 @@ struct area_opening {
     const wall_correction* clock_behind = nullptr;
 };
 
+// When an area_set has to tick next, and why.
+struct area_pace {
+    std::unique_ptr<timer> next;
+    bool posted = false;
+    instant next_idle_check = instant::never();
+    instant next_lag_report = instant::never(); // while no peer lags in any area
+    instant next_expiry_check;                  // never while no area has an object that expires
+};
+
 // Owns the areas of a member beside the common one: docs/internals/decisions/0014-an-engine-for-each-area.md.
 //
 //   open      an area in use has a core and a driver of its own. Its files lie in the area_store, and its
@@ -182,6 +191,9 @@ private:
     void send_parts(session_id to, std::uint64_t number);
     [[nodiscard]] bool is_linked(held_area& area);
 
+    // area_report.cpp
+    void report_lags();
+
     // area_expiry.cpp
     void check_expiries();
     void end_expiry_waits(bool only_links);
@@ -238,12 +250,7 @@ private:
         bool full = false;
         bool published = false; // what the open areas know
     } disk_;
-    struct {
-        std::unique_ptr<timer> next;
-        bool posted = false;
-        instant next_idle_check = instant::never();
-        instant next_expiry_check; // never while no area has an object that expires
-    } pace_;
+    area_pace pace_;
 };
 
 } // namespace weft

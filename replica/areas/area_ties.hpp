@@ -35,6 +35,7 @@ struct core_glance {
     std::uint64_t operations = 0; // that are applied
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
+    bool has_lag = false;           // a linked peer has not acknowledged all
     bool expires = false;           // some object has an expiry
     bool is_to_be_released = false; // somebody has removed the area
     bool wants_links = false;       // for presence, messages or a report of expiry

@@ -36,6 +36,7 @@ core_glance glance_at(const core& decisions) {
     }
     for (const auto& e : decisions.applied().entries()) out.operations += e.counter;
     out.caught_up = channels_caught_up(decisions);
+    for (const auto& [id, s] : decisions.links.sessions) out.has_lag = out.has_lag || s.lag.probing;
     out.expires = decisions.data.history.objects().expiries().size() > 0;
     out.stopped = why_stopped(decisions).has_value();
     out.is_to_be_released = is_asked_to_release(decisions.data.history.objects(), decisions.name());

@@ -93,6 +93,7 @@ bool member_registration::enlist() {
 // What the list has to be told of this replica; nothing if it has that.
 std::vector<catalogue_write> member_registration::own_entry() {
     const listed_member* own = membership_.listed().find(options_.name);
+    if (own != nullptr && options_.stands_in) return {};
     member_settings known = own == nullptr ? member_settings{} : own->stated;
     member_settings states{addresses_.own().url(), options_.region};
     // These are stated only where they differ from the default, or were stated before.

@@ -9,7 +9,10 @@
 namespace weft {
 namespace {
 
+// A link that the plan does not have is left after so long. A metered member leaves it sooner, once its
+// planned link is up.
 constexpr std::int64_t needless_link_ms = 10'000;
+constexpr std::int64_t needless_paid_link_ms = 2'000;
 // The side that the plan does not tell to dial dials this much later.
 constexpr std::int64_t late_dial_ms = 500;
 // Many members that start together would dial each other all at once, and answer late. So a member with more
@@ -278,6 +281,10 @@ void neighbours::find_links() {
         }));
     std::size_t many = std::max(unlinked, few) - few;
     std::size_t all = std::max(planned_.linked.size(), few) - few;
+    bool leaves_soon = options_.line == line_kind::metered &&
+                       std::ranges::any_of(peers_, [this](const peer_entry& p) {
+                           return p.session && planned_.linked.contains(p.name);
+                       });
     for (peer_entry& p : peers_) {
         if (p.joins) continue;
         bool was_wanted = p.plan.should_link;
@@ -286,6 +293,7 @@ void neighbours::find_links() {
         p.dialing.dials = p.plan.should_link && (p.plan.dialable || p.given);
         if (p.plan.calls_until != instant{})
             p.dialing.dials = p.plan.dialable && step_.now < p.plan.calls_until;
+        if (options_.stands_in) p.dialing.dials = false;
         if (!p.plan.should_link) p.plan.away = false;
         if (p.plan.should_link && !was_wanted) p.plan.should_link_since = step_.now;
         if (p.dialing.dials && !did_dial) {
@@ -296,6 +304,8 @@ void neighbours::find_links() {
         }
         if (was_wanted && !p.plan.should_link)
             p.plan.leave_at = step_.now.after_ms(needless_link_ms);
+        if (leaves_soon && !p.plan.should_link)
+            p.plan.leave_at = std::min(p.plan.leave_at, step_.now.after_ms(needless_paid_link_ms));
         bool used = !p.listed || p.plan.should_link || p.given || p.paused || p.dialing.connecting;
         if (!used && !p.session) p = {};
     }
@@ -372,7 +382,8 @@ void neighbours::on_peer_command(const peer_command& command) {
 
 void neighbours::on_network_change() {
     for (peer_entry& p : peers_) {
-        p.dialing.failures = p.dialing.refusals = 0;
+        p.dialing.failures = p.dialing.refusals = p.dialing.ended_programs = 0;
+        p.dialing.idle = {}; // the new network may have other proxies
         p.dialing.next_dial = step_.now;
     }
     for (auto& [id, s] : sessions_) {

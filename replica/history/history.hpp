@@ -172,6 +172,8 @@ public:
     }
     // Of own operations, `applied` covers the sealed ones, and `seen` covers all.
     [[nodiscard]] const version_vector& applied() const { return applied_; }
+    // Of the snapshot that the start read.
+    [[nodiscard]] const version_vector& loaded() const { return loaded_; }
     [[nodiscard]] version_vector seen() const;
     // `applied`, with the hash of each origin's newest run.
     [[nodiscard]] std::vector<origin_state> heads() const;

@@ -188,6 +188,7 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     unlisted_.clear();
     checked_level_ = 0;
     last_field_.next_counter = 0;
+    begun_bytes_ = history_.state_bytes();
     allowed_bytes_ = options_.state_bytes_max;
     if (const memory_budget* all = options_.memory.get()) {
         std::uint64_t of_others = all->used_bytes() - counted_bytes_;
@@ -302,14 +303,24 @@ result<void> local_changes::apply(operation&& op) {
     }
     // What is pending counts, too, and is applied only where that decides.
     if (adds_state(op.what) && op.type.kind != type_kind::expiry &&
-        history_.state_bytes() + history_.own().pending_state_bytes() >= allowed_bytes_) {
-        if (auto room = make_room(); !room)
-            return fail(room.error().code, where() + room.error().detail);
-    }
+        history_.state_bytes() + history_.own().pending_state_bytes() >= allowed_bytes_ &&
+        !make_room()) [[unlikely]]
+        return write_without_growth(std::move(op), where());
     if (!state.may_hold_level_4() && !op.in_document && history_.own().pending().moments() == 0)
         [[likely]]
         return write(std::move(op));
     return prepare_and_write(std::move(op));
+}
+
+// What a write adds is known only when it is applied. A refusal fails the change, which is then rolled back.
+result<void> local_changes::write_without_growth(operation&& op, const std::string& where) {
+    std::uint64_t held_bytes = history_.state_bytes();
+    count_memory();
+    if (auto written = prepare_and_write(std::move(op)); !written) return written;
+    history_.apply_pending();
+    if (history_.state_bytes() <= std::max(begun_bytes_, allowed_bytes_)) return {};
+    error why = note_refusal(held_bytes);
+    return fail(why.code, where + why.detail);
 }
 
 bool local_changes::follows_field_write(const operation& op) const {
@@ -355,33 +366,34 @@ bool local_changes::needs_room() {
 }
 
 // weft's own entries are small, and are written also when the state is full.
-result<void> local_changes::make_room() {
+bool local_changes::make_room() {
     constexpr std::size_t freed_max = 1'000; // for one write
-    if (writes_reserved_) return {};
+    if (writes_reserved_) return true;
     if (history_.own().has_pending()) history_.apply_pending();
     for (std::size_t freed = 0; history_.state_bytes() > allowed_bytes_ || allowed_bytes_ == 0;
          ++freed) {
-        if (freed < freed_max && free_one_ && free_one_()) continue;
-        if (allowed_bytes_ < options_.state_bytes_max) {
-            count_memory();
-            memory_budget& all = *options_.memory;
-            all.note_refusal();
-            return fail(errc::over_budget,
-                        "the states of all areas hold " + std::to_string(all.shown_bytes()) +
-                            " bytes, " +
-                            (all.is_of_system()
-                                 ? "and the system has no more memory for this process; remove "
-                                   "something or give it more"
-                                 : "their limit is " + std::to_string(all.shown_limit_bytes()) +
-                                       "; remove something or raise --memory-bytes-max"));
-        }
-        has_refused_ = true;
-        return fail(errc::over_budget, "the state holds " + std::to_string(history_.state_bytes()) +
-                                           " bytes, its limit is " +
-                                           std::to_string(options_.state_bytes_max) +
-                                           "; remove something or raise the limit");
+        if (freed >= freed_max || !free_one_ || !free_one_()) return false;
     }
-    return {};
+    return true;
+}
+
+error local_changes::note_refusal(std::uint64_t held_bytes) {
+    if (allowed_bytes_ >= options_.state_bytes_max) {
+        has_refused_ = true;
+        return {errc::over_budget, "the state holds " + std::to_string(held_bytes) +
+                                       " bytes, its limit is " +
+                                       std::to_string(options_.state_bytes_max) +
+                                       "; remove something or raise the limit"};
+    }
+    memory_budget& all = *options_.memory;
+    all.note_refusal();
+    return {errc::over_budget,
+            "the states of all areas hold " + std::to_string(all.shown_bytes()) + " bytes, " +
+                (all.is_of_system()
+                     ? "and the system has no more memory for this process; remove something or "
+                       "give it more"
+                     : "their limit is " + std::to_string(all.shown_limit_bytes()) +
+                           "; remove something or raise --memory-bytes-max")};
 }
 
 result<void> local_changes::write(operation&& op) {

@@ -43,6 +43,8 @@ public:
     [[nodiscard]] result<void> make(std::uint64_t wall_ms,
                                     const std::function<result<void>()>& write,
                                     open_change::made* made = nullptr, hlc stamp_max = any_stamp);
+    // The open change was acknowledged before. Like a peer's change, it is taken also over the budgets.
+    void lift_budgets() { allowed_bytes_ = UINT64_MAX; }
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
     // In the open change, whether the objects are hidden or not.
@@ -68,7 +70,10 @@ private:
 
     // `op` has passed the checks that need no state.
     [[nodiscard]] result<void> write(operation&& op);
-    [[nodiscard]] result<void> make_room();
+    // False if the state is over its budget, and nothing expired can make room.
+    [[nodiscard]] bool make_room();
+    [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
+    [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
     [[nodiscard]] result<void> prepare_and_write(operation&& op);
     [[nodiscard]] bool follows_field_write(const operation& op) const;
     [[nodiscard]] bool is_in_last_map(const operation& op) const;
@@ -117,6 +122,7 @@ private:
     std::function<bool()> free_one_;
     std::uint64_t counted_bytes_ = 0; // in the member's budget
     std::uint64_t allowed_bytes_ = 0; // for the state, in the open change
+    std::uint64_t begun_bytes_ = 0;   // of the state, when the open change began
     bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;

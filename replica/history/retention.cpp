@@ -27,13 +27,20 @@ bool retention::remove(log_index at) {
     return std::erase_if(snapshots_, [at](const snapshot_info& s) { return s.at == at; }) > 0;
 }
 
+void retention::set_joining(bool joins) {
+    if (std::exchange(joins_, joins) && !joins) cut_wanted_ = true;
+}
+
+bool retention::is_in_use(log_index at, const fetchers& of) const {
+    return std::ranges::any_of(holds_, [at](const auto& e) { return e.second.from == at; }) ||
+           !of(at).empty();
+}
+
 std::vector<log_index> retention::drop_old(const fetchers& of) {
     std::vector<log_index> gone;
     for (std::size_t i = 0; i + kept() < snapshots_.size();) {
         log_index at = snapshots_[i].at;
-        bool is_held = std::any_of(holds_.begin(), holds_.end(),
-                                   [at](const auto& e) { return e.second.from == at; });
-        if (is_held || !of(at).empty()) {
+        if (is_in_use(at, of)) {
             ++i;
             continue;
         }
@@ -67,7 +74,9 @@ void retention::want_verified(step_context& step) {
     step.ask(verify_snapshot{snapshots_[snapshots_.size() - limits::snapshots_kept].at});
 }
 
-std::size_t retention::kept() const { return only_newest_ ? 1 : limits::snapshots_kept; }
+std::size_t retention::kept() const {
+    return only_newest_ ? 1 : limits::snapshots_kept + (joins_ && !full_ ? 1 : 0);
+}
 
 // ---- the log
 

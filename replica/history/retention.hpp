@@ -16,6 +16,7 @@ enum class log_hold : std::uint64_t {};
 // Owns the list of snapshots on the disk and the holds on the log. Decides what stays of both, and for whom.
 //
 //   snapshots   the newest two, one of which may turn out to be damaged; older ones while peers fetch them
+//               and three while a peer's state is joined, because the newest may yet be given up
 //   log         the log after the oldest snapshot stays, and so does held log. Older log stays while some
 //               member has not confirmed it, until the log is too large
 //   full disk   first the log that is kept for members is dropped. Then the older snapshot is dropped, with
@@ -39,6 +40,9 @@ public:
     void add(const snapshot_info& written);
     // False if it is not there.
     bool remove(log_index at);
+    void set_joining(bool joins);
+    // Whether a peer fetches that snapshot, or somebody holds it.
+    [[nodiscard]] bool is_in_use(log_index at, const fetchers& of) const;
     // Takes out the snapshots that nobody needs any more, and gives their log indexes.
     [[nodiscard]] std::vector<log_index> drop_old(const fetchers& of);
     [[nodiscard]] std::vector<held_snapshot> held_snapshots(const fetchers& of) const;
@@ -78,6 +82,7 @@ private:
     std::vector<snapshot_info> snapshots_;
     bool verify_older_ = false; // the one to fall back on
     bool verifying_ = false;
+    bool joins_ = false;
 
     log_index log_first_{0};
     std::map<log_hold, held> holds_;

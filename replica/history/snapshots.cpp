@@ -13,6 +13,7 @@ snapshots::snapshots(const replica_options& options, step_context& step,
 
 void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
     retention_.start(log_first, std::move(there));
+    at_newest_ = history_.loaded();
     restart_interval();
     // The interval counts across starts: a program may never run that long at a time.
     auto oldest = history_.oldest_replayed();
@@ -94,6 +95,7 @@ void snapshots::want_snapshot() {
     // A snapshot that is visible proves that the log was durable up to it.
     if (!taken_) return;
     if (durability_.durable_end() >= taken_->header.at) {
+        at_taken_ = taken_->header.vector();
         // Peers fetch the file as it is, so all members must be able to read its format.
         bool all_read_it =
             !for_old_reader_ && formats_.unable_to_read(level_of(newest_image_format)).empty();
@@ -128,6 +130,11 @@ void snapshots::on_written(const snapshot_written& written,
         return;
     }
     replacing_ = for_old_reader_ = false;
+    const std::vector<snapshot_info>& all = retention_.snapshots();
+    bool was_idle =
+        !all.empty() && all.back().at != written.what.at && !wrote_between(at_newest_, at_taken_);
+    idle_before_ = was_idle ? std::optional(all.back().at) : std::nullopt;
+    at_newest_ = at_taken_;
     retention_.add(written.what);
     logged_at_newest_ = logged_at_taken_;
     restart_interval();
@@ -136,6 +143,12 @@ void snapshots::on_written(const snapshot_written& written,
                      ", " + std::to_string(written.what.size_bytes) + " bytes");
     if (!drop_old(fetchers_of)) step_.store_identity();
     answer_all(current_waiters_, written.what);
+}
+
+bool snapshots::wrote_between(const version_vector& from, const version_vector& to) const {
+    return std::ranges::any_of(to.above(from), [this](const auto& e) {
+        return history_.name_of(e.replica) == options_.name;
+    });
 }
 
 void snapshots::answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome) {
@@ -153,6 +166,7 @@ void snapshots::cancel(const error& why) {
 
 void snapshots::begin_join() {
     in_progress_ = true;
+    retention_.set_joining(true);
     logged_at_taken_ = history_.logged_bytes();
 }
 
@@ -161,7 +175,23 @@ void snapshots::write_joined(const state_image& joined) {
     writes_joined_ = true;
 }
 
-void snapshots::end_join() { in_progress_ = writes_joined_ = false; }
+void snapshots::end_join() {
+    in_progress_ = writes_joined_ = false;
+    retention_.set_joining(false);
+}
+
+// No start can use a snapshot from before a difference, but a revert of this member's own changes can. So a
+// series of differences must not push out the snapshot, or the log, that those changes begin with.
+void snapshots::end_difference() {
+    constexpr std::uint64_t kept_runs_max = 1'000;
+    end_join();
+    const std::vector<snapshot_info>& all = retention_.snapshots();
+    if (!idle_before_ || all.size() < 2) return;
+    log_index older = all.size() > 2 ? all[all.size() - 3].at : retention_.log_first();
+    auto runs = static_cast<std::uint64_t>(all.back().at) - static_cast<std::uint64_t>(older);
+    if (runs <= kept_runs_max && (all.size() > 2 || older == log_index{}))
+        superseded_ = idle_before_;
+}
 
 void snapshots::start_afresh(const snapshot_info& only) {
     end_join();
@@ -176,6 +206,8 @@ void snapshots::start_afresh(const snapshot_info& only) {
 // The identity is stored first, without the dropped snapshots. So a file that the identity lists, and that is
 // missing, was really lost.
 bool snapshots::drop_old(const retention::fetchers& fetchers_of) {
+    auto superseded = std::exchange(superseded_, std::nullopt);
+    if (superseded && !retention_.is_in_use(*superseded, fetchers_of)) remove(*superseded);
     auto gone = retention_.drop_old(fetchers_of);
     if (gone.empty()) return false;
     step_.store_identity();

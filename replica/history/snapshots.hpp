@@ -51,6 +51,8 @@ public:
     void begin_join();
     void write_joined(const state_image& joined);
     void end_join();
+    // In place of end_join: the state that was joined with a difference is ours now.
+    void end_difference();
     // The log begins anew, behind that snapshot. All others are gone.
     void start_afresh(const snapshot_info& only);
 
@@ -83,6 +85,7 @@ public:
 
 private:
     void restart_interval();
+    [[nodiscard]] bool wrote_between(const version_vector& from, const version_vector& to) const;
     [[nodiscard]] bool grew_since_newest() const;
     [[nodiscard]] instant next_due() const;
     void want_snapshot();
@@ -99,6 +102,11 @@ private:
     // history::logged_bytes at the newest snapshot, and at the one under way.
     std::uint64_t logged_at_newest_ = 0;
     std::uint64_t logged_at_taken_ = 0;
+    version_vector at_newest_; // the vectors of the same two
+    version_vector at_taken_;
+    // The snapshot before the newest, if this member wrote nothing between the two.
+    std::optional<log_index> idle_before_;
+    std::optional<log_index> superseded_; // the next drop_old removes it
     bool replacing_ = false;
     bool for_old_reader_ = false;    // a peer needs a snapshot in the older format
     std::set<log_index> old_format_; // the snapshots that this process wrote in that format

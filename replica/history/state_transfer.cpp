@@ -328,7 +328,11 @@ bool state_transfer::stand_on_joined() {
     incoming_state done = std::move(*incoming_);
     incoming_.reset();
     failures_ = 0;
-    snapshots_.end_join();
+    if (done.is_difference) {
+        snapshots_.end_difference();
+    } else {
+        snapshots_.end_join();
+    }
     std::uint64_t operations =
         done.joined.image.header.vector().operations_beyond(history_.applied());
     if (!done.replaces_log) report_unhashed(done);

@@ -133,6 +133,7 @@ hello_message handshake::make_hello() const {
 void handshake::greet(session& s) {
     if (std::exchange(s.greeting.greeted, true)) return;
     s.greeting.greets_at = instant::never();
+    s.greeting.greeted_at = step_.now;
     s.beats.sent_formats = formats_.revision();
     hello_message hello = make_hello();
     if (s.greeting.omits_floor) hello.floor = {};
@@ -374,6 +375,8 @@ void handshake::open(session& s, const hello_message& hello) {
     if (may_offer && options_.is_common() && !options_.is_partial())
         initial_sync_.meet_area_giver();
     s.beats.keep_alive_ms = keep_alive_ms(hello);
+    if (entry.dialing.idle.keep_alive_ms > 0)
+        s.beats.keep_alive_ms = std::min(s.beats.keep_alive_ms, entry.dialing.idle.keep_alive_ms);
     entry.dialing.sends_preface = s.is_quiet();
     s.greeting.joins = hello.joins;
     bool knows_url = sessions_.is_named_peer(s) && options_.check_public(entry.url);

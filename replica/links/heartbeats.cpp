@@ -62,6 +62,7 @@ void heartbeats::send(session& s, std::uint64_t pong) {
     if (pong == 0 || s.is_quiet()) beat.clocks = clocks_.report();
     if (pong == 0) {
         s.beats.pinged = step_.now;
+        s.beats.silent_before_ping_ms = step_.now.ms_since(s.last_heard);
         s.expect_answer({step_.now.ns + 1});
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool sent = std::exchange(s.beats.sent_applied, hash) == hash;
@@ -109,6 +110,7 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
             static_cast<std::int64_t>(static_cast<std::uint64_t>(step_.now.ns) - beat.pong);
         if (trip_ns > 0) s.beats.rtt_us = std::max<std::int64_t>(trip_ns / 1000, 1);
         s.beats.is_suspect = false;
+        s.beats.survived_ms = std::max(s.beats.survived_ms, s.beats.silent_before_ping_ms);
         s.beats.answered = {std::min(step_.now.ns, static_cast<std::int64_t>(beat.pong))};
     }
     if (beat.ping != 0 || !beat.applied.empty()) {

@@ -98,7 +98,13 @@ std::string holders::fetchers_of(log_index snapshot) const {
     return out;
 }
 
-missing_part holders::only_here() const { return history_.lacked_by(elsewhere()); }
+missing_part holders::only_here() const {
+    version_vector confirmed = elsewhere();
+    for (const auto& [name, before] : peers_.recalled()) {
+        if (!membership_.listed().is_gone(name)) confirmed.join(before.has);
+    }
+    return history_.lacked_by(confirmed);
+}
 
 version_vector holders::elsewhere() const {
     version_vector out = marks_.archived() ? marks_.archived()->upto : version_vector();

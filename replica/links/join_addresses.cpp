@@ -56,7 +56,8 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind l
                                });
         how.dials = !has_twin &&
                     (is_urgent || may_help || led_to_unlisted || is_unexplored(address, listed));
-        if (std::exchange(how.is_patient, !is_urgent) && is_urgent && how.refusals == 0)
+        if (std::exchange(how.is_patient, !is_urgent) && is_urgent &&
+            how.refusals + how.refused_logins + how.ended_programs == 0)
             how.next_dial =
                 now.after_ms(led_to_missed ? limits::backoff_ms_min : planned_links_first_ms);
     }

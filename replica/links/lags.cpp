@@ -27,7 +27,7 @@ std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
         return silent >= silent_ms_min ? std::max(lag, silent) : lag;
     }
     instant known = std::max(p.plan.should_link_since, p.lag.vouched);
-    bool lacks = p.lag.lacks_since && !p.has.covers(history_.applied());
+    bool lacks = p.lag.lacks_since && !peers_.had_all(p);
     std::int64_t lag = lacks ? now.ms_since(std::max(*p.lag.lacks_since, known)) : 0;
     return std::max(lag, now.ms_since(std::max(p.heard, known)));
 }
@@ -84,6 +84,8 @@ void lags::tick() {
         p.lag.next_sample = step_.now.after_ms(sample_ms);
         if (membership_.complete_mesh() && !p.session && p.listed) ask_about_unlinked(p, asked);
         std::int64_t lag = lag_ms(p, step_.now);
+        if (auto in_areas = area_lags_ms_.find(p.name); in_areas != area_lags_ms_.end())
+            lag = std::max(lag, in_areas->second);
         p.lag.history.add(step_.now, lag);
         for (auto [rate, total] : {std::pair{&p.lag.rates.bytes_in, p.traffic.bytes_in},
                                    {&p.lag.rates.bytes_out, p.traffic.bytes_out},
@@ -93,8 +95,7 @@ void lags::tick() {
         judge_lag(p, lag);
     }
     for (peer_entry& p : peers_) {
-        if (!p.session && !p.lag.lacks_since && !p.has.covers(history_.applied()))
-            p.lag.lacks_since = step_.now;
+        if (!p.session && !p.lag.lacks_since && !peers_.had_all(p)) p.lag.lacks_since = step_.now;
     }
 }
 
@@ -115,8 +116,9 @@ void lags::judge_lag(peer_entry& p, std::int64_t lag) {
         : beyond(options_.lag_warning_ms, before != lag_level::normal)  ? lag_level::warning
                                                                         : lag_level::normal;
     if (p.lag.level == before) return;
-    bool lacks =
-        !(p.session ? sessions_.at(*p.session).their_applied : p.has).covers(history_.applied());
+    bool lacks = p.session ? area_lags_ms_.contains(p.name) ||
+                                 !sessions_.at(*p.session).their_applied.covers(history_.applied())
+                           : !peers_.had_all(p);
     std::string ms = std::to_string(lag) + " ms";
     std::string text =
         p.shown_name() + (lacks || lag == 0

@@ -7,7 +7,9 @@
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
 
+#include <map>
 #include <set>
+#include <string>
 
 namespace weft {
 
@@ -26,6 +28,11 @@ public:
     void probe(session& s);
     // The peer on that link says what a member without a link has.
     void hear_of_unlinked(session_id from, const relay_message::confirmation& one);
+    // In the common area: the longest lag of each linked peer in any other area, by name. Samples and events
+    // include it.
+    void follow_areas(std::map<std::string, std::int64_t> lags_ms) {
+        area_lags_ms_ = std::move(lags_ms);
+    }
     // Takes a sample of each peer once a second.
     void tick();
 
@@ -40,6 +47,7 @@ private:
     const membership& membership_;
     peers& peers_;
     sessions& sessions_;
+    std::map<std::string, std::int64_t> area_lags_ms_;
 };
 
 } // namespace weft

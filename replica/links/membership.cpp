@@ -14,13 +14,17 @@ void membership::read_list() {
     stale_.fill(true);
     std::size_t only_dial = 0;
     std::size_t partial = 0;
+    std::size_t metered = 0;
     for (const listed_member& one : catalogue_.members) {
         only_dial += one.what.url.empty() ? 1 : 0;
         partial += one.what.partial ? 1 : 0;
+        metered += one.what.metered ? 1 : 0;
     }
-    // Two partial members have no link with each other, unless there is no full member.
+    // Two partial members have no link with each other, unless there is no full member. A metered
+    // member may have a single link.
     complete_mesh_ = catalogue_.shape.kind == plan_kind::mesh && only_dial < 2 &&
-                     (partial < 2 || partial == catalogue_.members.size());
+                     (partial < 2 || partial == catalogue_.members.size()) &&
+                     (metered == 0 || catalogue_.members.size() <= 2);
     for (const removal& one : catalogue_.void_removals) {
         if (!reported_void_.insert(one.by).second) continue;
         step_.report(

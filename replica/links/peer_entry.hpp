@@ -27,6 +27,12 @@ struct peer_plan {
     instant calls_until;
 };
 
+// How quiet links that this side dialed were cut. Owned by idle_cuts.hpp.
+struct peer_idle {
+    std::int64_t cut_after_ms = 0;  // of silence, if that is how the last link ended
+    std::int64_t keep_alive_ms = 0; // shorter than the agreed time; 0 until that is needed
+};
+
 // How the peer is dialed. Owned by `peers`.
 struct peer_dialing {
     bool dials = false;         // this side dials the peer
@@ -34,8 +40,12 @@ struct peer_dialing {
     bool misleads = false;      // its URL led to another member when it was dialed last
     std::uint32_t failures = 0; // to link with it, since the last open session
     std::uint32_t refusals = 0; // sessions in a row that it closed soon, and said why
+    // Since the last open session: logins that a proxy or a program was refused, and programs that ended.
+    std::uint32_t refused_logins = 0;
+    std::uint32_t ended_programs = 0;
     instant next_dial;
     bool sends_preface = false; // the last link was quiet
+    peer_idle idle;
 
     // Of an address to join by.
     std::string led_to;      // the member that answered last

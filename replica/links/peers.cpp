@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 namespace weft {
@@ -11,6 +12,16 @@ namespace {
 // How long a member that was lost twice has to stay before it is trusted; and how often that is doubled.
 constexpr std::int64_t probation_ms = 2'000;
 constexpr unsigned probations_max = 8;
+
+// Servers lock an account after about five refused logins in ten minutes. These pauses allow three: 20 s,
+// 3 min, and then the longest. A program that ends for another reason has usually logged in, too.
+std::uint64_t pause_after_logins_ms(const peer_dialing& how) {
+    constexpr std::array<std::uint64_t, 4> refused{0, 20'000, 180'000, limits::login_pause_ms_max};
+    std::uint64_t ended =
+        how.ended_programs == 0 ? 0 : std::uint64_t{500} << std::min(how.ended_programs, 16U);
+    return std::max(refused[std::min<std::size_t>(how.refused_logins, refused.size() - 1)],
+                    std::min<std::uint64_t>(ended, limits::program_pause_ms_max));
+}
 
 } // namespace
 
@@ -112,6 +123,23 @@ void peers::meet(peer_entry& entry, const hello_message& hello) {
     entry.id = hello.id;
     entry.metered = (hello.features & feature_metered) != 0;
     entry.heard = step_.now;
+    entry.dialing.refused_logins = entry.dialing.ended_programs = 0;
+    contacts_.erase(hello.name);
+}
+
+const last_contact* peers::recalled(const peer_entry& p) const {
+    if (p.joins || p.ever_open) return nullptr;
+    auto found =
+        p.name.empty()
+            ? std::ranges::find_if(contacts_, [&](const auto& e) { return e.second.url == p.url; })
+            : contacts_.find(p.name);
+    return found == contacts_.end() ? nullptr : &found->second;
+}
+
+bool peers::had_all(const peer_entry& p) const {
+    if (p.has.covers(history_.applied())) return true;
+    const last_contact* before = recalled(p);
+    return before != nullptr && before->has.covers(history_.applied());
 }
 
 // ---- dialing
@@ -136,7 +164,8 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     // A removed member dials seldom, and is dialed seldom.
     bool seldom = removed || entry.plan.calls_until != instant{};
     std::uint64_t least = seldom ? 2 * limits::backoff_ms_max : limits::backoff_ms_min;
-    std::uint64_t delay = least + random_.below(ceiling);
+    std::uint64_t delay =
+        std::max(least + random_.below(ceiling), pause_after_logins_ms(entry.dialing));
     entry.dialing.next_dial = step_.now.after_ms(static_cast<std::int64_t>(delay));
 }
 
@@ -145,8 +174,17 @@ void peers::cannot_reach(peer_entry& p, const error& why) {
         step_.report(severity::warning, "peer.unreachable",
                      why.detail.starts_with(p.url) ? why.detail : p.url + ": " + why.detail);
     p.last_error = why;
+    if (why.code == errc::unauthenticated) note_refused_login(p);
     note_away(p, true);
     schedule_dial(p, true);
+}
+
+void peers::note_refused_login(peer_entry& p) {
+    ++p.dialing.refused_logins;
+    step_.report(severity::warning, "peer.login_refused",
+                 p.url + ": the next try is in " +
+                     std::to_string(pause_after_logins_ms(p.dialing) / 1'000) +
+                     " s, so that the account is not locked. 'weft link redial' tries at once");
 }
 
 void peers::mislead(peer_entry& p, const std::string& where) {
@@ -193,7 +231,8 @@ bool peers::state_comes() const {
     if (!options_.is_common()) return initial_sync_.is_on_its_way();
     return initial_sync_.awaits() && std::any_of(begin(), end(), [](const peer_entry& p) {
                bool nobody =
-                   p.last_error && p.last_error->code == errc::unreachable && !p.ever_open;
+                   !p.ever_open && p.last_error &&
+                   (p.last_error->code == errc::unreachable || p.dialing.refused_logins > 0);
                return (p.session && !p.counted_as.empty()) ||
                       (p.dialing.dials && !p.dialing.led_here && !nobody);
            });

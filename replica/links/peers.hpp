@@ -9,6 +9,7 @@
 #include "replica/types/options.hpp"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -16,6 +17,15 @@
 #include <vector>
 
 namespace weft {
+
+// What an earlier process knew of a member. It is only shown, and decides nothing.
+struct last_contact {
+    std::string url;
+    instant heard;
+    bool stopped = false;
+    version_vector has; // on its disk
+};
+using last_contacts = std::map<std::string, last_contact, std::less<>>; // by name
 
 // Owns what is known of each peer beyond the life of a link. Decides how long to wait before a peer is
 // dialed again.
@@ -42,8 +52,17 @@ public:
     // Notes which replica answers for that entry now.
     void meet(peer_entry& entry, const hello_message& hello);
 
+    // Each holds until that member says Hello.
+    void recall(last_contacts all) { contacts_ = std::move(all); }
+    [[nodiscard]] const last_contacts& recalled() const { return contacts_; }
+    [[nodiscard]] const last_contact* recalled(const peer_entry& p) const; // or null
+    // Whether a peer without a link is known to have all that is here.
+    [[nodiscard]] bool had_all(const peer_entry& p) const;
+
     void schedule_dial(peer_entry& entry, bool after_failure);
     void cannot_reach(peer_entry& p, const error& why);
+    // A proxy or a program could not log in. Call it before schedule_dial.
+    void note_refused_login(peer_entry& p);
     // The URL of that peer led to another member, or to this replica.
     void mislead(peer_entry& p, const std::string& where);
     // The link with that peer is down, or up again: see `neighbours`.
@@ -83,6 +102,7 @@ private:
     initial_sync& initial_sync_;
     membership& membership_;
     std::set<std::string> private_urls_;
+    last_contacts contacts_;
 };
 
 } // namespace weft

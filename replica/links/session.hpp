@@ -15,7 +15,8 @@ namespace weft {
 
 // The two Hellos of a session. Of `handshake`.
 struct session_greeting {
-    bool greeted = false;      // our Hello was sent
+    bool greeted = false; // our Hello was sent
+    instant greeted_at;
     version_vector sent_floor; // the floor in our Hello
     std::uint64_t sent_features = 0;
     version_vector our_start; // what we had applied at the peer's Hello
@@ -170,7 +171,10 @@ struct session_beats {
     std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
     // On a quiet link: since when something that was sent waits for any answer, if nothing was heard since.
     instant expects_from;
-    bool is_suspect = false; // the network has changed, and no ping was answered since
+    std::int64_t silent_before_ping_ms =
+        0;                        // how long nothing had come when we sent the newest ping
+    std::int64_t survived_ms = 0; // the longest such silence that an answer followed
+    bool is_suspect = false;      // the network has changed, and no ping was answered since
 };
 
 // Since when the peer lacks something. Of `lags`.
@@ -229,6 +233,7 @@ struct session {
     [[nodiscard]] bool sent(std::uint64_t feature) const {
         return (greeting.sent_features & feature) != 0;
     }
+    [[nodiscard]] bool runs_program() const { return url.starts_with("exec:"); }
     [[nodiscard]] bool is_quiet() const { return beats.keep_alive_ms > 0; }
     [[nodiscard]] bool expects_answer() const { return beats.expects_from > last_heard; }
     void expect_answer(instant from) {

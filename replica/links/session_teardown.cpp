@@ -1,6 +1,7 @@
 #include "replica/links/session_teardown.hpp"
 
 #include "base/limits.hpp"
+#include "replica/links/idle_cuts.hpp"
 
 namespace weft {
 namespace {
@@ -48,6 +49,12 @@ void session_teardown::keep_vectors_in_budget() {
     }
 }
 
+void session_teardown::note_failed_program(peer_entry& entry, const error& why) {
+    if (why.code == errc::closed) return; // this side has ended the link
+    ++entry.dialing.ended_programs;
+    if (why.code == errc::unauthenticated) peers_.note_refused_login(entry);
+}
+
 void session_teardown::forget(session_id id, const error& why) {
     std::optional<session> removed = sessions_.remove(id);
     if (!removed) return;
@@ -82,12 +89,15 @@ void session_teardown::forget(session_id id, const error& why) {
         if (!entry->session) {
             peers_.note_away(*entry, true);
             if (!entry->paused) entry->last_error = why;
+            if (gone.runs_program() && !gone.open && !entry->paused)
+                note_failed_program(*entry, why);
+            if (was_the_session) note_idle_cut(*entry, gone, why, step_);
             // A session that ended soon after it began may do so again: wait longer each time.
             peers_.schedule_dial(*entry, !gone.open || step_.now.ms_since(gone.opened) <
                                                            limits::silence_ms_max);
         }
     }
-    if (!gone.open && gone.url.starts_with("exec:")) // for other schemes the dial would have failed
+    if (!gone.open && gone.runs_program()) // for other schemes the dial would have failed
         step_.report_rate_limited(severity::warning, "peer.unreachable", gone.url,
                                   "the program ended, or did not answer as 'weft stdio' does: " +
                                       why.detail);

@@ -33,6 +33,8 @@ public:
     void forget(session_id id, const error& why);
 
 private:
+    void note_failed_program(peer_entry& entry, const error& why);
+
     step_context& step_;
     clocks& clocks_;
     const history& history_;

@@ -15,6 +15,13 @@ static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_
 constexpr std::int64_t quiet_answer_ms = 15'000;
 constexpr std::int64_t suspect_answer_ms = 3'000;
 
+// When a session that is not open has to end. Our Hello may be the answer to a preface, and then the peer
+// needs another round trip.
+instant hello_due(const session& s) {
+    if (s.runs_program()) return s.opened.after_ms(limits::program_start_ms_max);
+    return std::max(s.opened, s.greeting.greeted_at).after_ms(limits::handshake_ms_max);
+}
+
 } // namespace
 
 watchdog::watchdog(const replica_options& options, step_context& step, history& history,
@@ -33,7 +40,7 @@ instant watchdog::doubted_from(const session& s) const {
         return s.expects_answer() ? s.beats.expects_from.after_ms(quiet_answer_ms - doubt_ms)
                                   : instant::never();
     return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
-                  : s.opened.after_ms(limits::handshake_ms_max - doubt_ms);
+                  : hello_due(s).after_ms(-doubt_ms);
 }
 
 // Why a session has to end: no Hello came, or the peer was silent for too long. A process that was suspended
@@ -47,10 +54,10 @@ std::optional<error> watchdog::why_lost(session& s) const {
     if (!s.doubted) s.doubted = step_.now;
     if (step_.now.ms_since(*s.doubted) < doubt_ms) return std::nullopt;
     if (!s.open) {
-        if (step_.now.ms_since(s.opened) < limits::handshake_ms_max) return std::nullopt;
+        if (step_.now < hello_due(s)) return std::nullopt;
         if (s.greeting.held) return removal_of_member(s.greeting.held->name);
         return error{errc::link_lost, s.url + ": no Hello within " +
-                                          std::to_string(limits::handshake_ms_max) + " ms"};
+                                          std::to_string(hello_due(s).ms_since(s.opened)) + " ms"};
     }
     std::int64_t silent_ms = step_.now.ms_since(s.last_heard);
     if (!s.beats.is_suspect && silent_ms < limits::silence_ms_max) return std::nullopt;

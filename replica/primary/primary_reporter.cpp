@@ -53,7 +53,9 @@ void primary_reporter::name_primary(primary_status& status) const {
             "this voter's directory is new or a copy, and it hears no primary. If that is so "
             "for most voters, run 'weft primary enable --again'";
     } else if (status.name == context_.self() && !status.here) {
-        status.name.clear(); // elected, and not confirmed yet by a majority
+        status.name.clear();
+        status.why =
+            "'" + context_.self() + "' was elected last, and most voters do not confirm it";
     } else if (!status.name.empty() && !status.heard && !would_hear_of_successor()) {
         status.why = "'" + status.name + "' is not heard any more, nor most of the voters";
         status.name.clear();

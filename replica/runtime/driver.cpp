@@ -103,6 +103,7 @@ result<void> driver::start() {
     std::erase_if(reached, [this](const std::string& url) { return !options_.check_public(url); });
     on_loop([&] { core_->links.addresses.is_reached_at({options_.advertise, reached}); });
     if (parts_.disk_full) writes_.start_full(core_->identity());
+    if (common_) common_->contacts().start();
     if (common_) common_->election().start();
     happened(woken{});
     bundles_.start();

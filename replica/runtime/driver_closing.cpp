@@ -83,6 +83,7 @@ void driver::finish(std::function<void(result<void>)> done) {
 }
 
 result<void> driver::end() {
+    if (common_) common_->contacts().save();
     stop_election(true);
     writes_.stop();
     auto [last, who] = on_loop([this] {
@@ -110,6 +111,7 @@ void driver::stop() {
     core_->basics.readers.shut();
     shutdown_.mark_closed();
     stop_election(false);
+    if (common_) common_->contacts().stop();
     listeners_.clear();
     connections_.close_all();
     bundles_.stop();

@@ -373,6 +373,7 @@ void fresh_start::replace(core& c, const replica_identity& who) {
     replaced_ = true;
     c.basics.readers.keep_closed(true); // nobody sees the state without its own writes
     c.links.session_teardown.drop_all({errc::closed, "this replica starts afresh"});
+    c.links.peers.recall({});
     for (peer_entry& p : c.links.peers) {
         p.has = p.durable = {};
         p.blocked.reset();

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/result.hpp"
+#include "replica/runtime/contact_file.hpp"
 #include "replica/step/event.hpp"
 #include "replica/storage/vote_store.hpp"
 #include "replica/types/subscription.hpp"
@@ -25,6 +26,7 @@ public:
 
     [[nodiscard]] elector& election() { return *elector_; } // from any thread
     [[nodiscard]] area_set& areas() const;                  // from any thread
+    [[nodiscard]] contact_file& contacts() { return contacts_; }
 
     void start_callbacks();
     // Handles a message for the elector or for another area. Returns false for any other message.
@@ -41,6 +43,7 @@ private:
 
     driver& driver_;
     std::shared_ptr<elector> elector_;
+    contact_file contacts_{driver_};
     std::uint64_t member_news_ = 0;
     std::uint64_t notified_news_ = 0; // `member_news_` when the elector polled last
 };

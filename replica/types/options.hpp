@@ -145,11 +145,15 @@ struct replica_options {
     line_kind line = line_kind::unmetered;
     catch_up_policy catch_up = catch_up_policy::automatic;
     // With a metered line: the time between two keep-alives, and between two dials at most. 1 s to 1 h.
-    std::uint64_t keep_alive_ms = 60'000;
+    // The default is below the 60 s after which many web proxies close an idle connection.
+    std::uint64_t keep_alive_ms = 50'000;
     // Every write and every transaction returns only when its change has this level, as after commit::wait.
     // After `ack_timeout_ms` it returns timed_out, and the change stays.
     ack_level ack = ack_level::memory();
     std::int64_t ack_timeout_ms = 30'000;
+    // The directory is opened in place of its own program, and without that program's options. The replica
+    // dials nobody, and leaves its entry in the list of members as it is. It takes links that it is given.
+    bool stands_in = false;
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }

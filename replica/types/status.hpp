@@ -83,7 +83,8 @@ struct peer_status {
     peer_state state = peer_state::initializing;
     std::string error; // why it is blocked or failed
     // How long the peer has lacked something that is here. For a peer that is away or silent: at least the
-    // time since it was last heard.
+    // time since it was last heard. In the status of the common area, the lag of a linked peer covers all
+    // areas.
     std::int64_t lag_ms = 0;
     std::uint64_t lag_ops = 0;     // operations that are here and it has not acknowledged
     std::uint64_t lag_changes = 0; // the changes that hold these operations

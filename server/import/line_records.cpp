@@ -61,7 +61,8 @@ private:
                 out.refused = error{errc::over_limit, "longer than 4 MiB"};
                 return out;
             }
-            if (out.text.find_first_not_of(blank) != std::string_view::npos) return out;
+            bool is_blank = out.text.find_first_not_of(blank) == std::string_view::npos;
+            if (!is_blank && !is_markdown_fence(out.text)) return out;
             searched = 0;
         }
     }

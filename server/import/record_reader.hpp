@@ -103,4 +103,7 @@ enum class object_content : std::uint8_t {
 [[nodiscard]] std::string with_field(std::string_view object, std::string_view name,
                                      std::string_view json_value);
 
+// ``` or ```csv: such lines surround data that was copied from a chat or a README.
+[[nodiscard]] bool is_markdown_fence(std::string_view line);
+
 } // namespace weft

@@ -279,8 +279,18 @@ result<std::optional<record_shape>> shape_of_table(text_window& from, record_sha
 
 } // namespace
 
+bool is_markdown_fence(std::string_view line) {
+    if (!line.starts_with("```") && !line.starts_with("~~~")) return false;
+    std::string_view language = trimmed(line, "`~ \t\r");
+    return std::ranges::all_of(lower_case(language), [](char c) { return c >= 'a' && c <= 'z'; });
+}
+
 result<record_shape> recognise_shape(text_window& from, record_shape out, bool has_key_option) {
     std::vector<std::string_view> lines = first_lines(from);
+    if (lines.size() > 1 && is_markdown_fence(lines.front())) {
+        from.take(static_cast<std::size_t>(lines[1].data() - from.rest().data()));
+        lines = first_lines(from);
+    }
     if (lines.empty()) return out;
     std::string_view first = trimmed(lines.front());
     if (first.starts_with('{') && first.size() > limits::import_line_bytes_max) {

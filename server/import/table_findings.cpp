@@ -11,15 +11,6 @@
 namespace weft {
 namespace {
 
-bool is_code(std::string_view cell) {
-    constexpr std::size_t exact_digits_max = 19;
-    std::string_view digits = cell.substr(cell.starts_with('+') ? 1 : 0);
-    if (digits.empty() || digits.find_first_not_of("0123456789") != digits.npos) return false;
-    constexpr std::size_t phone_digits_min = 7;
-    return (digits.size() < cell.size() && digits.size() >= phone_digits_min) ||
-           (digits.size() > 1 && digits[0] == '0') || digits.size() > exact_digits_max;
-}
-
 bool names_total(std::string_view cell) {
     constexpr std::array<std::string_view, 12> words{
         "total",  "totals",      "grand total", "subtotal", "sum",   "summe",
@@ -30,6 +21,21 @@ bool names_total(std::string_view cell) {
 }
 
 } // namespace
+
+// Programs write a power with a point or a sign: 1.2E46, 1E+20, 1e-05.
+bool is_code(std::string_view cell) {
+    constexpr std::size_t exact_digits_max = 19;
+    constexpr std::size_t phone_digits_min = 7;
+    auto is_digits = [](std::string_view text) {
+        return !text.empty() && text.find_first_not_of("0123456789") == text.npos;
+    };
+    if (std::size_t e = cell.find_first_of("eE"); e != cell.npos)
+        return is_digits(cell.substr(0, e)) && is_digits(cell.substr(e + 1));
+    std::string_view digits = cell.substr(cell.starts_with('+') ? 1 : 0);
+    if (!is_digits(digits)) return false;
+    return (digits.size() < cell.size() && digits.size() >= phone_digits_min) ||
+           (digits.size() > 1 && digits[0] == '0') || digits.size() > exact_digits_max;
+}
 
 bool stands_for_nothing(std::string_view cell) {
     constexpr std::array<std::string_view, 9> words{"-",    "n/a",  "N/A",  "NA", "null",

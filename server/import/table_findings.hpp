@@ -8,6 +8,8 @@
 // Statistics about the columns and rows of a table, gathered from its cells.
 namespace weft {
 
+// Digits that a number would not keep as they were typed: 007, +49301234, 12E45, or more than 64 bits hold.
+[[nodiscard]] bool is_code(std::string_view cell);
 // Words that people write for a missing value, and the errors of spreadsheets.
 [[nodiscard]] bool stands_for_nothing(std::string_view cell);
 
@@ -26,7 +28,7 @@ public:
 
 private:
     std::uint64_t scalars_ = 0;
-    std::uint64_t codes_ = 0; // digits that are no number: 007, +49301234
+    std::uint64_t codes_ = 0;
     std::uint64_t words_ = 0;
     std::string example_; // of a code, or else of a word
     std::uint64_t odd_cells_ = 0;

@@ -111,7 +111,7 @@ public:
             auto more = next_row();
             if (!more) return fail(more.error());
             if (!*more) return std::nullopt;
-            if (row_.is_blank()) continue;
+            if (row_.is_blank() || is_fence()) continue;
             if (repeats_header()) {
                 if (repeated_headers_++ == 0) first_repeated_header_ = line;
                 continue;
@@ -135,6 +135,8 @@ public:
                           "a field is no UTF-8; if the file is of an older encoding, "
                           "iconv -f WINDOWS-1252 -t UTF-8 converts it"}};
             }
+            if (fields.size() == 1 && names_.size() > 1 && single_cells_++ == 0)
+                first_single_cell_ = line;
             write_record(line);
             return found_record{text_, line, std::nullopt};
         }
@@ -165,6 +167,13 @@ public:
                                : " and " + std::to_string(repeated_headers_ - 1) +
                                      " more repeat the header, and are no records"));
         }
+        if (single_cells_ > 0) {
+            out.push_back(
+                "line " + std::to_string(first_single_cell_) +
+                (single_cells_ == 1 ? " has"
+                                    : " and " + std::to_string(single_cells_ - 1) + " more have") +
+                " only one cell. If that is a remark, take it out: it counts as a record");
+        }
         for (std::uint64_t line : totals_.lines()) {
             out.push_back("line " + std::to_string(line) +
                           " looks like a row of totals. As a record it counts twice in sums");
@@ -185,7 +194,7 @@ private:
             if (end == rest.npos && !is_all) break;
             if (end == rest.npos) row_.end();
             rest.remove_prefix(std::min(end, rest.size() - 1) + 1);
-            if (row_.is_blank() || repeats_header()) continue;
+            if (row_.is_blank() || is_fence() || repeats_header()) continue;
             for (std::size_t at = 0; at < std::min(types_.size(), row_.fields().size()); ++at) {
                 const std::string& cell = row_.fields()[at];
                 if (!cell.empty())
@@ -193,6 +202,11 @@ private:
                                       how_.columns[at].decimal != '\0');
             }
         }
+    }
+
+    [[nodiscard]] bool is_fence() const {
+        return row_.fields().size() == 1 && !row_.was_quoted(0) &&
+               is_markdown_fence(row_.fields().front());
     }
 
     // A file that was joined to this one may begin with a byte order mark.
@@ -218,7 +232,7 @@ private:
             auto number = written_number(field, decimal, true);
             return number || decimal == ',' ? number : scalar_in(field);
         }
-        if (how_.all_is_text || row_.was_quoted(at)) return std::nullopt;
+        if (how_.all_is_text || row_.was_quoted(at) || is_code(field)) return std::nullopt;
         // 1.200 may be 1200.
         if (how_.decimal_comma && field.find('.') != std::string::npos) return std::nullopt;
         return at == key_at_ && !is_whole(field) ? std::nullopt : scalar_in(field);
@@ -291,7 +305,9 @@ private:
     std::vector<text_statistics> statistics_;
     std::vector<column_type> types_;
     totals_watch totals_;
-    std::vector<double> numbers_; // of the row
+    std::vector<double> numbers_;    // of the row
+    std::uint64_t single_cells_ = 0; // rows of only one cell
+    std::uint64_t first_single_cell_ = 0;
     std::uint64_t repeated_headers_ = 0;
     std::uint64_t first_repeated_header_ = 0; // its line
     std::size_t key_at_ = SIZE_MAX;           // which field holds the key

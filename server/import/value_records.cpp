@@ -41,6 +41,12 @@ public:
                 inside_.pop_back();
                 continue;
             }
+            std::string_view rest = from_.rest().substr(0, inside_.empty() ? fence_bytes_max : 0);
+            if (std::string_view fence = rest.substr(0, rest.find('\n'));
+                is_markdown_fence(fence)) {
+                from_.take(fence.size());
+                continue;
+            }
             name_.clear();
             if (!inside_.empty() && inside_.back() == place::object) {
                 auto held = enter_field();
@@ -76,6 +82,7 @@ public:
     }
 
 private:
+    static constexpr std::size_t fence_bytes_max = 20;
     enum class place : std::uint8_t { list, object };
 
     void go_into(place what) {

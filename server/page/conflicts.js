@@ -1,7 +1,7 @@
 // Conflicts that wait for a person: their values side by side, and a button to keep one.
 import {byId, keep, keepTerms, make, say} from "./elements.js";
 import {Silence, pathTo, read, readText, tolerate, untilAnswered} from "./request.js";
-import {count, duration, json, moment, name, parseExactly, stampTime, whole} from "./wording.js";
+import {count, duration, json, moment, name, parseExactly, readable, stampTime, whole} from "./wording.js";
 
 const settled_max = 10;         // settled conflicts that stay on the page, with their outcome
 const steady_ms = 700;          // a click is final, so it counts only if the conflict was unchanged so long
@@ -149,7 +149,7 @@ async function showRecord(into, one) {
         map => make("section", {}, make("h4", {}, make("bdi", {}, map.title)), make("dl"), make("p", {className: "quiet"})),
         (section, {fields}) => {
             const [, terms, more] = section.children;
-            keepTerms(terms, fields.slice(0, fields_max).map(([field, value]) => [name(field), cut(json(value))]));
+            keepTerms(terms, fields.slice(0, fields_max).map(([field, value]) => [name(field), cut(readable(value))]));
             say(more, fields.length > fields_max ? `and ${count(fields.length - fields_max, "more field")}` : "");
         });
 }
@@ -160,7 +160,7 @@ function showObjects(siblings, one) {
         const path = `${pathTo("/v1/objects", one.key)}?${new URLSearchParams({type})}`;
         const text = await untilAnswered(() => readText(path)).catch(tolerate(() => {}));
         const [, holds] = siblings.children[at]?.children ?? [];
-        if (text && holds) say(holds, `holds ${json(parseExactly(text).value).slice(0, preview_letters)}`);
+        if (text && holds) say(holds, `holds ${readable(parseExactly(text).value).slice(0, preview_letters)}`);
     });
 }
 
@@ -171,7 +171,7 @@ async function outcomeOf(one) {
     const last = trail?.entries.findLast(entry => keyOf(entry) === keyOf(one));
     if (!last || last.outcome === "waits") return null;
     const by = last.who ? ` by ${name(last.who)}` : last.strategy === "overwritten" ? " by a later write" : "";
-    const now = last.result.map(value => json(value).slice(0, preview_letters)).join(", ") || "removed";
+    const now = last.result.map(value => readable(value).slice(0, preview_letters)).join(", ") || "removed";
     return ` was settled${by}: ${now}`;
 }
 

@@ -2,7 +2,7 @@
 import {edit, follow as followInEditor} from "./editor.js";
 import {breakable, byId, command, keep, make, say} from "./elements.js";
 import {area, linesOf, read, readText, request, rest, tolerate, untilAnswered} from "./request.js";
-import {count, json, moment, name, parseExactly, stampTime, whole} from "./wording.js";
+import {count, json, moment, name, parseExactly, readable, stampTime, whole} from "./wording.js";
 
 const page_size = 50;
 const short_letters = 60;        // a value up to there is shown whole at once
@@ -65,7 +65,7 @@ function fill(element, object) {
     element.object = object;
     fillWritten(written, object.written);
     button.hidden = Boolean(object.error);
-    const text = object.error ? object.error.detail : json(object.value) + rightsWords(object);
+    const text = object.error ? object.error.detail : readable(object.value) + rightsWords(object);
     if (cell.shown === text) return;
     if (cell.shown !== undefined && !matchMedia("(prefers-reduced-motion: reduce)").matches)
         cell.animate([{backgroundColor: "var(--fresh)"}, {}], 1500);

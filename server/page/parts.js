@@ -7,7 +7,7 @@
 //   follow(now, who)   takes what is there now, undefined for nothing. What a person has begun stays. Where the next
 //                      changes() would replace what came meanwhile, the part says so, and this gives true
 import {keep, make, say} from "./elements.js";
-import {isPlain, json, name, parseExactly} from "./wording.js";
+import {dateIn, isPlain, json, name, parseExactly} from "./wording.js";
 
 const short_letters = 60;     // a text up to there has a field of one line
 const preview_letters = 300;
@@ -55,6 +55,7 @@ function valuePart(label, place, value, type = "register") {
     const kind = make("select", {ariaLabel: `${label}: kind of value`, hidden: onlyText},
         make("option", {value: "text"}, "text"), make("option", {value: "json"}, "number, JSON"));
     const field = make("div", {className: "value-field"});
+    const date = make("div", {className: "quiet"}); // of a timestamp, as it is stored
 
     function fill(text) {
         const long = onlyText || text.length > short_letters || text.includes("\n");
@@ -69,7 +70,8 @@ function valuePart(label, place, value, type = "register") {
         const now = inside(base);
         const asText = onlyText || typeof now === "string" && isPlain(now);
         kind.value = asText ? "text" : "json";
-        fill(asText ? now ?? "" : now === undefined ? "" : json(now, 2));
+        fill(asText ? now ?? "" : now === undefined ? "" : json(now, dateIn(now) ? 0 : 2));
+        say(date, dateIn(now) ?? "");
         told.hide();
     }
     const touched = () => `${kind.value} ${input.value}` !== input.start;
@@ -82,7 +84,7 @@ function valuePart(label, place, value, type = "register") {
     };
     begin();
     return {
-        element: make("div", {}, field, told.element),
+        element: make("div", {}, field, date, told.element),
         touched,
         changes() {
             if (!touched()) return [];

@@ -1,7 +1,7 @@
 // Who is present in the area that the page shows, with their entries.
 import {breakable, byId, keep, make, say} from "./elements.js";
 import {inArea, readText} from "./request.js";
-import {json, name, parseExactly} from "./wording.js";
+import {name, parseExactly, readable} from "./wording.js";
 
 const rows_max = 100;
 
@@ -18,5 +18,5 @@ export async function look() {
     byId("presence").hidden = all.length === 0;
     say(byId("presence-state"), all.length > rows_max ? `The first ${rows_max} of ${all.length} entries.` : "");
     keep(byId("presence-table").tBodies[0], all.slice(0, rows_max), one => JSON.stringify([one.member, one.name]), row,
-        (element, one) => say(element.lastChild.firstChild, ...breakable(json(one.value))));
+        (element, one) => say(element.lastChild.firstChild, ...breakable(readable(one.value))));
 }

@@ -1,5 +1,5 @@
 // How many changes a second come to the node: two of its answers tell, and the last minutes make a line.
-import {count} from "./wording.js";
+import {count, duration} from "./wording.js";
 
 const kept_ms = 180_000;
 const mean_ms = 5000; // a figure that jumps with every answer cannot be read
@@ -18,13 +18,14 @@ export function note(changes) {
 const between = (from, to) => (to.changes - from.changes) / (to.at - from.at) * 1000;
 const text = rate => rate < 10 ? String(Math.round(rate * 10) / 10) : count(Math.round(rate));
 
-// The figure, and the most of the last minutes in words.
+// The figure, and the most of the time that the page has seen, in words.
 export function words() {
     const last = seen.at(-1);
     const before = seen.findLast(one => last.at - one.at >= mean_ms) ?? seen[0];
     if (seen.length < 2) return ["–", ""];
     const most = Math.max(...rates());
-    return [text(between(before, last)), most > 0 ? `at most ${text(most)} in 3 minutes` : "none in 3 minutes"];
+    const span = duration(Math.max(1000, Math.round((last.at - seen[0].at) / 1000) * 1000));
+    return [text(between(before, last)), `${most > 0 ? `at most ${text(most)}` : "none"} in the last ${span}`];
 }
 
 const rates = () => seen.slice(1).map((one, at) => between(seen[at], one));

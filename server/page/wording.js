@@ -49,6 +49,17 @@ const escaped = character => `\\u${character.charCodeAt(0).toString(16).padStart
 export const json = (value, indent) =>
     JSON.stringify(value, null, indent).replace(unseen, found => found === "\n" && indent ? found : escaped(found));
 
+// A timestamp, {"time": Unix milliseconds}, as a date in UTC; null for any other value.
+export function dateIn(value) {
+    const isTime = Number.isInteger(value?.time) && Object.keys(value).length === 1;
+    const date = new Date(isTime ? value.time : NaN);
+    return isNaN(date) ? null : date.toISOString().replace(".000Z", "Z");
+}
+
+// A value as JSON, but with each timestamp as a date without quotes. Strings are matched too, to leave them alone.
+export const readable = (value, indent) => json(value, indent).replace(
+    /"(?:[^"\\]|\\.)*"|\{\s*"time": ?(-?\d+)\s*\}/g, (found, ms) => ms && dateIn({time: Number(ms)}) || found);
+
 // Whether one sees all of a text, and a browser's fields keep it as it is.
 export const isPlain = text => text.replace(/[\n\t]/g, "").search(unseen) < 0;
 
@@ -60,7 +71,7 @@ export function name(text) {
 
 // A value for reading: text of several lines as such, everything else as JSON, so that "5" is not taken for 5.
 export const whole = value => typeof value === "string" && value.includes("\n")
-    ? value.replace(unseen, found => "\n\t".includes(found) ? found : escaped(found)) : json(value, 2);
+    ? value.replace(unseen, found => "\n\t".includes(found) ? found : escaped(found)) : readable(value, 2);
 
 // Numbers that JavaScript would round stay as they were written, where the browser can do that.
 export const parseExactly = text => JSON.parse(text, (_, value, context) =>

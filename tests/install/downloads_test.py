@@ -6,6 +6,8 @@ import os
 import pathlib
 import re
 import shutil
+import socket
+import ssl
 import subprocess
 import sys
 
@@ -23,6 +25,41 @@ class Downloads(Case):
     def test_the_checksums_hold(self):
         checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=WEFT.parent, text=True)
         self.assertEqual(len(checked.splitlines()), 4)
+
+    def test_the_licences_that_the_notices_refer_to_are_inside(self):
+        licences = self.unpacked("weft-[0-9]*.tar.gz") / "licenses"
+        self.assertIn("END OF TERMS AND CONDITIONS", (licences / "common-licenses/LGPL-2.1").read_text())
+        self.assertRegex((licences / "SOURCES").read_text(), r"\nglibc \d")
+
+    def test_the_libraries_need_no_glibc_newer_than_2_34(self):
+        library = self.unpacked("weft-c-*.tar.gz") / "lib/libweft_c.so.1"
+        versions = re.findall(r"GLIBC_2\.(\d+)", subprocess.check_output(["readelf", "-V", library], text=True))
+        self.assertEqual(max(map(int, versions)), 34)
+        self.assertEqual(len(list(WEFT.parent.glob("*manylinux_2_34_*.whl"))), 1)
+
+    def test_the_authorities_of_other_distributions_are_found(self):
+        certificate, key = self.place / "web.pem", self.place / "web.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=web", "-addext",
+                        "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", certificate],
+                       check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(certificate, key)
+        for number, bundle in enumerate(("etc/pki/tls/certs/ca-bundle.crt", "etc/ssl/cert.pem")):
+            root = self.place / f"root{number}"
+            (root / bundle).parent.mkdir(parents=True)
+            shutil.copy(certificate, root / bundle)
+            shutil.copy(WEFT, root)
+            weft = ["unshare", *["--map-root-user"] * (os.geteuid() != 0), f"--root={root}", "/weft"]
+            subprocess.run([*weft, "secret", "new", "/secret"], check=True, capture_output=True)
+            with socket.create_server(("127.0.0.1", 0)) as web:
+                url = f"tls+wss://127.0.0.1:{web.getsockname()[1]}"
+                with subprocess.Popen([*weft, "serve", "--dir", "/data", "--secret", "/secret", "--peer", url],
+                                      env={"PATH": os.environ["PATH"]}, stdout=subprocess.DEVNULL) as node:
+                    try:
+                        with tls.wrap_socket(web.accept()[0], server_side=True) as dialed:
+                            self.assertEqual(dialed.recv(3), b"GET")
+                    finally:
+                        node.kill()
 
     def test_a_c_program_needs_only_the_archive(self):
         folder = self.unpacked("weft-c-*.tar.gz")

@@ -5,6 +5,7 @@ usage: tests/node/identity_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import os
 import shutil
+import signal
 import struct
 
 from program import DATA, DONE, Case, Node, eventually, main, run
@@ -223,10 +224,14 @@ class Identity(Case):
         b.words[b.words.index("--listen") + 1] = b.url
         b.kill()
         restore_in_place(a, old)
-        a.start()
+        a.start("--memory-bytes-max", "1MB")
         self.assertEqual(self.id_of(a), before)
         a.do("add", "t", "not seen by b")  # the same dot
+        a.process.send_signal(signal.SIGSTOP)
         b.start()
+        for number in range(3):  # the state that it takes is over its budget
+            b.do("set", f"large{number}", "--file", "-", stdin=b"x" * 500_000)
+        a.process.send_signal(signal.SIGCONT)
         eventually("healed", lambda: "reset.done" in a.events())
         self.assertNotEqual(self.id_of(a), before)
         self.converged(a, b)

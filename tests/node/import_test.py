@@ -103,6 +103,8 @@ class Files(Case):
         self.assertEqual(self.node.value("65a1"), {"_id": "65a1", "born": {"time": born * 1000},
                                                    "visits": 9007199254740993, "price": "12.99"})
         self.assertEqual(self.node.value("65a2")["born"], {"time": -5})
+        self.assertRegex(self.node.do("get", "65a1"), r"\nborn +1815-12-10T00:00:00Z\n")
+        self.assertEqual(self.node.do("get", "65a2", "--field", "born"), "1969-12-31T23:59:59.995Z")
         for key in ("65a1", "65a2"):
             self.node.do("delete", key)
         self.check('{"index":{"_id":"1"}}\n{"name":"Ada"}\n{"index":{"_id":"2"}}\n{"name":"Bob"}\n',
@@ -193,6 +195,19 @@ class Files(Case):
                              "n/a": "n/a", "3,49": "3,49", "1234567890123456789": 1234567890123456789}.items():
             self.bring(f'id;n\n1;"{text}"\n', "--numbers", "n")
             self.assertEqual(self.node.value("1")["n"], number, text)
+
+    def test_a_code_is_not_read_as_a_power(self):
+        outcome = self.bring("id,article,weight\n1,10001,1e-05\n2,12E45,1.5E3\n")
+        self.assertIn("column article is text, because it has cells such as '12E45'", outcome.err)
+        self.assertEqual(self.node.value("2"), {"id": 2, "article": "12E45", "weight": 1500.0})
+        self.assertEqual(self.node.value("1")["weight"], 1e-05)
+
+    def test_fences_of_markdown_are_no_records(self):
+        table = "id,name,city,age,active\n" + "".join(",".join(map(str, one.values())) + "\n" for one in PEOPLE)
+        for language, text in (("csv", table), ("", table), ("json", LINES), ("json", json.dumps(PEOPLE, indent=1))):
+            for line_end in ("\n", "\r\n"):
+                self.check(f"```{language}\n{text.strip()}\n```\n".replace("\n", line_end))
+        self.assertIn("line 5 has only one cell", self.bring(table + "That is all\n").err)
 
     def test_a_first_line_that_is_too_long_is_told_like_others(self):
         big, small = '{"id":1,"a":"' + "x" * (5 << 20) + '"}\n', '{"id":2,"a":3}\n'

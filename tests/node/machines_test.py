@@ -49,6 +49,13 @@ class OtherMachine(Case):
         self.assertEqual(self.limit_within("high", most=9000 * MIB, high=1000 * MIB), 34)
         self.assertEqual(self.limit_within("slab", most=1000 * MIB, slab=100 * MIB), 84)
 
+    def test_cached_names_do_not_count_in_a_cgroup_of_version_1(self):
+        files = {"cgroup": "4:memory:/", "memory.limit_in_bytes": 1000 * MIB, "memory.usage_in_bytes": 900 * MIB,
+                 "memory.kmem.usage_in_bytes": 100 * MIB, "memory.stat": "total_inactive_file 0"}
+        for file, content in files.items():
+            (self.place / file).write_text(f"{content}\n")
+        self.assertEqual(Node(self, "a", under=self.under).status()["memory_bytes_max"] // MIB, 84)
+
     def test_under_ulimit_writes_are_refused(self):
         noise = random.Random(1).randbytes(100_000)
         for name, limit in (("data", 256), ("as", 600)):

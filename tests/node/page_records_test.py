@@ -4,6 +4,7 @@
 usage: WEFT_RECORD_PROGRAM=PATH tests/node/page_records_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import os
+import re
 import subprocess
 
 import page_test
@@ -35,6 +36,15 @@ class Records(page_test.Page):
         self.browser.open("about:blank")
         node.stop()
         self.assertEqual(self.application("count"), ["3 tea, 1 tags", "2 cake, 0 tags", "6 milk, 2 tags"])
+
+    def test_a_time_is_shown_as_a_date_and_the_rate_claims_only_what_was_seen(self):
+        node = self.node("berlin")
+        node.do("put", "job", "due", '{"time":1798648765399}', "--json")
+        node.do("set", "text", '{"time":5}', "--string")
+        self.browser.open(node.http_url)
+        eventually("the date", lambda: '{"due":2026-12-30T16:39:25.399Z}' in self.browser.text("body"))
+        self.assertIn(r'"{\"time\":5}"', self.browser.text("body"))
+        eventually("the rate", lambda: re.search(r"in the last \d+ s", self.browser.text("body")))
 
     def test_the_rest_of_the_record_stands_beside_a_conflict(self):
         self.application("put")

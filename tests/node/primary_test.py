@@ -146,6 +146,16 @@ class Primary(Electing):
         eventually("b does not hear it", lambda: self.primary(b)["primary"] is None)
         self.assertEqual(b.weft("primary is").returncode, DATA)
 
+    def test_a_primary_without_its_voters_says_why_there_is_none(self):
+        a, b, c = self.cluster(["a", "b", "c"])
+        a.do("primary enable")
+        eventually("all vote", lambda: len(self.primary(a)["voters"]) == 3)
+        b.stop()
+        c.stop()
+        eventually("there is none", lambda: self.primary(a)["primary"] is None)
+        self.assertIn("voters", self.primary(a)["why"])
+        self.assertRegex(a.do("status"), r"(?s)^status +see below.*WARNING +primary: nobody is the primary")
+
     def test_a_node_that_hangs_is_not_waited_for(self):
         (a,) = self.cluster(["a"])
         a.process.send_signal(signal.SIGSTOP)

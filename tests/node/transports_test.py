@@ -10,7 +10,9 @@ import shutil
 import socket
 import ssl
 import subprocess
+import sys
 import threading
+import time
 
 from program import DONE, NO_NODE, USAGE, WEFT, Case, Node, eventually, main, run
 
@@ -58,6 +60,41 @@ class Programs(Linked):
         eventually("the log has the reason", lambda: "begins with 'Welcom'" in node.events())
         eventually("the program is ended", hung_up.exists)
         node.stop()
+
+    def test_a_program_cannot_make_our_errors_non_blocking_and_its_children_end(self):
+        child, script = self.place / "child", self.place / "login.py"
+        script.write_text("import os, subprocess, sys\n"
+                          "os.set_blocking(2, False)\n"
+                          "left = subprocess.Popen(['sleep', '1000'], stdin=subprocess.DEVNULL, stdout=2)\n"
+                          "open(sys.argv[1], 'w').write(str(left.pid))\n"
+                          "sys.exit('me@far: Permission denied (publickey).')\n")
+        node = Node(self, "near", "--peer", f"exec:{sys.executable} {script} {child}")
+        eventually("the pause is announced", lambda: "peer.login_refused" in node.events())
+        self.assertIn("\nme@far: Permission denied (publickey).\n", "\n" + node.events())
+        self.assertIn("the program said: me@far: Permission denied", node.status()["peers"][0]["error"])
+        self.assertTrue(os.get_blocking(node.log.fileno()))
+
+        def has_ended():
+            with contextlib.suppress(OSError), open(f"/proc/{child.read_text()}/stat") as stat:
+                return stat.read().split()[2] == "Z"
+            return True
+        eventually("the program's child has ended", has_ended)
+
+    def test_an_opened_directory_dials_nobody_and_keeps_its_address(self):
+        office = Node(self, "office")
+        far = Node(self, "far", "--join", office.url, "--region", "north")
+        other = Node(self, "other", "--join", office.url)
+        eventually("all are listed", lambda: len(far.http("GET", "/v1/members")[1]["members"]) == 3)
+        self.converged(office, far, other)
+        far.stop()
+        office.stop()
+        links_before = other.events().count("session.open far")
+        office.start("--peer", f"exec:{WEFT} stdio --open --dir {far.dir}")
+        office.do("set", "k", "v", "--ack", "replicated=3")
+        time.sleep(7)  # by then it would have dialed, and stated its address
+        listed = {one["name"]: one for one in office.http("GET", "/v1/members")[1]["members"]}
+        self.assertEqual((listed["far"]["url"], listed["far"]["region"]), (far.url, "north"))
+        self.assertEqual(other.events().count("session.open far"), links_before)
 
 
 class Proxies(Linked):
@@ -112,7 +149,8 @@ class Proxies(Linked):
         def connect(near):
             request = near.recv(4096)
             good = request.startswith(b"CONNECT office.invalid:7411 ") and base64.b64encode(b"me:p@ss") in request
-            near.sendall(b"HTTP/1.1 200 OK\r\n\r\n" if good else b"HTTP/1.1 407 Who\r\n\r\n")
+            refusal = b"HTTP/1.1 401 Wrong\r\n\r\n" if b"Basic" in request else b"HTTP/1.1 407 Who\r\n\r\n"
+            near.sendall(b"HTTP/1.1 100 Continue\r\n\r\n" + (b"HTTP/1.1 200 OK\r\n\r\n" if good else refusal))
             if not good:
                 raise OSError
             return near
@@ -121,7 +159,22 @@ class Proxies(Linked):
         at, dials = f"127.0.0.1:{self.proxy(office, connect)}", ("--peer", "tls://office.invalid:7411", *secret)
         self.arrives(office, Node(self, "gateway", *dials, "--proxy", f"http://me:p%40ss@{at}"))
         self.fails_with(Node(self, "stranger", *dials, "--proxy", f"http://{at}"), "status 407")
+        forgetful = Node(self, "forgetful", *dials, "--proxy", f"http://me:old@{at}")
+        self.fails_with(forgetful, "refuses the user and password")
+        self.assertIn("peer.login_refused", forgetful.events())
         self.refused(run("serve", "--dir", self.place / "none", "--proxy", at), USAGE, "http://HOST:PORT")
+
+    def test_layers_that_together_take_longer_than_one_answer_may(self):
+        def late_tunnel(near):
+            near.recv(4096)
+            for answer in (b"100 Continue", b"100 Continue", b"100 Continue", b"200 OK"):
+                time.sleep(1.5)
+                near.sendall(b"HTTP/1.1 " + answer + b"\r\n\r\n")
+            return near
+        secret = self.secret("secret")
+        office = Node(self, "office", *secret, listen="tls+ws://127.0.0.1:0")
+        proxy = f"http://127.0.0.1:{self.proxy(office, late_tunnel)}"
+        self.arrives(office, Node(self, "gateway", "--peer", office.url, *secret, "--proxy", proxy))
 
 
 class WithoutALink(Linked):

@@ -51,15 +51,70 @@ struct metered_van : archiving_office {
 
 BOOST_FIXTURE_TEST_SUITE(quiet_lines, metered_van)
 
-BOOST_AUTO_TEST_CASE(one_keep_alive_a_minute_and_changes_at_once) {
+BOOST_AUTO_TEST_CASE(one_keep_alive_in_50_s_and_changes_at_once) {
     count_for(300'000);
-    BOOST_TEST(frames == 10U);
-    BOOST_TEST(sent < 500U);
+    BOOST_TEST(frames == 12U);
+    BOOST_TEST(sent < 12U * 50);
     BOOST_TEST(warnings_at(hub) + warnings_at(van) == "");
-    BOOST_TEST(peer_of(van, "hub").digest_compared_ms <= 60'000);
+    BOOST_TEST(peer_of(van, "hub").digest_compared_ms <= 50'000);
     add_in(hub, "site");
     add_in(van, "");
     wait_until([&] { return count_in(van, "site") == 2 && count_in(hub, "") == 1; }, 500);
+}
+
+BOOST_AUTO_TEST_CASE(keep_alives_come_sooner_where_idle_links_are_dropped) {
+    for (bool is_told : {true, false}) { // by a proxy, or else by a NAT
+        van->network_changed();
+        auto drop_idle_links_for = [&](int seconds) {
+            int drops = 0;
+            for (int idle_s = 0; seconds-- > 0;) {
+                count_for(1'000);
+                idle_s = frames == 0 ? idle_s + 1 : 0;
+                if (idle_s != 30) continue;
+                ++drops;
+                if (is_told) network().cut("van", "hub");
+                if (!is_told) lose_link_unnoticed();
+            }
+            return drops;
+        };
+        network().cut("van", "hub");
+        BOOST_TEST(drop_idle_links_for(400) == 2);
+        BOOST_TEST(drop_idle_links_for(400) == 0);
+        BOOST_TEST(
+            reported(van, "link.idle_cut", is_told ? "--keep-alive 24s" : "--keep-alive 25s"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_line_that_breaks_now_and_then_keeps_its_keep_alive) {
+    for (int breaks = 0; breaks < 6; ++breaks) {
+        run_ms(130'000);
+        if (breaks < 3) network().cut("van", "hub");
+        if (breaks >= 3) lose_link_unnoticed();
+    }
+    BOOST_TEST(!reported(van, "link.idle_cut"));
+}
+
+BOOST_AUTO_TEST_CASE(an_upload_passes_the_line_once_and_another_office_takes_over) {
+    host& second = join("second", "hub");
+    host& third = join("third", "hub");
+    auto upload = [&](std::initializer_list<host*> offices) {
+        bytes noise(100'000);
+        for (std::byte& one : noise) one = static_cast<std::byte>(random().next());
+        sent = 0;
+        must_be(van->area("site").lww_register("photo").set(value::of_bytes(noise)));
+        add_in(van, "site");
+        run_ms(30'000);
+        for (host* one : offices) BOOST_TEST(count_in(*one, "site") == count_in(van, "site"));
+        BOOST_TEST(sent < 110'000U);
+    };
+    run_ms(30'000);
+    upload({&hub, &second, &third});
+    BOOST_TEST(warnings_at(hub) + warnings_at(second) + warnings_at(third) + warnings_at(van) ==
+               "");
+    host& serving = linked(van) == "hub" ? hub : linked(van) == "second" ? second : third;
+    must_be(serving.stop());
+    run_ms(30'000);
+    upload({&serving == &hub ? &second : &hub});
 }
 
 BOOST_AUTO_TEST_CASE(a_change_without_an_answer_ends_the_link) {

@@ -162,6 +162,26 @@ BOOST_AUTO_TEST_CASE(listed_links_stay_and_lead_through_a_partial_member_where_t
     BOOST_TEST(sole_servers(all, made).at("sensor") == "gateway");
 }
 
+BOOST_AUTO_TEST_CASE(a_mesh_gives_a_metered_member_one_link_to_a_member_that_is_up) {
+    for (bool partial : {false, true}) {
+        std::vector<member> all{named_member("a", false), named_member("b", false),
+                                named_member("c", false), named_member("ship", partial),
+                                named_member("van", partial)};
+        all[3].metered = all[4].metered = true;
+        link_plan made = plan(all, plan_kind::mesh, 1).value();
+        BOOST_TEST(made.links().size() == 3U + 2U);
+        BOOST_TEST(!made.linked("ship", "van"));
+        const std::string first = made.neighbours("van").at(0);
+        std::ranges::find(all, first, &member::name)->down = true;
+        name_list next = plan(all, plan_kind::mesh, 2)->neighbours("van");
+        BOOST_TEST((next.size() == 1 && next.front() != first));
+        BOOST_TEST(plan(all, {.redundancy = 2}, 3)->neighbours("van").size() == 2U);
+    }
+    std::vector<member> fleet = tests::crowd(4, 4);
+    for (member& one : fleet) one.metered = true;
+    BOOST_TEST(plan(fleet, plan_kind::mesh, 1)->links().size() == 6U);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace

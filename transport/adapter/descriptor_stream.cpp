@@ -58,6 +58,7 @@ own_stream::own_stream(own_stream&& other) noexcept : failure_(EBADF) { *this = 
 
 own_stream& own_stream::operator=(own_stream&& other) noexcept {
     std::swap(keeps, other.keeps);
+    std::swap(why_ended, other.why_ended);
     std::swap(read_, other.read_);
     std::swap(write_, other.write_);
     std::swap(failure_, other.failure_);
@@ -92,7 +93,16 @@ result<std::unique_ptr<byte_stream>> descriptor_stream::of(net::io_context& cont
         if (failure) return fail(errc::unreachable, failure.message());
     }
     made->keeps_ = std::move(from.keeps);
+    made->why_ended_ = std::move(from.why_ended);
     return made;
+}
+
+std::optional<error> descriptor_stream::why_ended() const {
+    try {
+        return why_ended_ ? why_ended_() : std::nullopt;
+    } catch (const std::exception& why) {
+        return error{errc::link_lost, why.what()};
+    }
 }
 
 std::size_t descriptor_stream::read(net::mutable_buffer into, error_code& failure) {

@@ -22,11 +22,13 @@ public:
     write_some(const buffers& parts) override;
     boost::asio::awaitable<void> end_writing() override;
     void close() override;
+    std::optional<error> why_ended() const override;
 
 private:
     [[nodiscard]] socket_type& out() { return has_two_ ? writer_ : reader_; }
 
     std::shared_ptr<void> keeps_;
+    std::function<std::optional<error>()> why_ended_;
     socket_type reader_;
     socket_type writer_;
     bool has_two_ = false;

@@ -1,13 +1,10 @@
 #include "base/descriptors.hpp"
+#include "base/first_directory.hpp"
 #include "transport/adapter/adapter.hpp"
+#include "transport/adapter/running_program.hpp"
 
 #include <array>
-#include <csignal>
-#include <cstring>
-#include <spawn.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
-#include <thread>
 #include <unistd.h>
 
 namespace weft {
@@ -34,27 +31,9 @@ result<std::vector<std::string>> words_of_command(const std::string& command) {
     return out;
 }
 
-// Hangs up on the program and on all that it started. They get some seconds to end.
-void end_program(pid_t id) {
-    if (::waitpid(id, nullptr, WNOHANG) != 0) return;
-    ::kill(-id, SIGHUP);
-    std::thread([id] {
-        for (int polls = 0; polls < 100; ++polls) {
-            std::this_thread::sleep_for(std::chrono::milliseconds(50));
-            if (::waitpid(id, nullptr, WNOHANG) != 0) return;
-        }
-        ::kill(-id, SIGKILL);
-        ::waitpid(id, nullptr, 0);
-    }).detach();
-}
-
-result<own_stream> run_program(const std::string& command) {
+result<own_stream> run_program(const std::string& command, const first_directory& home) {
     auto words = words_of_command(command);
     if (!words) return fail(words.error());
-    std::vector<char*> argv;
-    for (std::string& word : *words) argv.push_back(word.data());
-    argv.push_back(nullptr);
-
     std::array<int, 2> ends{};
     {
         streams_reserved meanwhile;
@@ -62,39 +41,28 @@ result<own_stream> run_program(const std::string& command) {
             return own_stream(-1);
     }
     own_stream out(ends[0]);
-    posix_spawnattr_t how{};
-    posix_spawn_file_actions_t files{};
-    posix_spawnattr_init(&how);
-    posix_spawn_file_actions_init(&files);
-    sigset_t signals;
-    sigemptyset(&signals);
-    posix_spawnattr_setsigmask(&how, &signals);
-    sigaddset(&signals, SIGPIPE);
-    sigaddset(&signals, SIGHUP);
-    posix_spawnattr_setsigdefault(&how, &signals);
-    posix_spawnattr_setflags(&how, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF |
-                                       POSIX_SPAWN_SETPGROUP);
-    posix_spawn_file_actions_adddup2(&files, ends[1], STDIN_FILENO);
-    posix_spawn_file_actions_adddup2(&files, ends[1], STDOUT_FILENO);
-    pid_t id = 0;
-    int failed = ::posix_spawnp(&id, words->front().c_str(), &files, &how, argv.data(), environ);
-    posix_spawnattr_destroy(&how);
-    posix_spawn_file_actions_destroy(&files);
+    auto program = running_program::start(std::move(*words), ends[1], home.if_left());
     ::close(ends[1]);
-    if (failed != 0)
-        return fail(errc::unreachable,
-                    "'" + words->front() + "' cannot be run: " + std::strerror(failed));
-    out.keeps = std::shared_ptr<void>(nullptr, [id](void*) { end_program(id); });
+    if (!program) return fail(program.error());
+    out.keeps = std::shared_ptr<void>(nullptr, [it = *program](void*) { it->end(); });
+    out.why_ended = [it = *program] { return it->why_ended(); };
     return out;
+}
+
+result<void> check_command(const std::string& command) {
+    auto words = words_of_command(command);
+    return words ? result<void>{} : fail(words.error());
 }
 
 } // namespace
 
 transport_maker over_programs() {
-    return over_dialed_streams({run_program}, [](const std::string& command) -> result<void> {
-        auto words = words_of_command(command);
-        return words ? result<void>{} : fail(words.error());
-    });
+    return [](const transport_context& with) {
+        auto run = [home = first_directory()](const std::string& command) {
+            return run_program(command, home);
+        };
+        return over_dialed_streams({run}, check_command)(with);
+    };
 }
 
 } // namespace weft

@@ -10,6 +10,7 @@
 #include "replica/links/handshake.cpp"
 #include "replica/links/handshake_quiet.cpp"
 #include "replica/links/heartbeats.cpp"
+#include "replica/links/idle_cuts.cpp"
 #include "replica/links/hello_verdict.cpp"
 #include "replica/links/holders.cpp"
 #include "replica/links/inbox.cpp"

@@ -15,4 +15,5 @@
 #include "replica/runtime/step_pacer.cpp"
 #include "replica/runtime/storage_effects.cpp"
 #include "replica/runtime/usage_meter.cpp"
+#include "replica/runtime/contact_file.cpp"
 #include "replica/runtime/write_order.cpp"

@@ -176,6 +176,11 @@ BOOST_AUTO_TEST_CASE(bad_use_is_an_error_value_and_changes_nothing) {
         filled = r->lww_register("big:" + std::to_string(i)).set(value(std::string(1000, 'x')));
     }
     BOOST_TEST(code_of(filled) == errc::over_budget);
+    BOOST_TEST(r->lww_register("big:2").set(value(std::string(1000, 'y'))).has_value());
+    BOOST_TEST(code_of(r->lww_register("big:2").set(value(std::string(9000, 'z')))) ==
+               errc::over_budget);
+    BOOST_TEST((r->lww_register("big:2").get() == value(std::string(1000, 'y'))));
+    BOOST_TEST(r->lww_register("big:3").set(value(std::string(900, 'y'))).has_value());
     BOOST_REQUIRE(r->remove("big:0"));
     BOOST_REQUIRE(r->remove("big:1"));
     BOOST_TEST(r->lww_register("small").set(1).has_value());

@@ -28,6 +28,34 @@ BOOST_AUTO_TEST_CASE(the_wait_before_a_dial_grows_with_failures_up_to_a_bound) {
     BOOST_TEST(reports == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(logins_that_fail_are_seldom_repeated) {
+    auto dials_in_10_min = [](const char* url, const std::function<void(engine&)>& fails) {
+        engine a({.name = "a", .peers = {url}});
+        a.happens(woken{});
+        int dials = 0;
+        for (instant begun = a.now; a.now.ms_since(begun) < 600'000; ++dials) {
+            BOOST_REQUIRE(a.count<dial>() == 1U);
+            fails(a);
+            a.passes(a.decisions.links.peers[peer_id{0}].dialing.next_dial.ms_since(a.now));
+        }
+        return dials;
+    };
+    auto proxy_refuses = [](engine& a) {
+        a.happens(dial_failed{peer_id{0}, {errc::unauthenticated, "407"}});
+        BOOST_TEST(a.reported("peer.login_refused"));
+        BOOST_TEST(!a.decisions.links.peers.state_comes());
+    };
+    auto program_ends = [](errc how) {
+        return [how](engine& a) {
+            a.happens(link_up{wire, peer_id{0}, "exec:ssh b"});
+            a.happens(link_down{wire, {how, "the program said: no"}});
+        };
+    };
+    BOOST_TEST(dials_in_10_min("test:b", proxy_refuses) == 3);
+    BOOST_TEST(dials_in_10_min("exec:ssh b", program_ends(errc::unauthenticated)) == 3);
+    BOOST_TEST(dials_in_10_min("exec:ssh b", program_ends(errc::link_lost)) == 15);
+}
+
 BOOST_AUTO_TEST_CASE(a_peer_is_found_by_name_url_or_id_after_its_link_ended) {
     engine a({.name = "a", .peers = {"test:b", "test:c"}});
     const peers& all = a.decisions.links.peers;

@@ -41,6 +41,14 @@ BOOST_AUTO_TEST_CASE(a_link_without_a_hello_is_closed_after_5_s) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_program_gets_time_to_log_in) {
+    engine a({.name = "a", .peers = {"exec:ssh b"}});
+    a.happens(link_up{wire, peer_id{0}, "exec:ssh b"});
+    std::int64_t waited_ms = 0;
+    for (; a.count<close_link>() == 0; waited_ms += 1'000) a.passes(1'000);
+    BOOST_TEST(waited_ms == limits::program_start_ms_max);
+}
+
 // What a peer said while the process stood still has not been read yet.
 BOOST_AUTO_TEST_CASE(a_replica_that_stood_still_reads_before_it_gives_a_link_up) {
     engine a;

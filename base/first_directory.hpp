@@ -1,0 +1,32 @@
+#pragma once
+#include <filesystem>
+#include <string>
+
+namespace weft {
+
+// The working directory at the time when this object is made. Relative paths in a replica's options keep
+// their meaning by it, whatever directory the application changes to later.
+class first_directory {
+public:
+    // An absolute path. An empty path stays empty, and a URL stays as it is.
+    [[nodiscard]] std::string resolve(const std::string& path) const {
+        bool is_relative = !path.empty() && path.front() != '/' && path.find("://") == path.npos;
+        return is_relative && !path_.empty() ? std::string(path_ / path) : path;
+    }
+    // The same, but only if the application has left the directory: the path of a socket must be short.
+    [[nodiscard]] std::string resolve_if_left(const std::string& path) const {
+        return if_left().empty() ? path : resolve(path);
+    }
+    // The directory; empty while it still is the working directory.
+    [[nodiscard]] std::string if_left() const { return current() == path_ ? "" : path_; }
+
+private:
+    static std::filesystem::path current() {
+        std::error_code removed;
+        return std::filesystem::current_path(removed);
+    }
+
+    std::filesystem::path path_ = current();
+};
+
+} // namespace weft
