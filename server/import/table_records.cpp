@@ -197,7 +197,10 @@ private:
             if (row_.is_blank() || is_fence() || repeats_header()) continue;
             for (std::size_t at = 0; at < std::min(types_.size(), row_.fields().size()); ++at) {
                 const std::string& cell = row_.fields()[at];
-                if (!cell.empty())
+                // A key such as 12E45 is text by itself, and leaves the other keys as they are.
+                bool is_power_key =
+                    at == key_at_ && is_code(cell) && cell.find_first_of("eE") != cell.npos;
+                if (!cell.empty() && !is_power_key)
                     types_[at].sample(cell, scalar_at(at).has_value(),
                                       how_.columns[at].decimal != '\0');
             }

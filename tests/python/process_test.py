@@ -149,14 +149,14 @@ def test_a_child_of_multiprocessing_keeps_its_writes_and_never_hangs_in_sql():
 def test_relative_paths_keep_their_meaning_after_a_chdir():
     assert run("""
         os.mkdir("elsewhere")
-        other = weft.open("b", archive="archive", listen="unix:b.sock", log_level="error")
+        other = weft.open("b", archive={"url": "archive"}, listen="unix:b.sock", log_level="error")
         far = weft.open("c", peer="unix:late.sock", new_cluster=True, log_level="error")
         os.chdir("elsewhere")
         other["k"] = 1
         other.area("site")["k"] = 1
         other.close()
         with weft.open("../d", listen="unix:../late.sock", log_level="error") as late:
-            late.set("k", 2)
+            late["k"] = 2
             far.wait_until_synced("unix:late.sock")
         far.close()
         r["left"] = os.listdir(".") + [one for one in os.listdir("..") if one.endswith(".sock")]

@@ -77,6 +77,7 @@ BOOST_AUTO_TEST_CASE(keep_alives_come_sooner_where_idle_links_are_dropped) {
             }
             return drops;
         };
+        run_ms(1'000);
         network().cut("van", "hub");
         BOOST_TEST(drop_idle_links_for(400) == 2);
         BOOST_TEST(drop_idle_links_for(400) == 0);

@@ -23,7 +23,7 @@ struct office_of_a_van : member_story {
     }
     // The van rewrites its readings often while it is away, and returns.
     void take_difference(const std::string& also_writes = "reading:0") {
-        std::size_t before = office.count("transfer.done");
+        version_vector before = office->area(area).status()->floor;
         cut("van", "office");
         network().cut("van", "office");
         for (int write = 0; write < 2'000; ++write) {
@@ -36,7 +36,7 @@ struct office_of_a_van : member_story {
         }
         must_be(van->area(area).lww_register(also_writes).set(7));
         network().heal_all();
-        wait_until([&] { return office.count("transfer.done") > before; }, 120'000);
+        wait_until([&] { return office->area(area).status()->floor != before; }, 120'000);
         run_ms(90'000); // the area closes, and the log is cut
     }
     std::string remove_price() {
