@@ -157,7 +157,8 @@ def test_relative_paths_keep_their_meaning_after_a_chdir():
         other.close()
         with weft.open("../d", listen="unix:../late.sock", log_level="error") as late:
             late["k"] = 2
-            far.wait_until_synced("unix:late.sock")
+            while "k" not in far:
+                time.sleep(0.05)
         far.close()
         r["left"] = os.listdir(".") + [one for one in os.listdir("..") if one.endswith(".sock")]
         r["archived"] = len(os.listdir("../archive")) > 0
