@@ -123,6 +123,7 @@ health_finding peer_of(const peer_status& peer, const replica_status& status) {
                 peer.state == peer_state::blocked;
     if (away) out.text += ": " + peer.error;
     // A peer that is away, and had everything, is not known to lack anything.
+    std::uint64_t lag_areas = areas.lacked_by(peer.name);
     std::string lag = std::to_string(peer.lag_ms / 1'000) + " s";
     if (peer.lag != lag_level::normal && peer.lag_ops > 0) {
         out.text += "; it is " + lag + " behind";
@@ -131,11 +132,13 @@ health_finding peer_of(const peer_status& peer, const replica_status& status) {
             areas.held > 0 ? "; it has all of the common area" : "; it has all that is here";
         out.text += ", and was last heard " + lag + " ago";
     }
+    if (peer.lag != lag_level::normal && lag_areas > 0)
+        out.text += "; " + std::to_string(lag_areas) + " of its areas changed since";
     if (peer.lag != lag_level::normal && areas.only_here > 0)
         out.text += "; " + std::to_string(areas.only_here) + " operations in areas are only here";
     if (peer.digest_mismatch)
         out.text += "; it differs though it saw the same changes: 'weft verify'";
-    bool lacks = !peer.stopped || peer.lag_ops > 0 || areas.only_here > 0;
+    bool lacks = !peer.stopped || peer.lag_ops + lag_areas + areas.only_here > 0;
     if (away || (peer.lag != lag_level::normal && lacks) || peer.digest_mismatch)
         out.level = health_level::warn;
     return out;
@@ -223,7 +226,7 @@ health_finding conflicts_of(const replica_status& status) {
 health_finding primary_of(const primary_status& primary) {
     health_finding out{"primary", health_level::pass, false, primary.name, std::nullopt, ""};
     auto away = std::count_if(primary.voters.begin(), primary.voters.end(),
-                              [](const voter_status& one) { return !one.linked; });
+                              [](const voter_status& one) { return !one.linked && !one.relayed; });
     if (primary.name.empty()) {
         out.level = health_level::warn;
         out.text = "nobody is the primary: " + primary.why;

@@ -87,15 +87,15 @@ dr_settings with_stores(dr_settings dr, engine_port& port) {
     return dr;
 }
 
-// After a chdir, the replica's relative paths lead elsewhere.
+// The servers find the directory by its path, which somebody may have moved.
 result<void> check_unmoved(disk& files) {
     auto own = files.facts();
     if (!own) return fail(own.error());
     struct stat there{};
     if (::stat(files.place().c_str(), &there) == 0 && there.st_ino == own->inode) return {};
     return fail(errc::not_found,
-                files.place() + " is not the replica's directory any more: open it by an absolute "
-                                "path, or call serve before the working directory changes");
+                files.place() +
+                    " is not the replica's directory any more: it was moved or replaced");
 }
 
 } // namespace

@@ -14,7 +14,8 @@ namespace {
 std::string names_of(const json::array& voters, bool all) {
     std::string out;
     for (const json::value& one : voters) {
-        bool there = one.at("linked").as_bool();
+        const json::value* relayed = one.as_object().if_contains("relayed"); // an older node: none
+        bool there = one.at("linked").as_bool() || (relayed != nullptr && *relayed == true);
         if (!all && there) continue;
         out += (out.empty() ? "" : ", ") + plain(one.at("name")) + (there ? "" : " (away)");
     }

@@ -162,8 +162,8 @@ private:
             if (!built) return finish(fail(built.error()));
             (this->*take)((*built)->take_image().objects);
         };
-        past_ = std::make_shared<local_past>(engine_.lock(), *worker_, upto,
-                                             resumes_ || to_.change != nullptr, filter());
+        past_ = std::make_shared<local_past>(engine_.lock(), *worker_, upto, to_.marks.empty(),
+                                             filter());
         past_->build(found);
     }
 

@@ -2,6 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "base/file_owner.hpp"
+#include "base/first_directory.hpp"
 #include "base/idle_thread.hpp"
 #include "base/path_text.hpp"
 #include "recovery/disk/filesystem_id.hpp"
@@ -430,7 +431,7 @@ public:
                 std::uint64_t{found.f_bavail} * found.f_frsize};
     }
 
-    std::string place() const override { return path_; }
+    std::string place() const override { return started_in_.resolve_if_left(path_); }
     void lend(const std::shared_ptr<idle_thread>& waiting, bool next) override {
         worker_->lend(waiting, next);
     }
@@ -476,6 +477,7 @@ private:
     }
 
     shared_descriptor directory_;
+    first_directory started_in_;
     std::string path_;
     home_process home_;
     std::shared_ptr<sync_worker> worker_;

@@ -40,7 +40,8 @@ std::uint64_t bytes_to_send(const core& c, const session& s, bool has_line) {
 
 } // namespace
 
-void add_lags_in_areas(driver& member, std::vector<peer_status>& peers) {
+void add_lags_in_areas(driver& member, replica_status& status) {
+    std::vector<peer_status>& peers = status.peers;
     auto add = [&](core& c) -> result<void> {
         for (const peer_entry& p : c.links.peers) {
             if (!p.session) continue;
@@ -58,6 +59,12 @@ void add_lags_in_areas(driver& member, std::vector<peer_status>& peers) {
     };
     if (peers.empty() || !member.ties().all->in_use()) return;
     for (const auto& area : member.ties().all->open_engines()) (void)area->with_open_core(add);
+
+    std::map<std::string, instant> absent; // since when
+    for (const peer_status& one : peers) {
+        if (one.state == peer_state::failed) absent[one.name] = member.now().after_ms(-one.lag_ms);
+    }
+    if (!absent.empty()) status.areas.lacked_by_absent = member.ties().all->changed_since(absent);
 }
 
 std::vector<link_progress> progress_of_links(driver& member) {

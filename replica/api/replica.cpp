@@ -554,7 +554,7 @@ result<replica_status> replica::status() const {
         if (driver_->is_common() && driver::entered_area() == nullptr) {
             out->areas = driver_->ties().all->totals(out->areas.reaches_only_partial);
             out->links = progress_of_links(*driver_);
-            add_lags_in_areas(*driver_, out->peers);
+            add_lags_in_areas(*driver_, *out);
             out->usage = driver_->links().usage();
         }
         out->areas.void_changes += driver_

@@ -92,6 +92,40 @@ std::vector<std::shared_ptr<driver>> area_set::open_engines() {
     return out;
 }
 
+std::map<std::string, std::uint64_t>
+area_set::changed_since(const std::map<std::string, instant>& members) {
+    struct changed_area {
+        instant at;
+        std::vector<std::string> partial_holders;
+        std::shared_ptr<driver> engine; // if it is open, only its core knows the holders
+    };
+    std::vector<changed_area> all;
+    std::unique_lock hold(mutex_);
+    std::shared_ptr<const member_circle> circle = circle_;
+    for (const auto& [name, area] : held_) {
+        std::int64_t changed_ns = area.changed_ns.load(std::memory_order_relaxed);
+        if (changed_ns == INT64_MIN) continue;
+        bool is_open = area.open && !area.open->closing;
+        all.push_back(
+            {{changed_ns}, area.summary.partial_holders, is_open ? area.open->engine : nullptr});
+    }
+    hold.unlock();
+
+    std::map<std::string, std::uint64_t> out;
+    for (changed_area& one : all) {
+        if (one.engine)
+            one.engine->with_core(
+                [&](core& c) { one.partial_holders = c.area->area_holders.partial(); });
+        auto count = [&](const std::string& holder) {
+            auto since = members.find(holder);
+            if (since != members.end() && one.at > since->second) ++out[holder];
+        };
+        std::ranges::for_each(circle->full, count);
+        std::ranges::for_each(one.partial_holders, count);
+    }
+    return out;
+}
+
 area_totals area_set::totals(bool reaches_only_partial) {
     area_totals out;
     out.reaches_only_partial = reaches_only_partial;

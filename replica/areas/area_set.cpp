@@ -345,6 +345,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     core_glance before = std::exchange(open.last, glance);
     if (glance.operations != before.operations) {
         open.used = now();
+        area->changed_ns.store(open.used.ns, std::memory_order_relaxed);
         if (!open.linked || partial_) link(*area, false);
     }
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);

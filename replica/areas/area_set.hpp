@@ -77,6 +77,9 @@ public:
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
     [[nodiscard]] area_totals totals(bool reaches_only_partial = false);
     [[nodiscard]] std::vector<std::shared_ptr<driver>> open_engines();
+    // For each of these members, how many of its areas have changed after that time.
+    [[nodiscard]] std::map<std::string, std::uint64_t>
+    changed_since(const std::map<std::string, instant>& members);
     [[nodiscard]] subscription_id subscribe(area_callback callback) {
         return subscribers_.add(std::move(callback));
     }

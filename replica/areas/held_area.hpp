@@ -3,6 +3,7 @@
 #include "replica/areas/area_ties.hpp"
 #include "replica/types/region_exposure.hpp"
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,6 +25,7 @@ struct held_area {
     std::optional<error> stopped; // why it cannot be opened
     bool expected = false;  // a peer has offered it to this full member, and nothing of it came yet
     bool asked_for = false; // by a caller, since the loop checked last
+    std::atomic<std::int64_t> changed_ns{INT64_MIN}; // in this process; from any thread
     std::uint64_t closed_bytes =
         0; // of its state in the member's memory_budget, while it is closed
 

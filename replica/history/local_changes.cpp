@@ -167,12 +167,6 @@ local_changes::~local_changes() {
     if (options_.memory) options_.memory->count(counted_bytes_, 0);
 }
 
-void local_changes::count_memory() {
-    std::uint64_t now_bytes = history_.state_bytes() + history_.own().pending_state_bytes();
-    if (options_.memory && now_bytes != counted_bytes_)
-        options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
-}
-
 result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     if (history_.own().is_open())
         return fail(errc::nested_transaction, "a transaction is already open");
@@ -312,17 +306,6 @@ result<void> local_changes::apply(operation&& op) {
     return prepare_and_write(std::move(op));
 }
 
-// What a write adds is known only when it is applied. A refusal fails the change, which is then rolled back.
-result<void> local_changes::write_without_growth(operation&& op, const std::string& where) {
-    std::uint64_t held_bytes = history_.state_bytes();
-    count_memory();
-    if (auto written = prepare_and_write(std::move(op)); !written) return written;
-    history_.apply_pending();
-    if (history_.state_bytes() <= std::max(begun_bytes_, allowed_bytes_)) return {};
-    error why = note_refusal(held_bytes);
-    return fail(why.code, where + why.detail);
-}
-
 bool local_changes::follows_field_write(const operation& op) const {
     return last_field_.next_counter == history_.own().next_counter() && is_field_write(op) &&
            (last_field_.in_document || !op.in_document) && !history_.objects().may_hold_sums() &&
@@ -357,43 +340,6 @@ result<void> local_changes::prepare_and_write(operation&& op) {
     if (is_field) last_field_.next_counter = history_.own().next_counter();
     if (carries_later) history_.carry_later();
     return removes_key ? drop_unused_moment(key) : result<void>();
-}
-
-bool local_changes::needs_room() {
-    count_memory();
-    has_refused_ = has_refused_ && history_.state_bytes() > options_.state_bytes_max;
-    return has_refused_ || (options_.memory && options_.memory->needs_room());
-}
-
-// weft's own entries are small, and are written also when the state is full.
-bool local_changes::make_room() {
-    constexpr std::size_t freed_max = 1'000; // for one write
-    if (writes_reserved_) return true;
-    if (history_.own().has_pending()) history_.apply_pending();
-    for (std::size_t freed = 0; history_.state_bytes() > allowed_bytes_ || allowed_bytes_ == 0;
-         ++freed) {
-        if (freed >= freed_max || !free_one_ || !free_one_()) return false;
-    }
-    return true;
-}
-
-error local_changes::note_refusal(std::uint64_t held_bytes) {
-    if (allowed_bytes_ >= options_.state_bytes_max) {
-        has_refused_ = true;
-        return {errc::over_budget, "the state holds " + std::to_string(held_bytes) +
-                                       " bytes, its limit is " +
-                                       std::to_string(options_.state_bytes_max) +
-                                       "; remove something or raise the limit"};
-    }
-    memory_budget& all = *options_.memory;
-    all.note_refusal();
-    return {errc::over_budget,
-            "the states of all areas hold " + std::to_string(all.shown_bytes()) + " bytes, " +
-                (all.is_of_system()
-                     ? "and the system has no more memory for this process; remove something or "
-                       "give it more"
-                     : "their limit is " + std::to_string(all.shown_limit_bytes()) +
-                           "; remove something or raise --memory-bytes-max")};
 }
 
 result<void> local_changes::write(operation&& op) {
@@ -606,6 +552,10 @@ result<void> local_changes::write_start_mark() {
     std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), id);
     if (!oldest.empty()) marked = write_reserved(starts_key, {std::move(oldest), {}});
     history_.exempt_operations();
+    if (begun_bytes_ + history_.own().pending_state_bytes() >= allowed_bytes_) {
+        history_.apply_pending(); // the mark is not what the caller's change adds
+        begun_bytes_ = history_.state_bytes();
+    }
     return marked;
 }
 

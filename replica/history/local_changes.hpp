@@ -70,10 +70,6 @@ private:
 
     // `op` has passed the checks that need no state.
     [[nodiscard]] result<void> write(operation&& op);
-    // False if the state is over its budget, and nothing expired can make room.
-    [[nodiscard]] bool make_room();
-    [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
-    [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
     [[nodiscard]] result<void> prepare_and_write(operation&& op);
     [[nodiscard]] bool follows_field_write(const operation& op) const;
     [[nodiscard]] bool is_in_last_map(const operation& op) const;
@@ -82,6 +78,12 @@ private:
     [[nodiscard]] result<void> write_start_mark();
     void note_unlisted(const operation& op);
     [[nodiscard]] result<void> check_listed();
+
+    // local_budget.cpp
+    // False if the state is over its budget, and nothing expired can make room.
+    [[nodiscard]] bool make_room();
+    [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
+    [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
 
     // local_values.cpp
     // Writes what must come before `op`, and says in `op` whether it lies in a document.

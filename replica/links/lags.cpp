@@ -120,10 +120,8 @@ void lags::judge_lag(peer_entry& p, std::int64_t lag) {
                                  !sessions_.at(*p.session).their_applied.covers(history_.applied())
                            : !peers_.had_all(p);
     std::string ms = std::to_string(lag) + " ms";
-    std::string text =
-        p.shown_name() + (lacks || lag == 0
-                              ? " is " + ms + " behind this replica"
-                              : " has all that is here, and was last heard " + ms + " ago");
+    std::string text = p.shown_name() + (lacks || lag == 0 ? " is " + ms + " behind this replica"
+                                                           : " was last heard " + ms + " ago");
     step_.report(p.lag.level > before ? severity::warning : severity::info,
                  "lag." + std::string(to_string(p.lag.level)), std::move(text));
 }

@@ -6,6 +6,7 @@
 #include "replica/state/primary_copy.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct cluster_view {
     dot last_operation;                              // of this replica
     version_vector applied;
     weft::consents consents;
+    std::set<std::string> planned;       // the members that this replica is to link with
     std::vector<std::string> electorate; // the members whose consent counts
 
     // Null if there is no link with that member.

@@ -77,6 +77,11 @@ void primary_reporter::list_voters(primary_status& status) const {
         for (const std::string& name : cluster_.copy.voting)
             status.voters.push_back({name, false, cluster_.is_linked(name)});
     }
+    bool votes = std::ranges::any_of(status.voters, &voter_status::self);
+    for (voter_status& one : status.voters) {
+        one.relayed = !one.linked && !votes && !cluster_.all_linked && !cluster_.links.empty() &&
+                      !cluster_.planned.contains(one.name);
+    }
     for (const std::string& name : record_.current().wanted) {
         if (std::ranges::count(status.voters, name, &voter_status::name) == 0)
             status.waiting.push_back(name);

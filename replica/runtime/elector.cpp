@@ -22,7 +22,11 @@ cluster_view view_of_cluster(core& c, instant now) {
     out.applied = c.applied();
     out.removed = c.links.membership.is_removed();
     out.all_linked = c.links.membership.listed().shape.kind == plan_kind::mesh;
+    for (const peer_entry& p : c.links.peers) {
+        if (p.plan.should_link) out.planned.insert(p.name);
+    }
     for (const listed_member& one : c.links.membership.listed().members) {
+        if (one.what.metered && !c.links.membership.complete_mesh()) out.all_linked = false;
         if (!one.observer)
             out.members[one.what.name] = {one.what.name, one.what.region, one.priority,
                                           one.what.votes};

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,6 +71,15 @@ struct area_totals {
     std::uint64_t largest_state_bytes = 0;
     std::uint64_t void_changes = 0;    // those of the common area, too
     bool reaches_only_partial = false; // this partial member has links, but none with a full member
+    // For absent peers, by name: how many of the areas that one holds have changed here since it was last
+    // heard. Changes before this replica's start are not counted.
+    std::map<std::string, std::uint64_t> lacked_by_absent = {};
+
+    // The entry of `lacked_by_absent`, or 0.
+    [[nodiscard]] std::uint64_t lacked_by(const std::string& peer) const {
+        auto found = lacked_by_absent.find(peer);
+        return found == lacked_by_absent.end() ? 0 : found->second;
+    }
 };
 
 // The state of an area has changed.

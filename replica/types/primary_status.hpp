@@ -13,6 +13,8 @@ struct voter_status {
     std::string name;
     bool self = false;
     bool linked = false; // with this replica
+    // The plan has no link between the two, so this replica cannot tell whether the voter is away.
+    bool relayed = false;
 };
 
 // The primary of the cluster, as this replica knows it.

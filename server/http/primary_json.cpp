@@ -57,8 +57,10 @@ json::object json_of(const failover& how) {
 json::object json_of(const primary_status& now) {
     json::array voters;
     for (const voter_status& one : now.voters)
-        voters.push_back(
-            json::object{{"name", one.name}, {"self", one.self}, {"linked", one.linked}});
+        voters.push_back(json::object{{"name", one.name},
+                                      {"self", one.self},
+                                      {"linked", one.linked},
+                                      {"relayed", one.relayed}});
     json::array past;
     for (const failover& one : now.past) past.push_back(json_of(one));
     return {{"enabled", now.enabled},

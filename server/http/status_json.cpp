@@ -49,7 +49,7 @@ json::array json_of(const std::vector<link_progress>& links) {
     return out;
 }
 
-json::object json_of(const peer_status& peer, bool is_metered) {
+json::object json_of(const peer_status& peer, bool is_metered, std::uint64_t lag_areas) {
     return {
         {"name", peer.name},
         {"replica_id", peer.id == replica_id{} ? json::value() : json::value(to_string(peer.id))},
@@ -60,6 +60,7 @@ json::object json_of(const peer_status& peer, bool is_metered) {
         {"lag_ms", peer.lag_ms},
         {"lag_ops", peer.lag_ops},
         {"lag_changes", peer.lag_changes},
+        {"lag_areas", lag_areas},
         {"stopped", peer.stopped},
         {"metered", is_metered},
         {"lag_bytes", peer.lag_bytes},
@@ -213,7 +214,8 @@ json::object json_of(const replica_status& status) {
     }
     json::array peers;
     for (const peer_status& peer : status.peers)
-        peers.push_back(json_of(peer, std::ranges::count(status.metered_peers, peer.name) > 0));
+        peers.push_back(json_of(peer, std::ranges::count(status.metered_peers, peer.name) > 0,
+                                status.areas.lacked_by(peer.name)));
     json::array clocks;
     for (const clock_ahead& one : status.clocks_ahead)
         clocks.push_back(json::object{{"member", one.member}, {"ahead_ms", one.ahead_ms}});

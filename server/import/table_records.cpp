@@ -111,7 +111,7 @@ public:
             auto more = next_row();
             if (!more) return fail(more.error());
             if (!*more) return std::nullopt;
-            if (row_.is_blank() || is_fence()) continue;
+            if (row_.is_blank() || is_markdown()) continue;
             if (repeats_header()) {
                 if (repeated_headers_++ == 0) first_repeated_header_ = line;
                 continue;
@@ -194,7 +194,7 @@ private:
             if (end == rest.npos && !is_all) break;
             if (end == rest.npos) row_.end();
             rest.remove_prefix(std::min(end, rest.size() - 1) + 1);
-            if (row_.is_blank() || is_fence() || repeats_header()) continue;
+            if (row_.is_blank() || is_markdown() || repeats_header()) continue;
             for (std::size_t at = 0; at < std::min(types_.size(), row_.fields().size()); ++at) {
                 const std::string& cell = row_.fields()[at];
                 // A key such as 12E45 is text by itself, and leaves the other keys as they are.
@@ -207,9 +207,14 @@ private:
         }
     }
 
-    [[nodiscard]] bool is_fence() const {
-        return row_.fields().size() == 1 && !row_.was_quoted(0) &&
-               is_markdown_fence(row_.fields().front());
+    // A fence, or the dashes below the header of a table.
+    [[nodiscard]] bool is_markdown() const {
+        const auto& cells = row_.fields();
+        if (cells.size() == 1) return !row_.was_quoted(0) && is_markdown_fence(cells.front());
+        return how_.delimiter == '|' && std::ranges::all_of(cells, [](const std::string& cell) {
+                   return cell.empty() ||
+                          (cell.size() > 1 && cell.find_first_not_of("-:") == cell.npos);
+               });
     }
 
     // A file that was joined to this one may begin with a byte order mark.

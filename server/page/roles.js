@@ -23,7 +23,8 @@ export function showPrimary(now) {
     keepTerms(list, now.enabled ? [
         ["Primary", now.primary && `${name(now.primary)}${now.here ? " (this node)" : ""}`],
         ["Since", now.primary && now.since && make("span", {}, timeOf(now.since), `, because ${now.why}`)],
-        ["Votes", now.voters.map(one => name(one.name) + (one.self || one.linked ? "" : " (away)")).join(", ")],
+        ["Votes", now.voters.map(one => name(one.name) + (one.self || one.linked || one.relayed ? "" : " (away)"))
+            .join(", ")],
         ["Last change", lastChange(now)],
     ] : []);
 }

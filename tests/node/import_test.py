@@ -207,6 +207,8 @@ class Files(Case):
         for language, text in (("csv", table), ("", table), ("json", LINES), ("json", json.dumps(PEOPLE, indent=1))):
             for line_end in ("\n", "\r\n"):
                 self.check(f"```{language}\n{text.strip()}\n```\n".replace("\n", line_end))
+        rows = [f"| {row.replace(',', ' | ')} |" for row in table.splitlines()]
+        self.check("\n".join([rows[0], "|---|:--|---|--:|---|", *rows[1:]]))
         self.assertIn("line 5 has only one cell", self.bring(table + "That is all\n").err)
 
     def test_a_first_line_that_is_too_long_is_told_like_others(self):

@@ -22,6 +22,18 @@ def resident_bytes(node):
     return int(re.search(r"VmRSS:\s+(\d+)", text).group(1)) << 10
 
 
+class Budget(Case):
+    def test_a_write_that_adds_nothing_is_taken_also_first_after_a_start(self):
+        node = Node(self, "a", listen=None)
+        node.do("set", "filler", "x" * 100_000)
+        node.do("set", "k", "hello")
+        node.stop()
+        node.start("--memory-bytes-max", "50KB")
+        self.assertIn("over_budget", node.weft("set", "new", "1").err)
+        node.do("set", "k", "hi")
+        self.assertEqual(node.do("keys").split(), ["filler", "k"])
+
+
 # The memory of sanitized programs is kept on purpose, to find who uses it too late.
 @unittest.skipIf(b"__asan_init" in WEFT.read_bytes(), "a sanitizer keeps what was freed")
 class Peaks(Case):

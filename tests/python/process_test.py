@@ -153,6 +153,8 @@ def test_relative_paths_keep_their_meaning_after_a_chdir():
         far = weft.open("c", peer="unix:late.sock", new_cluster=True, log_level="error")
         os.chdir("elsewhere")
         other["k"] = 1
+        other.serve()
+        assert os.path.exists("../b/control.sock")
         other.area("site")["k"] = 1
         other.close()
         with weft.open("../d", listen="unix:../late.sock", log_level="error") as late:

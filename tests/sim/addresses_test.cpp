@@ -78,7 +78,7 @@ BOOST_AUTO_TEST_CASE(who_has_all_through_a_third_is_not_behind) {
     BOOST_TEST(peer_of(s.at("a"), "b").lag_ms < 5'000);
     s.at("b").kill(true);
     s.run_ms(30'000);
-    BOOST_TEST(reported(s.at("a"), "lag.warning", "b has all that is here, and was last heard"));
+    BOOST_TEST(reported(s.at("a"), "lag.warning", "b was last heard"));
 }
 
 BOOST_AUTO_TEST_CASE(each_member_without_a_link_is_asked_about_where_it_is_known) {

@@ -118,6 +118,22 @@ BOOST_AUTO_TEST_CASE(an_upload_passes_the_line_once_and_another_office_takes_ove
     upload({&serving == &hub ? &second : &hub});
 }
 
+BOOST_AUTO_TEST_CASE(the_primary_is_known_over_a_single_link) {
+    join("second", "hub");
+    join("third", "hub");
+    run_ms(30'000);
+    for (const char* chosen : {"hub", "second", "third"}) {
+        if (!hub->primary().enabled)
+            must_be(answer<void>([&](auto done) { hub->enable_primary({}, false, done); }));
+        run_ms(15'000);
+        must_be(answer<void>([&](auto done) { hub->transfer_primary(chosen, 0, done); }));
+        run_ms(15'000);
+        primary_status seen = van->primary();
+        BOOST_TEST(seen.name == chosen);
+        BOOST_TEST(std::ranges::count(seen.voters, true, &voter_status::relayed) == 2);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_change_without_an_answer_ends_the_link) {
     for (const char* area : {"", "site"}) {
         run_ms(10'000);

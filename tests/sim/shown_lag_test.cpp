@@ -68,6 +68,25 @@ BOOST_AUTO_TEST_CASE(a_member_that_stopped_is_remembered_across_restarts) {
     BOOST_TEST(peer_of(hub, "laptop").lag_changes == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(a_stopped_member_is_behind_once_one_of_its_areas_changes) {
+    host& laptop = laptop_with_all_changes();
+    host& till = gateway("till", "site");
+    add_in(hub, "site");
+    run_ms(60'000);
+    must_be(laptop.stop());
+    must_be(till.stop());
+    run_ms(20'000);
+    BOOST_TEST((health_of_peer(hub, "laptop") == health_level::pass));
+    add_in(hub, "other");
+    run_ms(60'000); // the area is archived and closed
+    BOOST_TEST((health_of_peer(hub, "laptop") == health_level::warn));
+    BOOST_TEST(hub->status()->areas.lacked_by("till") == 0U);
+    add_in(hub, "site");
+    run_ms(1'000);
+    BOOST_TEST(hub->status()->areas.lacked_by("till") == 1U);
+    BOOST_TEST(hub->status()->areas.lacked_by("laptop") == 2U);
+}
+
 BOOST_AUTO_TEST_CASE(a_member_that_vanished_is_remembered_after_a_kill) {
     host& laptop = laptop_with_all_changes();
     laptop.kill(true);

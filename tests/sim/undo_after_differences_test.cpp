@@ -46,9 +46,21 @@ struct office_of_a_van : member_story {
         return to_string(made.id());
     }
     result<revert_report> revert_prices(const std::string& before, bool only_deleted) {
+        revert_request what{.prefixes = {"price:"},
+                            .to = {.before = before},
+                            .dry_run = true,
+                            .deleted = only_deleted};
+        auto shown = run_revert(what);
+        if (!shown) return shown;
+        // As the command does, once a person has confirmed.
+        what.to = {.at = shown->to};
+        what.since = shown->since;
+        what.dry_run = false;
+        return run_revert(what);
+    }
+    result<revert_report> run_revert(const revert_request& what) {
         std::optional<result<revert_report>> out;
-        revert(*must_be(office->open_area(area)),
-               {.prefixes = {"price:"}, .to = {.before = before}, .deleted = only_deleted},
+        revert(*must_be(office->open_area(area)), what,
                [&](result<revert_report> how) { out = std::move(how); });
         wait_until([&] { return out.has_value(); });
         return *out;

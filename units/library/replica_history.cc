@@ -8,6 +8,7 @@
 #include "replica/history/indexes.cpp"
 #include "replica/history/initial_sync.cpp"
 #include "replica/history/local_changes.cpp"
+#include "replica/history/local_budget.cpp"
 #include "replica/history/local_expiry.cpp"
 #include "replica/history/local_values.cpp"
 #include "replica/history/log_tail.cpp"

@@ -1,0 +1,63 @@
+// How local changes keep within the budgets for memory.
+#include "replica/history/local_changes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace weft {
+
+void local_changes::count_memory() {
+    std::uint64_t now_bytes = history_.state_bytes() + history_.own().pending_state_bytes();
+    if (options_.memory && now_bytes != counted_bytes_)
+        options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+}
+
+bool local_changes::needs_room() {
+    count_memory();
+    has_refused_ = has_refused_ && history_.state_bytes() > options_.state_bytes_max;
+    return has_refused_ || (options_.memory && options_.memory->needs_room());
+}
+
+// weft's own entries are small, and are written also when the state is full.
+bool local_changes::make_room() {
+    constexpr std::size_t freed_max = 1'000; // for one write
+    if (writes_reserved_) return true;
+    if (history_.own().has_pending()) history_.apply_pending();
+    for (std::size_t freed = 0; history_.state_bytes() > allowed_bytes_ || allowed_bytes_ == 0;
+         ++freed) {
+        if (freed >= freed_max || !free_one_ || !free_one_()) return false;
+    }
+    return true;
+}
+
+error local_changes::note_refusal(std::uint64_t held_bytes) {
+    if (allowed_bytes_ >= options_.state_bytes_max) {
+        has_refused_ = true;
+        return {errc::over_budget, "the state holds " + std::to_string(held_bytes) +
+                                       " bytes, its limit is " +
+                                       std::to_string(options_.state_bytes_max) +
+                                       "; remove something or raise the limit"};
+    }
+    memory_budget& all = *options_.memory;
+    all.note_refusal();
+    return {errc::over_budget,
+            "the states of all areas hold " + std::to_string(all.shown_bytes()) + " bytes, " +
+                (all.is_of_system()
+                     ? "and the system has no more memory for this process; remove something or "
+                       "give it more"
+                     : "their limit is " + std::to_string(all.shown_limit_bytes()) +
+                           "; remove something or raise --memory-bytes-max")};
+}
+
+// What a write adds is known only when it is applied. A refusal fails the change, which is then rolled back.
+result<void> local_changes::write_without_growth(operation&& op, const std::string& where) {
+    std::uint64_t held_bytes = history_.state_bytes();
+    count_memory();
+    if (auto written = prepare_and_write(std::move(op)); !written) return written;
+    history_.apply_pending();
+    if (history_.state_bytes() <= std::max(begun_bytes_, allowed_bytes_)) return {};
+    error why = note_refusal(held_bytes);
+    return fail(why.code, where + why.detail);
+}
+
+} // namespace weft
