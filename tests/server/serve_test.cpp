@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(an_area_and_a_closed_replica_are_refused) {
 BOOST_AUTO_TEST_CASE(no_control_socket_is_made_in_another_directory_of_that_path) {
     std::filesystem::rename(path + "/a", path + "/moved");
     std::filesystem::create_directory(path + "/a");
-    BOOST_TEST(is_refused(serve(r), errc::not_found, "absolute path"));
+    BOOST_TEST(is_refused(serve(r), errc::not_found, "moved or replaced"));
 }
 
 BOOST_AUTO_TEST_CASE(other_servers_and_a_forked_child_leave_the_control_socket_alone) {
