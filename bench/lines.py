@@ -195,8 +195,8 @@ def quiet(weft: str, options: tuple[str, ...]) -> float:
         pair.link("--hold", "", *options)
         time.sleep(5)
         pair.proxy.sizes.clear()
-        time.sleep(120)
-        return (sum(pair.proxy.sizes) + PACKET_BYTES * len(pair.proxy.sizes)) * 30 * 86400 / 120
+        time.sleep(150)  # three keep-alives
+        return (sum(pair.proxy.sizes) + PACKET_BYTES * len(pair.proxy.sizes)) * 30 * 86400 / 150
 
 
 def new_link(weft: str, options: tuple[str, ...]) -> float:

@@ -86,7 +86,7 @@ def shown(number: float) -> str:
 
 
 def table(medians: Figures, libraries: list[str]) -> str:
-    lines = ["| | weft | " + " | ".join(libraries) + " | weft beside the best |",
+    lines = ["| | weft | " + " | ".join(libraries) + " | weft compared with the best |",
              "| --- |" + " --- |" * (len(libraries) + 2)]
     for label, trace, measure in ROWS:
         cells = [medians[library, trace, measure] for library in ["weft", *libraries]]
@@ -96,10 +96,11 @@ def table(medians: Figures, libraries: list[str]) -> str:
     gap = medians["weft", PAPER, "local"] / medians["weft", PAPER, "local_gap_buffer"]
     tenfold = medians["weft", PAPER, "local_tenfold"] / medians["weft", PAPER, "local"]
     room = 8 * medians["weft", PAPER, "local_characters"] + 64 * medians["weft", PAPER, "local_runs"]
-    lines += ["", f"One by one takes {gap:.1f} times what a gap buffer takes that only edits, ten times as many edits "
-              f"take {tenfold:.1f} times as long, and a text that can be edited again is there after "
-              f"{medians['weft', PAPER, 'ready']:.1f} ms. It takes {medians['weft', PAPER, 'memory_bytes']:,.0f} KB of "
-              f"memory; 8 bytes a character and 64 a run would be {room / 1e3:,.0f}. One typed letter takes "
+    lines += ["", f"Applying edits one at a time is {gap:.1f} times slower than a plain gap buffer, which keeps no "
+              f"merge data. Ten times as many edits take {tenfold:.1f} times as long. A saved text can be edited "
+              f"again after {medians['weft', PAPER, 'ready']:.1f} ms. The text takes "
+              f"{medians['weft', PAPER, 'memory_bytes']:,.0f} KB of memory; 8 bytes a character and 64 a run would be "
+              f"{room / 1e3:,.0f}. One typed letter takes "
               f"{medians['weft', '1', 'letter_bytes']:.0f} bytes to another replica, and "
               f"{medians['weft', '100', 'letter_bytes']:.1f} in runs of 100 changes."]
     return "\n".join(lines)

@@ -101,7 +101,8 @@ template <class T>
 consteval bool check_keepable() {
     static_assert(
         keepable<T>,
-        "weft keeps bool, numbers, std::string, weft::bytes, enums, std::chrono times, and "
+        "weft keeps bool, numbers, std::string, weft::bytes, enums, time points of system_clock, "
+        "and "
         "std::optional and std::vector of these. In the place of const char* and "
         "std::string_view say std::string. A struct goes into a map: describe its members "
         "with weft::fields, and write map(\"key\").put(it). For another type of your own "

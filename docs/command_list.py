@@ -17,7 +17,8 @@ SHARED = {
 INTRODUCTION = """# All commands and options
 
 `weft COMMAND --help` explains each option, and [Commands](commands.md) what they share.
-`docs/command_list.py` writes this page. Three words stand for several options:
+`docs/command_list.py` writes this page. `--url` is another name for `--dir`, for a node on another machine.
+Three words stand for several options:
 """
 
 

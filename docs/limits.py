@@ -25,8 +25,9 @@ These are the constants of `weft::limits`, generated from `base/limits.hpp` and 
 [Operations](operations.md#what-is-bounded) says what happens at a limit, and which options change one.
 """
 
-# A comment on lines of its own, or a constant with the comment at the end of its line.
-ITEM = re.compile(r"^//(?P<comment>.*)|^inline constexpr [\w:]+ (?P<name>\w+) =(?P<value>[^;]+);(?: *//(?P<note>.*))?",
+# A comment on lines of its own, a function, or a constant with the comment at the end of its line.
+ITEM = re.compile(r"^(?P<function>constexpr) |"
+                  r"^//(?P<comment>.*)|^inline constexpr [\w:]+ (?P<name>\w+) =(?P<value>[^;]+);(?: *//(?P<note>.*))?",
                   re.M)
 ALIAS = re.compile(r"\bnames? that .* had in \d")
 STATED = re.compile(r'\[[^]]*\](?P<link>\((?:docs/)?limits\.md "(?P<name>\w+)"\))')
@@ -78,6 +79,9 @@ def parse(header: str) -> tuple[dict[str, int], list[Group]]:
                 comment = f"{comment} {item['comment'].strip()}".strip()
                 continue
             values[item["name"]] = evaluate(item["value"], values)
+            if item["function"]:  # the comment above it belongs to no constant
+                comment = ""
+                continue
             note = (item["note"] or "").strip()
             is_alias = item["value"].strip() in values and (ALIAS.search(f"{comment} {note}") or not comment + note)
             if not is_alias:

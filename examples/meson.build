@@ -25,12 +25,16 @@ example_shop = executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp'
   dependencies: [weft_server, precompiled['program']], include_directories: root, override_options: without_work)
 example_programs += example_shop
 
-# The program of the README, as it stands there but for the directory of its data.
-example_programs += executable('example_readme',
-  custom_target('readme_cpp',
-    command: [import('python').find_installation('python3'), files('readme.py'), '@INPUT@', '@OUTPUT@'],
-    input: '../README.md', output: 'readme.cpp', depend_files: files('readme.py')),
-  dependencies: example_needs, override_options: without_work)
+# The programs of the README and of the tutorial, as they are written there.
+page_programs = {}
+foreach name, from : {'readme': ['first', '../README.md'], 'tutorial': ['all', '../docs/tutorial.md']}
+  page_programs += {name: executable('example_' + name,
+    custom_target(name + '_cpp',
+      command: [import('python').find_installation('python3'), files('page_program.py'), from[0], '@INPUT@', '@OUTPUT@'],
+      input: from[1], output: name + '.cpp', depend_files: files('page_program.py')),
+    dependencies: example_needs, override_options: without_work)}
+endforeach
+example_programs += page_programs['readme']
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),
@@ -40,6 +44,9 @@ if get_option('tests')
     test('python_example', find_program('../tests/python/run_pytest'), args: [meson.project_build_root(), c_compiler],
       env: {'WEFT_TESTS': '../examples/python_test.py'}, depends: [python_package, example_board], timeout: 1800,
       suite: ['python', 'examples'])
+    test('tutorial', find_program('../tests/python/run_pytest'), args: [meson.project_build_root(), c_compiler],
+      env: {'WEFT_TESTS': '../examples/tutorial_test.py'},
+      depends: [python_package, weft_exe, page_programs['tutorial']], timeout: 1800, suite: ['examples', 'docs'])
   endif
   test('node_embedded', import('python').find_installation('python3'),
     args: [files('../tests/node/embedded_test.py'), weft_exe, example_shop], timeout: 1800, suite: ['node', 'server'])

@@ -65,6 +65,41 @@ class Links(unittest.TestCase):
         self.assertEqual(broken_links(page), ["#code", "gone.md"])
 
 
+def events_in(source):
+    """Each string of the form word.word is taken for an event, so that no way of reporting one is missed."""
+    code = re.sub(r"^\s*(//|#include).*", "", source, flags=re.M)
+    found = set(re.findall(r'"([a-z_]+(?:\.[a-z_]+)+)"', code))
+    return {one for one in found if not re.search(r"\.(weft(\.\w+)?|sock|toml|html|json|com|log|md|js)$", one)}
+
+
+class Errors(unittest.TestCase):
+    maxDiff = None
+    NO_EVENTS = {"identity.done", "kmem.usage_in_bytes"}  # they are names of files
+    BUILT_EVENTS = {"lag.normal", "lag.warning", "lag.critical"}
+
+    def rows(self, heading):
+        """The names in the tables below that heading. Each must have a meaning and a remedy."""
+        part = prose(ROOT / "docs/errors.md").partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+        rows = re.findall(r"^\| `([a-z_.]+)` \|(.*)\|$", part, re.M)
+        for name, cells in rows:
+            self.assertTrue(all(cell.strip() for cell in cells.split(" | ")[-2:]), name)
+        return {name for name, _ in rows}
+
+    def test_the_page_has_the_error_codes_of_the_code(self):
+        codes = (ROOT / "base/result.hpp").read_text().partition("enum class errc")[2].partition("};")[0]
+        self.assertEqual(self.rows("Error codes"), set(re.findall(r"^    (\w+),", codes, re.M)))
+
+    def test_the_page_has_the_events_of_the_code(self):
+        folders = ("base c_api clock crdt election find health json node recovery replica resolve server "
+                   "topology transport")
+        reported = set().union(*(events_in(file.read_text(encoding="utf-8")) for folder in folders.split()
+                                 for file in (ROOT / folder).rglob("*.[ch]pp")))
+        self.assertEqual(self.rows("Events"), reported - self.NO_EVENTS | self.BUILT_EVENTS)
+
+    def test_events_are_told_from_files_and_comments(self):
+        self.assertEqual(events_in('#include "a.hpp"\n// "b.c"\nwarn("link.lost", "identity.weft");'), {"link.lost"})
+
+
 class Limits(unittest.TestCase):
     def limits(self, root, *args):
         return subprocess.run([sys.executable, root / "docs/limits.py", *args], text=True, stdout=subprocess.PIPE,
@@ -82,6 +117,8 @@ class Limits(unittest.TestCase):
         (root / "README.md").write_text('[1 MiB](docs/limits.md "body_bytes_max")')
         (root / "base/limits.hpp").write_text("// HTTP.\n"
                                               "inline constexpr std::size_t body_bytes_max = 2U << 20U; // a request\n"
+                                              "// Of a function.\nconstexpr int twice(int n) { return 2 * n; }\n"
+                                              "inline constexpr std::size_t keys_max = 7;\n"
                                               "// The name that body_bytes_max had in 0.2.0.\n"
                                               "inline constexpr std::size_t old_bytes = body_bytes_max;\n")
         self.assertEqual(self.limits(root, "--check").returncode, 1)
@@ -91,6 +128,7 @@ class Limits(unittest.TestCase):
         page = (root / "docs/limits.md").read_text()
         self.assertIn("| `body_bytes_max` | 2 MiB | a request |", page)
         self.assertNotIn("old_bytes", page)
+        self.assertIn("| `keys_max` | 7 |  |", page)
 
         (root / "api/http").mkdir(parents=True)
         (root / "api/http/limits.hpp").write_text("inline constexpr std::size_t all_bytes_max = 2 * body_bytes_max;\n")
