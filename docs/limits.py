@@ -75,13 +75,13 @@ def parse(header: str) -> tuple[dict[str, int], list[Group]]:
     for paragraph in header.split("\n\n"):
         group, comment = None, ""
         for item in ITEM.finditer(paragraph):
+            if item["function"]:  # the comment above it belongs to no constant
+                comment = ""
+                continue
             if item["name"] is None:
                 comment = f"{comment} {item['comment'].strip()}".strip()
                 continue
             values[item["name"]] = evaluate(item["value"], values)
-            if item["function"]:  # the comment above it belongs to no constant
-                comment = ""
-                continue
             note = (item["note"] or "").strip()
             is_alias = item["value"].strip() in values and (ALIAS.search(f"{comment} {note}") or not comment + note)
             if not is_alias:

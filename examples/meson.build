@@ -30,7 +30,8 @@ page_programs = {}
 foreach name, from : {'readme': ['first', '../README.md'], 'tutorial': ['all', '../docs/tutorial.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
-      command: [import('python').find_installation('python3'), files('page_program.py'), from[0], '@INPUT@', '@OUTPUT@'],
+      command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
+        '@INPUT@', '@OUTPUT@'],
       input: from[1], output: name + '.cpp', depend_files: files('page_program.py')),
     dependencies: example_needs, override_options: without_work)}
 endforeach
