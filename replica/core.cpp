@@ -191,6 +191,7 @@ std::vector<effect> core::close() {
     links.presence_channel.leave();
     data.arbiter.documents().report(basics.step, basics.options.area, true);
     for (auto& [id, s] : links.sessions) {
+        if (s.open) links.acks.send(s); // a short link may not have sent one yet
         // An earlier release would warn of it.
         if (!is_area() && s.open && (s.greeting.features & feature_forks) != 0)
             links.sessions.send(s, notice_message{errc::closed, std::string(stop_notice), false});

@@ -60,7 +60,8 @@ def test_the_tutorial_prints_what_it_says(language):
                     "./jobs": [sys.executable, "jobs.py"] if language == "python"
                     else [BUILD / "examples/example_tutorial"]}
         assert len(list(steps())) > 15
-        for command, stated in steps():
+        first_start_offline = ("./jobs carl add job:5 Paint", ["job:5 Paint: nobody, 0 min"])
+        for command, stated in (*steps(), first_start_offline):
             program, *words = (one for one in shlex.split(command) if one != "&" and not one.startswith("2>"))
             environment = {**os.environ, "OFFICE": f"tls://127.0.0.1:{port}"}
             if programs[program][0] != sys.executable:

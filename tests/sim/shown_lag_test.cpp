@@ -87,6 +87,21 @@ BOOST_AUTO_TEST_CASE(a_stopped_member_is_behind_once_one_of_its_areas_changes) {
     BOOST_TEST(hub->status()->areas.lacked_by("laptop") == 2U);
 }
 
+BOOST_AUTO_TEST_CASE(a_member_that_links_only_briefly_confirms_what_it_has) {
+    host& laptop = laptop_with_all_changes();
+    must_be(laptop.stop());
+    cut("laptop", "hub");
+    start(laptop);
+    add_in(laptop, "");
+    must_be(laptop.stop());
+    network().heal_all();
+    start(laptop);
+    wait_until([&] { return count_in(hub, "") == 501; });
+    must_be(laptop.stop());
+    run_ms(1'000);
+    BOOST_TEST(hub->cluster()->members.back().kept_bytes == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_member_that_vanished_is_remembered_after_a_kill) {
     host& laptop = laptop_with_all_changes();
     laptop.kill(true);
