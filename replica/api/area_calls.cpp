@@ -43,6 +43,15 @@ struct change_part {
     std::optional<transaction> open;
 };
 
+// This thread is inside a transaction or a read of `outer`. That may belong to another member.
+[[gnu::cold]] result<void> refuse_other_area(driver& outer, const area_set* of_member) {
+    if (outer.ties().all.get() != of_member) return {};
+    return fail(outer.refuse_inside(
+        {errc::nested_transaction,
+         "another area inside a transaction or a read: name the areas first, as in "
+         "r.transact({\"a\", \"b\"}, ...), and use t.area(\"a\")"}));
+}
+
 } // namespace
 
 // ---- views
@@ -103,13 +112,9 @@ result<void> replica::check_alone() const {
     const area_set* all = driver_->ties().all.get();
     if (all == nullptr || !all->in_use() || driver_->inside()) return {};
     driver* outer = driver::entered_area();
-    std::shared_ptr<driver> common = outer == nullptr ? member() : nullptr;
-    if (common && common->inside()) outer = common.get();
-    if (outer == nullptr || outer->ties().all.get() != all) return {};
-    return fail(outer->refuse_inside(
-        {errc::nested_transaction,
-         "another area inside a transaction or a read: name the areas first, as in "
-         "r.transact({\"a\", \"b\"}, ...), and use t.area(\"a\")"}));
+    if (outer != nullptr) return refuse_other_area(*outer, all);
+    std::shared_ptr<driver> common = driver_->ties().member.lock(); // null in the common area
+    return common && common->inside() ? refuse_other_area(*common, all) : result<void>();
 }
 
 result<std::shared_ptr<replica>> replica::open_area(std::string_view name) const {
