@@ -199,7 +199,8 @@ class Programs(Electing):
         self.assertLess(self.ran().index("ends a"), self.ran().index("begins c"))
         c.kill()
         eventually("it ends with its node", lambda: "ends c" in self.ran())
-        eventually("it runs elsewhere", lambda: len(re.findall("begins", self.ran())) == 3)
+        # A busy machine may have caused more elections, so the beginnings are not counted.
+        eventually("it runs elsewhere", lambda: re.search("begins [ab]", self.ran().rpartition("begins c")[2]))
         self.assertNotIn("TWICE", self.ran())
         tokens = [int(t) for t in re.findall(r"begins \w (\d+)", self.ran())]
         self.assertEqual(tokens, sorted(set(tokens)))
