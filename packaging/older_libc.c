@@ -1,5 +1,6 @@
 // What the C++ runtime and Expat ask of a glibc newer than 2.34. With these inside, the shared library and the
 // wheel also load on Ubuntu 22.04 and RHEL 9. The version script keeps them local.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming): glibc asks for this name
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -37,6 +38,7 @@ static int look_into(struct dl_phdr_info* object, size_t size, void* given) {
         uintptr_t begin = object->dlpi_addr + segment->p_vaddr;
         if (segment->p_type == PT_LOAD && wanted->address - begin < segment->p_memsz)
             holds_address = 1;
+        // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers
         if (segment->p_type == PT_GNU_EH_FRAME) wanted->unwind_table = (void*)begin;
     }
     return holds_address;
