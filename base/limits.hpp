@@ -56,8 +56,9 @@ inline constexpr std::uint32_t handshake_ms_max = 5'000;
 inline constexpr std::uint32_t whole_handshake_ms_max = 20'000;
 // The program of an exec: link may take so long until its Hello, because it logs in first.
 inline constexpr std::uint32_t program_start_ms_max = 60'000;
-// The longest pause between two dials after a refused login, and after a program that ended at once.
+// The longest pause between two dials after a refused login.
 inline constexpr std::uint32_t login_pause_ms_max = 900'000;
+// The longest pause before the program of an exec: link is run again, if it keeps ending at once.
 inline constexpr std::uint32_t program_pause_ms_max = 60'000;
 // After idle links were cut, the time between keep-alives shrinks, but not below this.
 inline constexpr std::uint32_t shortened_keep_alive_ms_min = 5'000;
