@@ -76,7 +76,11 @@ public:
     // Appends all `parts`, in order.
     [[nodiscard]] virtual result<void> append_all(std::span<const byte_view> parts);
     // Writes over bytes that are there already; after an error each of them is the old or the new one.
+    // In a chained file, other bytes than were there spoil up to 31 bytes behind them.
     [[nodiscard]] virtual result<void> overwrite(std::uint64_t offset, byte_view data) = 0;
+    // Whether each stored byte depends on those before it, as in an encrypted file. Then damage, too, spoils
+    // up to 31 bytes more.
+    [[nodiscard]] virtual bool is_chained() const { return false; }
     // Up to `size` bytes from `offset`; fewer only at the end of the file.
     [[nodiscard]] virtual result<bytes> read(std::uint64_t offset, std::size_t size) = 0;
     // Like `read`, but may reuse the memory of `spare`. For callers that read piece after piece.
@@ -152,6 +156,8 @@ public:
     // The size and the free space of the file system. The default says that they are unknown.
     [[nodiscard]] virtual disk_space space() { return {}; }
     [[nodiscard]] virtual std::string place() const = 0; // the directory's path, for messages
+    // The public name of the key that encrypts the files; empty if they are not encrypted.
+    [[nodiscard]] virtual std::string key_name() const { return {}; }
     // Offers the disk a thread that waits for a sync anyway; the disk may run one sync on it. With `next`
     // that is the next sync that is asked for. Without, it is one that was asked for and has not begun. From
     // any thread.

@@ -38,6 +38,7 @@ std::string_view to_string(errc code) {
         case errc::forbidden: return "forbidden";
         case errc::not_held: return "not_held";
         case errc::not_here_yet: return "not_here_yet";
+        case errc::wrong_key: return "wrong_key";
     }
     return "unknown";
 }
@@ -57,6 +58,7 @@ reaction reaction_to(errc code) {
         case errc::read_only:
         case errc::unauthenticated:
         case errc::not_held:
+        case errc::wrong_key:
         case errc::forbidden: return reaction::correct_call;
         case errc::not_here_yet:
         case errc::over_budget:

@@ -53,6 +53,7 @@ enum class errc : std::uint8_t {
     forbidden,          // the access token is known, but does not allow this request
     not_held,           // this member does not hold that area
     not_here_yet,       // this member holds the area, and its state has not come yet
+    wrong_key,          // a directory's key is missing or wrong, or the directory has none
 };
 
 // What a caller does about an error.

@@ -1,4 +1,6 @@
 #pragma once
+#include "base/encryption_key.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -15,6 +17,7 @@ struct store_options {
     std::string credentials_file = {}; // in the format of ~/.aws/credentials
     std::string ca_file = {};          // certificates that are trusted instead of the system's
     bool path_style = false;           // the bucket is never put into the host's name
+    encryption_key key = {};           // instead of `key_file`, for a key that is in no file
 
     bool operator==(const store_options&) const = default;
 };

@@ -74,6 +74,36 @@ weft_replica* hand_out_replica(std::shared_ptr<member> of, std::string area_name
     return static_cast<weft_replica*>(hand_out(handle));
 }
 
+void open_member(const char* directory, const char* options, const encryption_key& own_key,
+                 weft_replica** out) {
+    check_outside();
+    given(out, "out");
+    if (*given(directory, "the directory") == 0) misuse("the directory's name is empty");
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
+                              nullptr); // a program may exit with open replicas
+    serve_command how = read_options(options, false);
+    encryption_key& key = how.options.dir_key;
+    if (own_key.given() && key.given())
+        misuse("give either the option 'dir_key' or the key's bytes");
+    key = must(load_key(own_key.given() ? own_key : key));
+    if (how.options.name.empty()) how.options.name = member_name_in(directory, key);
+    if (how.options.name.empty()) how.options.name = default_member_name(directory);
+    must(check_places(how));
+    std::string& cluster = how.options.cluster;
+    if (cluster.empty()) cluster = cluster_of(directory, key);
+    if (cluster.empty()) cluster = replica_options().cluster;
+    if (how.must_exist) must(check_replica_in(directory));
+    auto streams = add_own_transport(how.options);
+    how.options.transports["exec"] = over_programs();
+    auto log = [to = std::make_shared<event_log>(how.log), least = how.log.least,
+                queue = how.log.json ? nullptr : queue_of_log(directory)](const log_event& event) {
+        if (event.level >= least && !(queue && queue(event))) (*to)(event);
+    };
+    auto opened =
+        std::make_unique<running>(must(open_replica(directory, how.options, log)), streams);
+    *out = hand_out_replica(std::make_shared<member>(std::move(opened)), "");
+}
+
 } // namespace
 
 member::use::use(std::shared_ptr<member> of) : of_(std::move(of)) {
@@ -140,30 +170,14 @@ http_request replica_call::request(std::string method, std::vector<std::string> 
 }
 
 extern "C" weft_code weft_open(const char* directory, const char* options, weft_replica** out) {
+    return guarded([&] { open_member(directory, options, {}, out); });
+}
+
+extern "C" weft_code weft_open_with_key(const char* directory, const char* options, const void* key,
+                                        size_t key_size, weft_replica** out) {
     return guarded([&] {
-        check_outside();
-        given(out, "out");
-        if (*given(directory, "the directory") == 0) misuse("the directory's name is empty");
-        (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
-                                  nullptr); // a program may exit with open replicas
-        serve_command how = read_options(options, false);
-        if (how.options.name.empty()) how.options.name = member_name_in(directory);
-        if (how.options.name.empty()) how.options.name = default_member_name(directory);
-        must(check_places(how));
-        std::string& cluster = how.options.cluster;
-        if (cluster.empty()) cluster = cluster_of(directory);
-        if (cluster.empty()) cluster = replica_options().cluster;
-        if (how.must_exist) must(check_replica_in(directory));
-        auto streams = add_own_transport(how.options);
-        how.options.transports["exec"] = over_programs();
-        auto log = [to = std::make_shared<event_log>(how.log), least = how.log.least,
-                    queue =
-                        how.log.json ? nullptr : queue_of_log(directory)](const log_event& event) {
-            if (event.level >= least && !(queue && queue(event))) (*to)(event);
-        };
-        auto opened =
-            std::make_unique<running>(must(open_replica(directory, how.options, log)), streams);
-        *out = hand_out_replica(std::make_shared<member>(std::move(opened)), "");
+        byte_view secret(static_cast<const std::byte*>(key), key == nullptr ? 0 : key_size);
+        open_member(directory, options, encryption_key::of_bytes(secret), out);
     });
 }
 

@@ -165,6 +165,7 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         .add_option("--name", o.name,
                     "the name of the member that will run there, if 'weft serve' gets --name, too")
         ->type_name("NAME");
+    key_option(restore, "--dir-key", o.dir_key, "encrypt the new directory with the key in FILE");
     add_store_options(restore, o.store);
     restore.add_flag("--dry-run", o.dry_run, "check the restore, and write nothing");
     restore.add_flag("--json", to.json, "one JSON object");

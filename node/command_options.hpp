@@ -36,6 +36,7 @@ std::pair<CLI::App&, Command&> new_command(CLI::App& of, const chosen_command& c
 // A subcommand inherits the examples of its parent. This keeps only those that show the subcommand itself.
 void keep_own_examples(CLI::App& all);
 
+void describe_directory(CLI::App& app, const chosen_command& chosen);
 void describe_topology(CLI::App& app, const chosen_command& chosen);
 void describe_members(CLI::App& app, const chosen_command& chosen);
 void describe_archive(CLI::App& app, const chosen_command& chosen);
@@ -62,6 +63,8 @@ void add_store_options(CLI::App& to, store_options& store);
 
 // --dir, for commands that work on the directory itself.
 void dir_option(CLI::App& to, std::string& dir);
+// An option that names the key file of a directory.
+CLI::Option& key_option(CLI::App& to, const char* name, encryption_key& into, const char* what);
 // --dir, --token-file, --tls-ca and --insecure-http, for commands that talk to a node. The node may run on
 // another machine, so --dir also takes its URL. --url is another name for --dir, unless `also_url` is false
 // because the command has a --url of its own.

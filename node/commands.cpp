@@ -63,9 +63,10 @@ result<void> check_directory(const std::string& dir) {
     return fail(errc::invalid_argument, "--dir " + dir + " is a URL; expected a directory");
 }
 
-std::string cluster_name_or_default(const std::string& name, const std::string& dir) {
+std::string cluster_name_or_default(const std::string& name, const std::string& dir,
+                                    const encryption_key& key) {
     if (!name.empty()) return name;
-    std::string own = cluster_of(dir);
+    std::string own = cluster_of(dir, key);
     return own.empty() ? "weft" : own;
 }
 

@@ -42,10 +42,10 @@ public:
         app_.set_help_flag("-h,--help", "this help");
         app_.set_version_flag("--version", "weft " WEFT_VERSION, "the version");
         describe_serve();
-        describe_repair();
         describe_reading();
         describe_writing();
         auto chosen = [this](std::function<command()> make) { make_ = std::move(make); };
+        describe_directory(app_, chosen);
         describe_finding(app_, chosen);
         describe_watching(app_, chosen);
         describe_areas(app_, chosen);
@@ -178,7 +178,6 @@ private:
         }
     }
     void describe_serve();
-    void describe_repair();
     void describe_reading();
     void describe_writing();
     void describe_import();
@@ -313,6 +312,8 @@ void command_line::describe_serve() {
             "memory for buffers, in addition to the state; 352MB by default, at least 160MB")
         ->transform(size_in_bytes())
         ->type_name("SIZE");
+    key_option(serve, "--dir-key", o.dir_key,
+               "encrypt the directory with the 64 hexadecimal digits in FILE; see 'weft rekey'");
     add_hold_option(serve, o.hold);
     add_line_options(serve, o);
     add_archive_options(serve, o.archive);
@@ -326,17 +327,6 @@ void command_line::describe_serve() {
                    "may not be mounted");
     serve.add_flag("--repair", args.repair,
                    "if the directory is damaged, do first what 'weft repair' does");
-}
-
-void command_line::describe_repair() {
-    auto [repair, args] = add<repair_command>(
-        "repair", "make a damaged directory open again, while nothing runs on it",
-        "  weft repair --dir /var/lib/weft --dry-run\n\nWhat is good is kept, and the rest is put "
-        "aside, in the same directory.");
-    dir_option(repair, args.dir);
-    repair.add_option("--cluster", args.cluster, "by default the directory's own")
-        ->type_name("NAME");
-    repair.add_flag("--dry-run", args.dry_run, "say what it would do, and change nothing");
 }
 
 void command_line::describe_reading() {
@@ -590,7 +580,7 @@ void command_line::group_commands() {
         for (const char* one : commands) app_.get_subcommand(one)->group(name);
     };
     group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "reload", "stop",
-                   "repair", "stdio", "completion"});
+                   "repair", "rekey", "stdio", "completion"});
     group("Read", {"get", "keys", "sql", "index", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "expire", "persist", "delete", "import"});

@@ -37,6 +37,14 @@ struct repair_command {
     std::string dir;
     std::string cluster; // empty: the directory's own
     bool dry_run = false;
+    encryption_key dir_key;
+};
+
+struct rekey_command {
+    std::string dir;
+    encryption_key from;
+    encryption_key to;
+    bool json = false;
 };
 
 struct link_command {
@@ -54,6 +62,7 @@ struct stdio_command {
     std::string dir;
     bool opens = false; // the directory, if no node runs there
     std::string cluster;
+    encryption_key dir_key;
 };
 
 struct reload_command {
@@ -247,6 +256,8 @@ struct dr_command {
     std::string report;  // drill: a second place for the report
     bool keep = false;   // drill: keep the copy of the data
     store_options store; // how ${archive} is reached
+    encryption_key
+        dir_key; // run: of the directories that it restores or repairs; drill: of the copy
     bool json = false;
 };
 
@@ -474,7 +485,8 @@ using command = std::variant<
     stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
     apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
     areas_command, area_move_command, area_remove_command, presence_command, publish_command,
-    listen_command, sql_command, index_command, reset_command, void_command, stdio_command>;
+    listen_command, sql_command, index_command, reset_command, void_command, stdio_command,
+    rekey_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

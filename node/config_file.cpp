@@ -111,6 +111,14 @@ public:
             return {};
         };
     }
+    [[nodiscard]] auto key_file(encryption_key& into) const {
+        return [this, &into](const toml::node& there) {
+            std::string file;
+            result<void> read = text(file)(there);
+            into = std::move(file);
+            return read;
+        };
+    }
     [[nodiscard]] auto rate(std::uint64_t& into) const {
         return [this, &into](const toml::node& there) -> result<void> {
             auto number = there.value_exact<std::int64_t>();
@@ -289,6 +297,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
               return {};
           }},
          {"secret", reader.text(o.tls.secret)},
+         {"dir_key", reader.key_file(o.dir_key)},
          {"tls_cert", reader.text(o.tls.cert)},
          {"tls_key", reader.text(o.tls.key)},
          {"tls_ca", reader.text(o.tls.ca)},

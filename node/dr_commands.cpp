@@ -54,6 +54,8 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
     variables(run, asked);
     run.add_flag("--dry-run", asked.dry_run, "say what it would do");
     run.add_flag("--here", asked.here, "run it in this command, also if there is a primary");
+    key_option(run, "--dir-key", asked.dir_key,
+               "the key of the directories that it restores or repairs");
     add_store_options(run, asked.store);
     run.add_flag("--json", asked.json, "one JSON object");
     auto [drill, played] =
@@ -79,6 +81,9 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
         ->type_name("FILE");
     drill.add_flag("--keep", played.keep,
                    "leave the copy, to look at it; 'weft dr clean' removes it");
+    key_option(
+        drill, "--dir-key", played.dir_key,
+        "encrypt the copy with this key; an encrypted node's copy gets a random key by default");
     add_store_options(drill, played.store);
     drill.add_flag("--json", played.json, "one JSON object");
     (void)sub(what::clean, "clean", "remove what drills left behind");

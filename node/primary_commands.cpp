@@ -140,6 +140,7 @@ void describe_reload(CLI::App& app, const chosen_command& chosen) {
     dir_option(stdio, link.dir);
     auto* opens = stdio.add_flag("--open", link.opens,
                                  "if no node runs there, open or make the replica for this link");
+    key_option(stdio, "--dir-key", link.dir_key, "the key of an encrypted directory").needs(opens);
     stdio.add_option("--cluster", link.cluster, "the cluster of a new replica")
         ->type_name("NAME")
         ->needs(opens);

@@ -8,10 +8,12 @@
 #include "clock/system_time.hpp"
 #include "recovery/accept_stream.hpp"
 #include "recovery/disk/identity.hpp"
+#include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/posix_disk.hpp"
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/open_replica.hpp"
+#include "recovery/rekey.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "replica/runtime/engine_port.hpp"
@@ -85,6 +87,8 @@ void resolve_paths(replica_options& options) {
     for (store_options* store : {&options.archive.store, &options.backups.store}) {
         for (std::string* path : {&store->key_file, &store->credentials_file, &store->ca_file})
             *path = home.resolve(*path);
+        if (store->key_file.empty() && !store->key.secret() && !store->key.file().empty())
+            store->key_file = home.resolve(store->key.file());
     }
 }
 
@@ -260,7 +264,9 @@ replica& durable_replica::get() const {
 
 result<durable_replica> open_replica(std::string directory, replica_options options,
                                      std::function<void(const log_event&)> on_event) {
-    if (options.name.empty()) options.name = member_name_in(directory);
+    auto key = load_key(options.dir_key);
+    if (!key) return fail(key.error());
+    if (options.name.empty()) options.name = member_name_in(directory, *key);
     resolve_paths(options);
     std::unique_ptr<durable_replica::parts, durable_replica::end> made;
     try {
@@ -280,7 +286,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     }
     p.run.start(); // the end of `parts` runs there
     if (!added) return fail(added.error());
-    auto files = open_posix_disk(std::move(directory), p.run);
+    auto files = open_with_key(std::move(directory), *key, p.events, p.run);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
     auto opened = p.on_loop([&] {
@@ -307,10 +313,13 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     return durable_replica(std::move(made));
 }
 
-std::string member_name_in(const std::string& directory) {
+std::string member_name_in(const std::string& directory) { return member_name_in(directory, {}); }
+
+std::string member_name_in(const std::string& directory, const encryption_key& key) {
     if (!check_replica_in(directory)) return {};
     asio_loop run; // nothing here waits for it
-    auto files = open_posix_disk(directory, run);
+    silent_events nobody;
+    auto files = open_with_key(directory, key, nobody, run);
     if (!files) return {};
     auto who = load_identity(**files);
     auto here = (*files)->facts();
@@ -346,9 +355,22 @@ result<repair_report> repair_replica(const std::string& directory, const replica
     system_time time;
     system_random random;
     silent_events nobody;
-    auto files = open_posix_disk(directory, run);
+    auto files = open_with_key(directory, options.dir_key, nobody, run);
     if (!files) return fail(files.error());
     return repair_replica(env{time, random, **files, run, nobody}, options, dry_run);
+}
+
+result<rekey_report> rekey(const std::string& directory, const rekey_options& options) {
+    if (auto there = check_replica_in(directory); !there) return fail(there.error());
+    if (lies_in(options.to.file(), directory)) {
+        return fail(errc::invalid_argument, path_text(options.to.file()) +
+                                                " lies in the directory that it would encrypt. "
+                                                "Keep the key elsewhere, best on another device");
+    }
+    asio_loop run; // nothing here waits for it
+    auto files = open_posix_disk(directory, run);
+    if (!files) return fail(files.error());
+    return rekey(**files, options);
 }
 
 } // namespace weft

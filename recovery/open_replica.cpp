@@ -3,11 +3,13 @@
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
 #include "recovery/archive/contacts.hpp"
+#include "recovery/archive/plain_store_warning.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/afresh_files.hpp"
 #include "recovery/disk/audit_log.hpp"
 #include "recovery/disk/identity.hpp"
+#include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/mark_log.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/transfer.hpp"
@@ -143,16 +145,19 @@ result<void> check_options(const replica_options& options) {
 }
 
 // Opens the stores of the archive and of regular backups once, to find out whether their options are right.
-result<void> check_stores(const archive_environment& archive, const replica_options& options) {
-    if (!options.archive.url.empty()) {
-        auto store = archive.open(options.archive.url, options.archive.store);
+result<void> check_stores(replica_home& home, const replica_options& options) {
+    auto check = [&](const std::string& url, const store_options& how) -> result<void> {
+        if (url.empty()) return {};
+        auto store = home.archive.open(url, how);
         if (!store) return fail(store.error());
-    }
-    if (options.backups.every_ms != 0 && !options.backups.url.empty()) {
-        auto store = archive.open(options.backups.url, options.backups.store);
-        if (!store) return fail(store.error());
-    }
-    return {};
+        if (auto warning = plain_store_warning(options, (*store)->place(), how))
+            home.doors.events.on(*warning);
+        return {};
+    };
+    auto good = check(options.archive.url, options.archive.store);
+    if (good && options.backups.every_ms != 0)
+        good = check(options.backups.url, options.backups.store);
+    return good;
 }
 
 // ---- the directory
@@ -483,6 +488,10 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
         return fail(
             errc::invalid_argument,
             "`transports` and `proxy` do not apply to a replica_home: fill its registry instead");
+    if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
+        return fail(keyed.error());
+    options.dir_key = {};
+    options.dir_key_name = environment.files.key_name();
     options.private_schemes = home.transports.private_schemes();
     for (const std::string& url : options.join) { // the list of members will have no better address
         if (!options.check_public(url)) options.peers.push_back(url);
@@ -492,7 +501,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);
-    if (auto good = check_stores(home.archive, options); !good) return fail(good.error());
+    if (auto good = check_stores(home, options); !good) return fail(good.error());
 
     home.archive.areas = options.archive.url.empty() ? nullptr : std::make_shared<area_rounds>();
     auto opened = open_engine(home, options, {});

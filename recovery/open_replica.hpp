@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "recovery/archive/archiver.hpp"
+#include "recovery/disk/encrypted_disk.hpp" // IWYU pragma: export
 #include "recovery/repair.hpp"
 #include "replica/api/replica.hpp"
 #include "transport/registry.hpp"
@@ -14,7 +15,7 @@ namespace weft {
 
 // What an application or a simulator supplies to open a replica in an environment of its own.
 struct replica_home {
-    env doors; // `doors.files` is the replica's directory
+    env doors; // `doors.files` is the replica's directory; open_with_key encrypts it
     transport_registry& transports;
     std::function<void(const error&)> on_fatal; // see driver_parts
     archive_environment archive = archive_environment::real();
@@ -30,6 +31,7 @@ struct replica_home {
 //
 //   errors  locked: another process has the directory. log_damaged: names file, offset and remedy.
 //           wrong_cluster: the directory belongs to another cluster. invalid_argument: a name or URL
+//           wrong_key: `dir_key` is missing or wrong, or the directory is not encrypted
 //           disk_full: only for a new directory. One with a log opens on a full disk: it reads and sends, and
 //           refuses writes until there is space
 [[nodiscard]] result<std::unique_ptr<replica>> open_replica(replica_home home,
@@ -104,5 +106,7 @@ repair_replica(const std::string& directory, const replica_options& options, boo
 // The name of the member whose directory that is. Empty if no replica is there, or if the directory is a
 // copy, which must not take its original's name.
 [[nodiscard]] std::string member_name_in(const std::string& directory);
+// The same for a directory that may be encrypted; empty if `key` does not open it.
+[[nodiscard]] std::string member_name_in(const std::string& directory, const encryption_key& key);
 
 } // namespace weft

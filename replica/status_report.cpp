@@ -207,6 +207,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     for (const peer_entry& p : links.peers)
         out.digest_mismatch = out.digest_mismatch || p.digest.mismatch;
     out.awaits_state = data.initial_sync.awaits();
+    out.dir_key_name = basics.options.dir_key_name;
     out.disk_full = data.durability.disk_full();
     out.conflicts = data.arbiter.conflicts().all().size();
     out.conflicts_waiting = data.arbiter.conflicts().waiting();

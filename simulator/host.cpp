@@ -1,6 +1,8 @@
 #include "simulator/host.hpp"
 
 #include "base/check.hpp"
+#include "recovery/disk/key_guard.hpp"
+#include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/wal.hpp"
 #include "recovery/open_replica.hpp"
@@ -44,17 +46,26 @@ struct host::process {
     explicit process(host& of)
         : time(of.around_.all, of.random_.between(0, 1'000'000'000), of.skew_ms_, of.drift_ppm_),
           run(of.around_.all, time), random(of.random_.fork()), events(of),
-          files(*of.directory_, run, time,
-                [&of] { return of.random_.between(of.sync_ms_min_, of.sync_ms_max_); }),
+          files(std::make_unique<sim_disk>(
+              *of.directory_, run, time,
+              [&of] { return of.random_.between(of.sync_ms_min_, of.sync_ms_max_); })),
           transports(run) {
         transports.add("sim", of.around_.net.make_transport(of.name(), run));
+    }
+
+    result<void> use_key(const encryption_key& key) {
+        if (!key.given()) return {};
+        auto keyed = open_with_key(std::move(files), key, events, &random);
+        if (!keyed) return fail(keyed.error());
+        files = std::move(*keyed);
+        return {};
     }
 
     sim_time time;
     sim_loop run;
     sim_random random;
     sink events;
-    sim_disk files;
+    std::unique_ptr<disk> files;
     transport_registry transports;
     std::unique_ptr<replica> opened;
 };
@@ -77,7 +88,8 @@ result<void> host::start() {
     failed_ = false;
     seen_.clear();
     auto fresh = std::make_unique<process>(*this);
-    replica_home home{{fresh->time, fresh->random, fresh->files, fresh->run, fresh->events},
+    if (auto keyed = fresh->use_key(options_.dir_key); !keyed) return keyed;
+    replica_home home{{fresh->time, fresh->random, *fresh->files, fresh->run, fresh->events},
                       fresh->transports,
                       [this](const error&) { failed_ = true; },
                       archive_,
@@ -104,7 +116,8 @@ result<void> host::start() {
 result<repair_report> host::repair(bool dry_run) {
     WEFT_CHECK(!up());
     process fresh(*this);
-    auto done = repair_replica({fresh.time, fresh.random, fresh.files, fresh.run, fresh.events},
+    if (auto keyed = fresh.use_key(options_.dir_key); !keyed) return fail(keyed.error());
+    auto done = repair_replica({fresh.time, fresh.random, *fresh.files, fresh.run, fresh.events},
                                options_, dry_run);
     if (done && done->needed && !dry_run) directory_->forget_removed(); // a new log began
     return done;
@@ -174,21 +187,25 @@ result<host::kept_runs> host::read_log() {
     // On a copy, so that a live directory is left alone.
     auto copied = directory_->copy(fresh_facts(0));
     auto names = copied->names();
-    auto is_segment = [](const std::string& name) { return parse_segment_name(name).has_value(); };
+    auto first_run_in = [](std::string_view name) {
+        name.remove_suffix(suffix_of_key(key_in_name(name)).size());
+        return parse_segment_name(name);
+    };
+    auto is_segment = [&](const std::string& name) { return first_run_in(name).has_value(); };
     auto oldest = std::find_if(names.begin(), names.end(), is_segment);
     // A replica that starts afresh begins another log, far behind the end of the old one.
     constexpr std::uint64_t segment_runs_max = 500'000;
-    std::uint64_t next = oldest == names.end() ? 0 : parse_segment_name(*oldest).value_or(0);
+    std::uint64_t next = oldest == names.end() ? 0 : first_run_in(*oldest).value_or(0);
     const auto& removed = directory_->removed();
     for (auto one = removed.rbegin(); one != removed.rend(); ++one) {
-        auto first = parse_segment_name(one->first);
+        auto first = first_run_in(one->first);
         if (!first || *first >= next || next - *first > segment_runs_max) continue;
         copied->overwrite(one->first, one->second);
         next = *first;
     }
     kept_runs out;
     for (const std::string& name : copied->names()) {
-        auto first = parse_segment_name(name);
+        auto first = first_run_in(name);
         if (!first) continue;
         out.first = *first;
         break;
@@ -199,7 +216,10 @@ result<host::kept_runs> host::read_log() {
     struct : event_sink {
         void on(const log_event&) override {}
     } nobody;
-    sim_disk files(*copied, run, time, [] { return 0; });
+    sim_disk stored(*copied, run, time, [] { return 0; });
+    auto key = load_key(options_.dir_key);
+    if (!key) return fail(key.error());
+    keyed_files files(stored, *key);
     auto log =
         open_wal(files, run, nobody, {.cluster = options_.cluster, .from = log_index{out.first}},
                  [&](log_index, const shared_bytes& one) -> result<void> {

@@ -112,6 +112,7 @@ FOREIGN = [
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp", "transport/pieces/piece_frame.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
+                   "recovery/keys.cpp", "recovery/disk/encrypted_file.cpp",
                    "server/access_token_text.cpp", "node/main.cpp", "node/redis_import/redis_link.cpp",
                    "c_api/replicas.cpp"]),
     (r"fmt/", ["*.cpp"]),

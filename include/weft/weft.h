@@ -52,6 +52,7 @@ enum {
     WEFT_FORBIDDEN = 29,         // the access token is known, but does not allow this request
     WEFT_NOT_HELD = 30,          // this member does not hold that area
     WEFT_NOT_HERE_YET = 31,      // this member holds the area, and its state has not come yet
+    WEFT_WRONG_KEY = 32,         // a directory's key is missing or wrong, or the directory has none
 };
 // The text of this thread's last error: what, where and why. It is valid until the thread's next error.
 const char* weft_why(void);
@@ -129,6 +130,10 @@ typedef struct weft_replica weft_replica; // a replica, or one of its areas
 
 // Opens or makes the replica in a directory. `options` is TOML, as in a node's configuration file.
 weft_code weft_open(const char* directory, const char* options, weft_replica** out);
+// The same for an encrypted directory whose key is in no file. `key` is the key's 32 bytes, or the text of a
+// key file. A key file is given to weft_open, as the option `dir_key`.
+weft_code weft_open_with_key(const char* directory, const char* options, const void* key,
+                             size_t key_size, weft_replica** out);
 // An area of the same replica; "" is the common one.
 weft_code weft_area(weft_replica* of, const char* name, weft_replica** out);
 // Stops the whole replica cleanly. Its handles then answer WEFT_CLOSED, and must still be freed. Freeing the

@@ -23,6 +23,7 @@
 #include "health/health.hpp"
 #include "include/weft/version.hpp"
 #include "recovery/open_replica.hpp"
+#include "recovery/rekey.hpp"
 #include "replica/api/area_move.hpp"
 #include "replica/api/named_job.hpp"
 #include "replica/api/replica.hpp"

@@ -170,8 +170,9 @@ int run_by_primary(const dr_command& args, const runbook_progress& asked) {
 
 int run_runbook(const dr_command& args, const runbook& book, runbook_progress asked) {
     auto led = has_lasting_primary(args.dir);
-    // The files that store options name are those of this machine.
-    if (args.here || args.store != store_options{}) return run_here(args, book, asked);
+    // The files that the options name are those of this machine.
+    if (args.here || args.store != store_options{} || args.dir_key.given())
+        return run_here(args, book, asked);
     if (!led)
         return complain(
             {led.error().code, led.error().detail + ". With --here a runbook needs no node"});
@@ -260,6 +261,7 @@ int run(const dr_command& args) {
     if (!book) return complain(book.error());
     if (auto archive = args.variables.find("archive"); archive != args.variables.end())
         add_store_arguments(*book, archive->second, args.store);
+    if (args.dir_key.given()) add_key_argument(*book, args.dir_key.file());
     if (!understands(*book, args.dir)) return data_problem;
     if (args.dry_run) return print_plan(*book);
     return run_runbook(args, *book, {args.book, *text, args.variables, {}, {}});

@@ -6,8 +6,10 @@ namespace weft {
 
 int run(const repair_command& args) {
     if (auto good = check_directory(args.dir); !good) return complain(good.error());
-    replica_options options;
-    options.cluster = cluster_name_or_default(args.cluster, args.dir);
+    auto key = load_key(args.dir_key);
+    if (!key) return complain(key.error());
+    replica_options options{.cluster = cluster_name_or_default(args.cluster, args.dir, *key),
+                            .dir_key = *key};
     auto report = repair_replica(args.dir, options, args.dry_run);
     if (!report) return complain(report.error());
     for (const std::string& line : describe(*report)) print_line(line);

@@ -65,6 +65,8 @@ void print(const restore_command& args, const restore_report& r) {
                (dry ? "" : ", " + seconds_text(r.writable_ms) + " until it was on the disk"));
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir);
+    if (const encryption_key& key = args.options.dir_key; key.given())
+        start += " --dir-key " + word_for_shell(key.file());
     if (args.options.replace.empty()) {
         const std::string& name = args.options.name;
         print_line(start + (name.empty() ? "" : " --name " + word_for_shell(name)));
@@ -112,6 +114,7 @@ json::object json_of(const restore_report& r, const std::string& dir) {
 
 int run(const restore_command& args) {
     warn_of_exposed(args.options.store);
+    warn_of_exposed(args.options.dir_key.file());
     progress_line line = progress_line::for_terminal();
     restore_options options = args.options;
     if (options.name.empty()) options.name = default_member_name(args.dir);

@@ -106,8 +106,11 @@ int run(const serve_command& args) {
 
     if (auto good = check_directory(args.dir); !good) return refuse(good.error());
     replica_options options = args.options;
-    options.cluster = cluster_name_or_default(options.cluster, args.dir);
-    if (options.name.empty()) options.name = member_name_in(args.dir);
+    auto key = load_key(options.dir_key);
+    if (!key) return refuse(key.error());
+    options.dir_key = *key;
+    options.cluster = cluster_name_or_default(options.cluster, args.dir, *key);
+    if (options.name.empty()) options.name = member_name_in(args.dir, *key);
     if (options.name.empty()) options.name = default_member_name(args.dir);
     if (auto good = check_places(args); !good) return refuse(good.error());
     std::string control = args.dir + "/control.sock";

@@ -384,6 +384,8 @@ void print_status(const json::object& status, const json::object& checks) {
                 " outside of what a rule allows; see 'weft "
                 "conflicts list'");
     }
+    if (const json::value* key = status.if_contains("dir_key"); key != nullptr && key->is_string())
+        lines.emplace_back("encrypted", "the directory, with the key " + plain(*key));
     lines.emplace_back("ids", plain_or_dash(status.at("known_ids")) + " of " +
                                   plain_or_dash(status.at("known_ids_max")));
     if (!status.at("transfer").is_null())

@@ -37,9 +37,12 @@ void copy_stream(int from, int to) {
 }
 
 int link_directory(const stdio_command& args) {
-    replica_options options{.name = member_name_in(args.dir),
-                            .cluster = cluster_name_or_default(args.cluster, args.dir),
-                            .stands_in = true};
+    auto key = load_key(args.dir_key);
+    if (!key) return complain(key.error());
+    replica_options options{.name = member_name_in(args.dir, *key),
+                            .cluster = cluster_name_or_default(args.cluster, args.dir, *key),
+                            .stands_in = true,
+                            .dir_key = *key};
     if (options.name.empty()) options.name = default_member_name(args.dir);
     std::signal(SIGHUP, SIG_IGN); // the end of the input closes the replica cleanly
     std::promise<void> ended;

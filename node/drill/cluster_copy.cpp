@@ -82,13 +82,14 @@ void cluster_copy::cast(const real_cluster& real, const std::string& folder,
     }
 }
 
-result<void> cluster_copy::start(const real_cluster& real) {
+result<void> cluster_copy::start(const real_cluster& real, const encryption_key& key) {
     played_member& first = members.front();
-    std::string cluster = cluster_of(first.dir);
+    std::string cluster = cluster_of(first.dir, key);
     std::size_t number = 0;
     for (played_member& one : members) {
         replica_options options;
         options.cluster = cluster;
+        options.dir_key = key;
         if (number == 0 || one.real.listens)
             options.listen = {"inproc:drill/" + std::to_string(number)};
         if (number++ > 0) options.join = {"inproc:drill/0"};

@@ -50,7 +50,7 @@ public:
     // each region, and those whose names are in `text`. The first is a full member.
     void cast(const real_cluster& real, const std::string& folder, const std::string& text);
     // The first member's directory must hold the data. Ends with the real plan, voters and primary.
-    [[nodiscard]] result<void> start(const real_cluster& real);
+    [[nodiscard]] result<void> start(const real_cluster& real, const encryption_key& key);
     // Stops these members.
     [[nodiscard]] result<void> lose(const std::function<bool(const real_member&)>& is_lost);
 

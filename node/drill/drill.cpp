@@ -12,6 +12,7 @@
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
+#include "recovery/keys.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "server/http/archive_json.hpp"
 #include "server/whole_url.hpp"
@@ -94,13 +95,30 @@ private:
                      : "there are " + all));
     }
 
+    [[nodiscard]] bool is_encrypted() const {
+        const json::value* key = real_.status.if_contains("dir_key");
+        return key != nullptr && key->is_string();
+    }
+
+    // The copy lies on the node's disk, so it must not be easier to read than the node's own files.
+    [[nodiscard]] result<encryption_key> key_of_copy() const {
+        if (args_.dir_key.given() || !is_encrypted()) return load_key(args_.dir_key);
+        if (!args_.keep) return random_key();
+        return fail(errc::invalid_argument,
+                    "the node's directory is encrypted, so --keep needs --dir-key FILE: the key "
+                    "with which you will open the copy");
+    }
+
     result<void> prepare() {
+        auto key = key_of_copy();
+        if (!key) return fail(key.error());
         fs::path folder = drills_folder(args_.dir) + "/copy-" + std::to_string(::getpid());
         std::error_code failure;
         fs::remove_all(folder, failure); // of an earlier process with this id
         fs::create_directories(folder, failure);
         if (failure) return fail(errc::io_failed, folder.string() + ": " + failure.message());
         fence_ = {fs::canonical(folder), plain(real_.status.at("cluster"))};
+        fence_.key = std::move(*key);
         std::string named = text_ + plain(real_.status.at("name"));
         for (const auto& [name, content] : args_.variables) named += " " + content;
         copy_.cast(real_, fence_.folder, named);
@@ -158,11 +176,16 @@ private:
         std::string scratch = fence_.folder + "/backup";
         json::object request{{"url", scratch}};
         if (real_.dr.contains("stores")) request["scratch"] = true; // older nodes know neither
+        archive_options copied{scratch};
+        if (is_encrypted()) {
+            copied.store.key = fence_.key;
+            request["key"] = to_hex(fence_.key.secret().value_or(bytes()));
+        }
         result<json::value> saved =
             fail(errc::invalid_argument, "give the node's directory, and not its URL");
         if (args_.dir.find("://") == args_.dir.npos)
             saved = node_.ask("POST", target_of({"backup"}), to_text(request));
-        auto made = saved ? restore_copy({scratch}) : fail(saved.error());
+        auto made = saved ? restore_copy(copied) : fail(saved.error());
         std::error_code ignored;
         fs::remove_all(scratch, ignored);
         if (!made && !archive_.url.empty()) {
@@ -172,7 +195,7 @@ private:
         }
         if (!made) return made;
         doing("starting " + counted(copy_.members.size(), "member"));
-        return copy_.start(real_);
+        return copy_.start(real_, fence_.key);
     }
 
     result<void> restore_copy(const archive_options& from) {
@@ -180,6 +203,7 @@ private:
         options.as_cluster = cluster_;
         options.name = copy_.members.front().real.name;
         options.store = from.store;
+        options.dir_key = fence_.key;
         options.waits = [this](const std::string& why) { waiting_.is_hindered_by(why); };
         auto made = restore(from.url, copy_.members.front().dir, options);
         if (!made) return fail(made.error());
@@ -270,7 +294,9 @@ private:
         copy_.members.clear();
         played_member& fresh =
             copy_.members.emplace_back(real_member{default_member_name(dir), ""}, dir);
-        if (auto opened = fresh.open({.cluster = cluster_of(dir)}, real_.settings); !opened)
+        if (auto opened = fresh.open(
+                {.cluster = cluster_of(dir, fence_.key), .dir_key = fence_.key}, real_.settings);
+            !opened)
             return opened;
         objects_ = made->at("objects").to_number<std::uint64_t>();
         restored_ms_ = made->at("writable_ms").to_number<std::int64_t>();
@@ -451,8 +477,8 @@ int run_drill(const dr_command& args, const std::string& text) {
     return report ? publish_drill(args, *report) : complain(report.error());
 }
 
-result<std::size_t> clean_drills(const std::string& dir) {
-    std::size_t removed = 0;
+std::vector<std::string> left_by_drills(const std::string& dir) {
+    std::vector<std::string> out;
     std::error_code failure;
     for (const auto& one : fs::directory_iterator(drills_folder(dir), failure)) {
         std::string name = one.path().filename().string();
@@ -460,11 +486,19 @@ result<std::size_t> clean_drills(const std::string& dir) {
         if (!name.starts_with(copy)) continue;
         pid_t of = static_cast<pid_t>(std::strtol(name.c_str() + copy.size(), nullptr, 10));
         if (::kill(of, 0) == 0 || errno == EPERM) continue; // that drill is running
-        fs::remove_all(one.path(), failure);
-        if (failure) return fail(errc::io_failed, one.path().string() + ": " + failure.message());
-        ++removed;
+        out.push_back(one.path().string());
     }
-    return removed;
+    return out;
+}
+
+result<std::size_t> clean_drills(const std::string& dir) {
+    std::vector<std::string> copies = left_by_drills(dir);
+    for (const std::string& copy : copies) {
+        std::error_code failure;
+        fs::remove_all(copy, failure);
+        if (failure) return fail(errc::io_failed, copy + ": " + failure.message());
+    }
+    return copies.size();
 }
 
 } // namespace weft

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 namespace weft {
 
@@ -12,5 +13,8 @@ namespace weft {
 
 // Removes copies that were kept, or that an interrupted drill left. Gives how many.
 [[nodiscard]] result<std::size_t> clean_drills(const std::string& dir);
+
+// The folders of the copies that `clean_drills` would remove.
+[[nodiscard]] std::vector<std::string> left_by_drills(const std::string& dir);
 
 } // namespace weft

@@ -65,6 +65,14 @@ struct confinement {
         return complain({errc::not_found, url + " would be lost in this disaster"});
     }
 
+    // The member of the real cluster whose directory that is; empty if there is none.
+    [[nodiscard]] std::string real_member_in(const std::string& dir) const {
+        if (cluster_of(dir) == fence.cluster) return member_name_in(dir);
+        auto status = ask_at_once(dir, "status"); // only its node can read an encrypted directory
+        return status && plain(status->at("cluster")) == fence.cluster ? plain(status->at("name"))
+                                                                       : "";
+    }
+
     template <class Command>
     std::optional<int> operator()(Command& asked) const {
         std::string* dir = node_of(asked);
@@ -76,9 +84,7 @@ struct confinement {
         bool is_url = dir->find("://") != dir->npos;
         if (!is_url && !std::filesystem::exists(*dir, unknown))
             return complain({errc::unreachable, *dir + ": this machine has no such directory"});
-        auto played = fence.members.end();
-        if (is_url || cluster_of(*dir) == fence.cluster)
-            played = fence.members.find(is_url ? *dir : member_name_in(*dir));
+        auto played = fence.members.find(is_url ? *dir : real_member_in(*dir));
         if (played == fence.members.end()) return leave_out("the drill has no copy of " + *dir);
         *dir = played->second;
         return std::nullopt;
@@ -99,6 +105,10 @@ struct confinement {
         // A replaced member would belong to the real cluster, and know its addresses. So that restore is only
         // checked, and a cluster of its own takes its place.
         if (auto lost = check_left(asked.url)) return lost;
+        encryption_key& key = asked.options.dir_key;
+        if (auto lost = key.given() ? check_left(key.file()) : std::nullopt) return lost;
+        if (auto readable = load_key(key); !readable) return complain(readable.error());
+        key = fence.key;
         if (!asked.options.replace.empty()) {
             restore_options trial = asked.options;
             trial.dry_run = true;
@@ -120,20 +130,23 @@ bool drill_fence::is_lost(const std::string& url) const {
 }
 
 std::string drill_fence::encode() const {
-    return to_text(
-        json::array{folder, cluster, json::value_from(members), json::value_from(lost_places)});
+    return to_text(json::array{folder, cluster, json::value_from(members),
+                               json::value_from(lost_places),
+                               key.secret() ? to_hex(*key.secret()) : ""});
 }
 
 std::optional<int> confine_to_drill(command& asked) {
     const char* text = std::getenv(runbook_drill::variable);
     if (text == nullptr) return std::nullopt;
     auto parts = parse_json(text);
-    if (!parts || !parts->is_array() || parts->as_array().size() != 4)
+    if (!parts || !parts->is_array() || parts->as_array().size() != 5)
         return complain(
             {errc::invalid_argument, "WEFT_DRILL is set, and not by a drill; unset it"});
     confinement rules{{plain(parts->at(0)), plain(parts->at(1)),
                        json::value_to<std::map<std::string, std::string>>(parts->at(2)),
                        json::value_to<std::vector<std::string>>(parts->at(3))}};
+    if (std::string key = plain(parts->at(4)); !key.empty())
+        rules.fence.key = encryption_key::of_bytes(as_bytes(key));
     return std::visit(rules, asked);
 }
 

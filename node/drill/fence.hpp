@@ -16,6 +16,7 @@ struct drill_fence {
     // The directory in the copy for the name of a real member, and for its HTTP address.
     std::map<std::string, std::string> members = {};
     std::vector<std::string> lost_places = {}; // parts of addresses
+    encryption_key key = {};                   // of all directories in the copy; from load_key
 
     [[nodiscard]] bool is_lost(const std::string& url) const;
     [[nodiscard]] std::string encode() const;

@@ -212,6 +212,18 @@ void add_store_arguments(runbook& book, const std::string& url, const store_opti
     }
 }
 
+void add_key_argument(runbook& book, const std::string& key_file) {
+    auto is_key = [](const std::string& arg) { return arg.starts_with("--dir-key"); };
+    for (runbook_step& step : book.steps) {
+        for (runbook_action* one : {&step.before, &step.action, &step.after, &step.undo}) {
+            if (one->what != runbook_action::kind::weft || std::ranges::any_of(one->argv, is_key))
+                continue;
+            if (one->argv.front() == "restore" || one->argv.front() == "repair")
+                one->argv.insert(one->argv.end(), {"--dir-key", key_file});
+        }
+    }
+}
+
 result<std::string> read_runbook(const std::string& name_or_file) {
     if (std::string_view shipped = shipped_runbook(name_or_file); !shipped.empty())
         return std::string(shipped);

@@ -54,6 +54,8 @@ using runbook_variables = std::map<std::string, std::string>;
 [[nodiscard]] std::vector<std::string> store_arguments(const store_options& store);
 // Gives the options to each `weft` command of the runbook that uses the archive at `url`, and lacks them.
 void add_store_arguments(runbook& book, const std::string& url, const store_options& store);
+// Gives --dir-key to each `weft restore` and `weft repair` of the runbook that lacks it.
+void add_key_argument(runbook& book, const std::string& key_file);
 
 // The text of a runbook that comes with weft; empty if there is none of that name.
 [[nodiscard]] std::string_view shipped_runbook(std::string_view name);

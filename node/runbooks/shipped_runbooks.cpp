@@ -75,6 +75,7 @@ undo = { weft = "primary transfer ${from} --drain 30" }
         std::string_view(
             R"(# Every machine is lost, and the archive is left. Run it with --here, on a new machine.
 # An encrypted archive needs --key-file, and a bucket may need --s3-endpoint.
+# With --dir-key the new directory is encrypted.
 name = "a cluster begins anew from its archive"
 
 [variables]

@@ -145,9 +145,14 @@ FUNCTION(begin_exit, "") {
     return PyLong_FromLong(transactions);
 }
 
-FUNCTION(open, "vt") {
+FUNCTION(open, "vto") {
+    char* key = NULL;
+    Py_ssize_t size = 0;
+    if (a->all[2] != Py_None && PyBytes_AsStringAndSize(a->all[2], &key, &size) != 0) return NULL;
     weft_replica* out = NULL;
-    weft_code code = LONG(weft_open(a->value.data, a->texts[0], &out));
+    weft_code code =
+        key == NULL ? LONG(weft_open(a->value.data, a->texts[0], &out))
+                    : LONG(weft_open_with_key(a->value.data, a->texts[0], key, (size_t)size, &out));
     return new_handle(code, out, free_handle);
 }
 

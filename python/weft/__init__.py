@@ -12,7 +12,7 @@ from ._conflicts import Conflict, Sibling
 from ._converters import register_converter
 from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, IntegrityError, InterfaceError,
                       InternalError, InvalidArgument, Locked, NotFound, NotHeld, NotHereYet, NotSupportedError,
-                      OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongType)
+                      OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongKey, WrongType)
 from ._fields import Formerly, Key
 from ._objects import Counter, List, Map, Set, Text
 from ._query import Condition, Gaps, where
@@ -24,8 +24,8 @@ __all__ = ["Area", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "
            "Counter", "Cursor", "DataError", "DatabaseError", "Error", "Formerly", "Gaps", "IntegrityError",
            "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked", "Map", "NotFound", "NotHeld",
            "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "ProgrammingError", "Replica", "Set",
-           "Sibling", "Text", "TimedOut", "Warning", "Watch", "WrongType", "connect", "open", "register_converter",
-           "where"]
+           "Sibling", "Text", "TimedOut", "Warning", "Watch", "WrongKey", "WrongType", "connect", "open",
+           "register_converter", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

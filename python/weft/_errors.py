@@ -95,6 +95,11 @@ class Locked(OperationalError):
     code = "locked"
 
 
+class WrongKey(OperationalError):
+    """The key of an encrypted directory is missing or wrong, or the directory is not encrypted."""
+    code = "wrong_key"
+
+
 class NotHeld(OperationalError):
     """This member does not hold the area: see `Replica.hold`."""
     code = "not_held"
@@ -106,10 +111,10 @@ class NotHereYet(OperationalError):
 
 
 _BY_CODE = {kind.code: kind for kind in (InvalidArgument, WrongType, NotFound, Outdated, BoundExceeded, Closed,
-                                        TimedOut, Locked, NotHeld, NotHereYet)}
+                                        TimedOut, Locked, NotHeld, NotHereYet, WrongKey)}
 exiting = threading.Event()
 
-OPTIONS = ("advertise archive buffer_bytes_max cluster expired_wait_s first hold http insecure_listen join "
+OPTIONS = ("advertise archive buffer_bytes_max cluster dir_key expired_wait_s first hold http insecure_listen join "
            "keep_alive_s listen log_bytes_max memory_bytes_max name new_cluster peer rejoin secret tls_ca tls_cert "
            "tls_key").split()
 _WORDS = {**{"--" + name.removesuffix("_s").replace("_", "-"): name + "=" for name in OPTIONS},

@@ -83,11 +83,12 @@ def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: flo
     Each write waits for `ack`, for at most `timeout` seconds: "memory", "disk", "replicated=K" or "majority".
     While another process has the directory, this waits for up to `lock_wait` seconds, and then raises Locked.
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
-    `secret`, which names a file."""
+    `secret`, which names a file. `dir_key` encrypts the directory: it names a key file, or is the key as bytes."""
     checked_ack(ack)
     level = _events.begin()
     if options.get("log_level") is None and options.get("log_format") != "json":
         options["log_level"] = level
+    key = bytes(options.pop("dir_key")) if isinstance(options.get("dir_key"), (bytes, bytearray, memoryview)) else None
     path, text = os.fsencode(directory), "\n".join(_toml_lines(options))
     if b"\0" in path:
         raise ValueError("the directory's name has a null character")
@@ -97,7 +98,8 @@ def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: flo
     end = time.monotonic() + milliseconds(lock_wait) / 1000
     while True:
         try:
-            return Replica(Store(interruptible(lambda: _native.open(path, text)), "", ack, timeout), os.fsdecode(path))
+            handle = interruptible(lambda: _native.open(path, text, key))
+            return Replica(Store(handle, "", ack, timeout), os.fsdecode(path))
         except Locked as why:
             if time.monotonic() >= end:
                 raise Locked(f"{why}. A directory belongs to one process: lock_wait=30 waits for one that is closing, "

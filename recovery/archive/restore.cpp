@@ -11,9 +11,10 @@
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revoked_tokens.hpp"
+#include "recovery/disk/encrypted_disk.hpp"
 #include "recovery/disk/identity.hpp"
+#include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/numbered_file.hpp"
-#include "recovery/disk/posix_disk.hpp"
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
@@ -533,6 +534,8 @@ result<void> check_restored(disk& files) {
 result<restore_report> restore(object_store& from, env environment, const restore_options& options,
                                const progress_function& progress) {
     if (auto good = check_options(options); !good) return fail(good.error());
+    if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
+        return fail(keyed.error());
     if (auto empty = check_empty(environment.files); !empty) return fail(empty.error());
     restoration work(from, environment.time, environment.random, options, progress);
     if (auto ready = work.prepare(); !ready) return fail(ready.error());
@@ -542,6 +545,8 @@ result<restore_report> restore(object_store& from, env environment, const restor
 result<restore_report> restore(const std::string& url, const std::string& directory,
                                const restore_options& options, const progress_function& progress) {
     if (auto good = check_options(options); !good) return fail(good.error());
+    auto key = load_key(options.dir_key);
+    if (!key) return fail(key.error());
     auto store = open_store(url, options.store);
     if (!store) return fail(store.error());
     (*store)->set_wait_callback(options.waits);
@@ -551,7 +556,12 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     silent_events events;
     std::unique_ptr<disk> files;
     auto open = [&]() -> result<void> {
-        auto opened = open_posix_disk(directory, run); // which makes it
+        auto opened = open_with_key(directory, *key, events, run); // which makes it
+        if (!opened && opened.error().code == errc::wrong_key) {
+            return fail(errc::invalid_argument,
+                        directory +
+                            ": a replica is there already; give a directory that is new or empty");
+        }
         if (!opened) return fail(opened.error());
         files = std::move(*opened);
         return check_empty(*files);
@@ -568,10 +578,13 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     return work.write({time, random, *files, run, events});
 }
 
-std::string cluster_of(const std::string& directory) {
-    if (::access((directory + "/" + std::string(identity_file)).c_str(), F_OK) != 0) return {};
+std::string cluster_of(const std::string& directory) { return cluster_of(directory, {}); }
+
+std::string cluster_of(const std::string& directory, const encryption_key& key) {
+    if (::access(directory.c_str(), F_OK) != 0) return {};
     asio_loop run; // nothing here waits for it
-    auto files = open_posix_disk(directory, run);
+    silent_events nobody;
+    auto files = open_with_key(directory, key, nobody, run);
     if (!files) return {};
     auto who = load_identity(**files);
     return who && *who ? (*who)->cluster : std::string();

@@ -29,6 +29,7 @@ struct restore_options {
     bool dry_run = false; // does everything except writing
     // Called with the reason each time a call of the store failed and will be tried again.
     std::function<void(const std::string& why)> waits = {};
+    encryption_key dir_key = {}; // encrypts the new directory
 };
 
 // What a restore has written, or would write.
@@ -76,7 +77,7 @@ struct restore_report {
                                              const restore_options& options,
                                              const progress_function& progress = {});
 
-// The same in another environment; `doors.files` is the directory.
+// The same in another environment; `doors.files` is the directory. To encrypt it, use open_with_key.
 [[nodiscard]] result<restore_report> restore(object_store& from, env environment,
                                              const restore_options& options,
                                              const progress_function& progress = {});
@@ -86,5 +87,7 @@ struct restore_report {
 
 // The name of the cluster that a replica's directory belongs to; empty if no replica is there.
 [[nodiscard]] std::string cluster_of(const std::string& directory);
+// The same for a directory that may be encrypted; empty if `key` does not open it.
+[[nodiscard]] std::string cluster_of(const std::string& directory, const encryption_key& key);
 
 } // namespace weft

@@ -12,8 +12,6 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view fresh_name = "identity.weft.new";
-constexpr std::string_view identity_magic = "weft-id\n";
 constexpr std::uint32_t identity_version = 7;
 constexpr std::size_t text_bytes_max = 1024;
 constexpr std::uint32_t first_with_durable_spending = 6;
@@ -147,15 +145,15 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_stat& 
 
 // Writes the new identity under a temporary name, without a sync. The file records its creation time, and its
 // modification time is set to that. So if the same bytes are written over it later, it shows as a copy.
-result<std::unique_ptr<file>> write_fresh(disk& files, const identity& writer) {
-    auto gone = files.remove(fresh_name); // left by a crash
+result<std::unique_ptr<file>> write_fresh(disk& files,
+                                          const std::function<bytes(const file_stat&)>& content) {
+    auto gone = files.remove(fresh_identity_file); // left by a crash
     if (!gone && gone.error().code != errc::not_found) return fail(gone.error());
-    auto fresh = files.create(fresh_name);
+    auto fresh = files.create(fresh_identity_file);
     if (!fresh) return fresh;
     auto self = (*fresh)->facts();
     if (!self) return fail(self.error());
-    if (auto written = (*fresh)->append(encode(writer, *self)); !written)
-        return fail(written.error());
+    if (auto written = (*fresh)->append(content(*self)); !written) return fail(written.error());
     if (auto set = (*fresh)->set_written(self->written_ns); !set) return fail(set.error());
     return fresh;
 }
@@ -280,6 +278,8 @@ result<std::optional<identity>> load_identity(disk& files) {
     };
     auto unwrapped = unwrap(identity_magic, *content);
     if (!unwrapped) return damaged(0, unwrapped.error().detail);
+    if (unwrapped->version == guard_version)
+        return fail(errc::wrong_key, files.place() + " is encrypted, and no key was given");
     if (unwrapped->version == 0 || unwrapped->version > identity_version) {
         return fail(errc::incompatible,
                     path + ": identity format " + std::to_string(unwrapped->version) +
@@ -307,10 +307,34 @@ result<std::vector<std::string>> missing_files(disk& files, const identity& writ
 }
 
 result<void> store_identity(disk& files, const identity& writer) {
-    auto fresh = write_fresh(files, writer);
+    return replace_identity_file(files,
+                                 [&](const file_stat& self) { return encode(writer, self); });
+}
+
+result<void> carry_identity(disk& from, disk& to) {
+    auto known = load_identity(from);
+    auto content = known ? read_file(from, identity_file) : fail(known.error());
+    auto old = content ? unwrap(identity_magic, *content) : fail(content.error());
+    if (!old) return fail(old.error());
+    bool is_copy = (*known)->where == directory_facts{};
+    bool has_time = old->version > 5;
+    return replace_identity_file(to, [&](const file_stat& self) {
+        byte_writer out;
+        out.u64(is_copy ? self.inode + 1 : self.inode);
+        out.u64(static_cast<std::uint64_t>(self.birth_ns));
+        byte_view fields = old->body.subspan(out.view().size());
+        out.raw(fields.first(fields.size() - (has_time ? sizeof self.written_ns : 0)));
+        if (has_time) out.u64(static_cast<std::uint64_t>(self.written_ns));
+        return wrap(identity_magic, old->version, out.view());
+    });
+}
+
+result<void> replace_identity_file(disk& files,
+                                   const std::function<bytes(const file_stat&)>& content) {
+    auto fresh = write_fresh(files, content);
     if (!fresh) return fail(fresh.error());
     if (auto synced = (*fresh)->sync(); !synced) return synced;
-    if (auto renamed = files.rename(fresh_name, identity_file); !renamed) return renamed;
+    if (auto renamed = files.rename(fresh_identity_file, identity_file); !renamed) return renamed;
     return files.sync_directory();
 }
 
@@ -323,19 +347,19 @@ std::shared_ptr<void> store_identity_later(disk& files, loop& event_loop, const 
     auto answer = [still = std::weak_ptr(out), done = std::move(done)](const result<void>& how) {
         if (!still.expired()) done(how);
     };
-    auto fresh = write_fresh(files, writer);
+    auto fresh = write_fresh(files, [&](const file_stat& self) { return encode(writer, self); });
     if (!fresh) { // answered on the loop like every other outcome
         event_loop.post([answer, failed = fresh.error()] { answer(fail(failed)); });
         return out;
     }
     out->fresh = std::move(*fresh);
-    out->fresh->sync_later(
-        [&files, answer, still = std::weak_ptr(out)](const result<void>& synced) {
-            if (still.expired()) return;
-            result<void> renamed = synced ? files.rename(fresh_name, identity_file) : synced;
-            if (!renamed) return answer(renamed);
-            files.sync_directory_later(answer);
-        });
+    out->fresh->sync_later([&files, answer,
+                            still = std::weak_ptr(out)](const result<void>& synced) {
+        if (still.expired()) return;
+        result<void> renamed = synced ? files.rename(fresh_identity_file, identity_file) : synced;
+        if (!renamed) return answer(renamed);
+        files.sync_directory_later(answer);
+    });
     return out;
 }
 

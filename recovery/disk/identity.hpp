@@ -15,6 +15,10 @@
 namespace weft {
 
 inline constexpr std::string_view identity_file = "identity.weft";
+inline constexpr std::string_view fresh_identity_file = "identity.weft.new"; // until it is durable
+inline constexpr std::string_view identity_magic = "weft-id\n";
+// An identity file of this version is the guard of an encrypted directory: recovery/disk/key_guard.hpp.
+inline constexpr std::uint32_t guard_version = 1000;
 
 // The identity of the replica that writes in a directory. Kept in `identity.weft`, docs/internals/formats.md.
 struct identity {
@@ -80,7 +84,7 @@ struct identity_decision {
                                        replica_id fresh);
 
 // Nothing if there is no identity file. log_damaged, with the remedy, if it is unreadable. If the file is a
-// copy of the one that was written (a backup was put back), `where` is empty.
+// copy of the one that was written (a backup was put back), `where` is empty. wrong_key if it is a guard.
 [[nodiscard]] result<std::optional<identity>> load_identity(disk& files);
 
 // The names of the files that the identity lists, but the directory lacks.
@@ -96,5 +100,13 @@ struct identity_decision {
 [[nodiscard]] std::shared_ptr<void> store_identity_later(disk& files, loop& event_loop,
                                                          const identity& writer,
                                                          std::function<void(result<void>)> done);
+
+// As store_identity, with any content. `content` is given the facts of the new file.
+[[nodiscard]] result<void>
+replace_identity_file(disk& files, const std::function<bytes(const file_stat&)>& content);
+
+// As store_identity, with the readable identity of `from`, in the format that it has there. The new file
+// counts as a copy only if the old one did.
+[[nodiscard]] result<void> carry_identity(disk& from, disk& to);
 
 } // namespace weft

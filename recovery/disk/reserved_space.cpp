@@ -24,6 +24,7 @@ reserved_space::reserved_space(std::uint64_t segment_bytes)
     : step_bytes_(std::min(reserved_step_bytes, segment_bytes / 4)) {}
 
 result<void> reserved_space::write(file& to, std::uint64_t end, std::span<const byte_view> parts) {
+    if (to.is_chained()) return to.append_all(parts); // a write would spoil the reserved bytes
     std::uint64_t size = 0;
     for (byte_view part : parts) size += part.size();
     const std::uint64_t needed = size + reserved_bytes_min;

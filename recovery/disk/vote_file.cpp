@@ -10,7 +10,6 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view votes_name = "votes.weft";
 constexpr std::string_view votes_magic = "weft-vt\n";
 constexpr std::uint32_t votes_version = 1;
 constexpr std::uint64_t slot_bytes = 32U << 10U;
@@ -67,15 +66,7 @@ public:
     }
 
     void store_later(const hard_state& what, std::function<void(result<void>)> done) override {
-        if (auto there = open(); !there) return done(there);
-        bytes content = encode({number_ + 1, inode_, what});
-        std::uint64_t first = (number_ + 1) % 2 * 2;
-        for (std::uint64_t slot : {first, first + 1}) {
-            auto written = file_->overwrite(slot * slot_bytes, content);
-            if (written) continue;
-            file_.reset();
-            return done(written);
-        }
+        if (auto written = write(what); !written) return done(written);
         file_->sync_later([this, still = std::weak_ptr(alive_),
                            done = std::move(done)](const result<void>& synced) {
             if (still.expired()) return;
@@ -88,7 +79,25 @@ public:
         });
     }
 
+    result<void> store_first(const hard_state& what) {
+        auto written = write(what);
+        return written ? file_->sync() : written;
+    }
+
 private:
+    result<void> write(const hard_state& what) {
+        if (auto there = open(); !there) return there;
+        bytes content = encode({number_ + 1, inode_, what});
+        std::uint64_t first = (number_ + 1) % 2 * 2;
+        for (std::uint64_t slot : {first, first + 1}) {
+            auto written = file_->overwrite(slot * slot_bytes, content);
+            if (written) continue;
+            file_.reset();
+            return written;
+        }
+        return {};
+    }
+
     result<void> open() {
         if (file_) return {};
         auto opened = files_.open(votes_name);
@@ -132,6 +141,12 @@ result<kept_votes> open_votes(disk& files, voter_id fresh, bool ours) {
     }
     out.store = std::move(store);
     return out;
+}
+
+result<void> carry_votes(disk& from, disk& to) {
+    auto kept = vote_file(from).load();
+    if (!kept) return fail(kept.error());
+    return *kept ? vote_file(to).store_first(**kept) : result<void>();
 }
 
 } // namespace weft

@@ -3,8 +3,11 @@
 #include "replica/storage/vote_store.hpp"
 
 #include <memory>
+#include <string_view>
 
 namespace weft {
+
+inline constexpr std::string_view votes_name = "votes.weft";
 
 // The hard state of a voter in `votes.weft`; see docs/internals/formats.md, "Votes". The file has room for
 // two hard states, each stored twice, and a new one overwrites the older one. So the file never grows, works
@@ -18,5 +21,9 @@ struct kept_votes {
 //   fresh   a number never drawn before
 //   ours    the directory is the one that its identity file knows: a copy may not vote for the original
 [[nodiscard]] result<kept_votes> open_votes(disk& files, voter_id fresh, bool ours);
+
+// Stores the votes of `from` in `to`, where there are none, and syncs the file. Votes that are damaged, or a
+// copy, are left out: they would not count in `from` either.
+[[nodiscard]] result<void> carry_votes(disk& from, disk& to);
 
 } // namespace weft

@@ -4,10 +4,7 @@
 #include "base/codec.hpp"
 
 #include <memory>
-#include <openssl/core_names.h>
 #include <openssl/evp.h>
-#include <openssl/kdf.h>
-#include <openssl/params.h>
 #include <openssl/rand.h>
 #include <string>
 
@@ -15,46 +12,12 @@ namespace weft {
 namespace {
 
 constexpr std::string_view encrypted_object_magic = "weftobj1";
-constexpr std::size_t key_name_bytes = 8;
 constexpr std::size_t salt_bytes = 32;
 static_assert(encrypted_header_bytes ==
               encrypted_object_magic.size() + key_name_bytes + salt_bytes);
 
-unsigned char* raw(std::byte* data) { return reinterpret_cast<unsigned char*>(data); }
-const unsigned char* raw(const std::byte* data) {
-    return reinterpret_cast<const unsigned char*>(data);
-}
-
-// HKDF-SHA256.
-store_key derived(const store_key& key, byte_view salt, const std::string& purpose) {
-    std::unique_ptr<EVP_KDF, decltype(&EVP_KDF_free)> kind(EVP_KDF_fetch(nullptr, "HKDF", nullptr),
-                                                           EVP_KDF_free);
-    WEFT_CHECK(kind != nullptr);
-    std::unique_ptr<EVP_KDF_CTX, decltype(&EVP_KDF_CTX_free)> work(EVP_KDF_CTX_new(kind.get()),
-                                                                   EVP_KDF_CTX_free);
-    auto octets = [](const char* name, byte_view data) { // the library only reads them
-        return OSSL_PARAM_construct_octet_string(name, const_cast<std::byte*>(data.data()),
-                                                 data.size());
-    };
-    std::string digest = "SHA256";
-    std::array<OSSL_PARAM, 5> how{
-        OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest.data(), 0),
-        octets(OSSL_KDF_PARAM_KEY, key), octets(OSSL_KDF_PARAM_SALT, salt),
-        octets(OSSL_KDF_PARAM_INFO, as_bytes(purpose)), OSSL_PARAM_construct_end()};
-    store_key out;
-    WEFT_CHECK(EVP_KDF_derive(work.get(), raw(out.data()), out.size(), how.data()) == 1);
-    return out;
-}
-
 store_key key_of_object(const store_key& key, byte_view salt, std::string_view name) {
-    return derived(key, salt, "weft object " + std::string(name));
-}
-
-// Tells keys apart, and nothing about them.
-bytes name_of_key(const store_key& key) {
-    constexpr std::array<std::byte, salt_bytes> none{};
-    store_key long_name = derived(key, none, "weft key name");
-    return {long_name.begin(), long_name.begin() + key_name_bytes};
+    return derived_key(key, salt, "weft object " + std::string(name));
 }
 
 using cipher_work = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)>;
@@ -66,8 +29,8 @@ cipher_work cipher_for(const store_key& own, std::uint64_t number, bool last, bo
     nonce.u32(last ? 1 : 0);
     cipher_work work(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
     WEFT_CHECK(work != nullptr &&
-               EVP_CipherInit_ex(work.get(), EVP_aes_256_gcm(), nullptr, raw(own.data()),
-                                 raw(nonce.view().data()), sealing ? 1 : 0) == 1);
+               EVP_CipherInit_ex(work.get(), EVP_aes_256_gcm(), nullptr, octets_of(own.data()),
+                                 octets_of(nonce.view().data()), sealing ? 1 : 0) == 1);
     return work;
 }
 
@@ -75,7 +38,7 @@ cipher_work cipher_for(const store_key& own, std::uint64_t number, bool last, bo
 
 bytes encrypt_object(const store_key& key, std::string_view name, byte_view content) {
     std::array<std::byte, salt_bytes> salt;
-    WEFT_CHECK(RAND_bytes(raw(salt.data()), salt_bytes) == 1);
+    WEFT_CHECK(RAND_bytes(octets_of(salt.data()), salt_bytes) == 1);
     store_key own = key_of_object(key, salt, name);
     std::size_t blocks = content.empty() ? 1 : (content.size() - 1) / encrypted_block_bytes + 1;
     byte_writer out;
@@ -90,11 +53,12 @@ bytes encrypt_object(const store_key& key, std::string_view name, byte_view cont
         cipher_work work = cipher_for(own, number, number + 1 == blocks, true);
         int size = 0;
         int more = 0;
-        WEFT_CHECK(EVP_EncryptUpdate(work.get(), raw(encrypted.data()), &size, raw(block.data()),
-                                     static_cast<int>(block.size())) == 1 &&
-                   EVP_EncryptFinal_ex(work.get(), raw(encrypted.data()) + size, &more) == 1 &&
-                   EVP_CIPHER_CTX_ctrl(work.get(), EVP_CTRL_AEAD_GET_TAG, encrypted_tag_bytes,
-                                       encrypted.data() + block.size()) == 1);
+        WEFT_CHECK(
+            EVP_EncryptUpdate(work.get(), octets_of(encrypted.data()), &size,
+                              octets_of(block.data()), static_cast<int>(block.size())) == 1 &&
+            EVP_EncryptFinal_ex(work.get(), octets_of(encrypted.data()) + size, &more) == 1 &&
+            EVP_CIPHER_CTX_ctrl(work.get(), EVP_CTRL_AEAD_GET_TAG, encrypted_tag_bytes,
+                                encrypted.data() + block.size()) == 1);
         out.raw(byte_view(encrypted).first(block.size() + encrypted_tag_bytes));
     }
     return out.take();
@@ -141,11 +105,12 @@ result<void> object_opener::open(const block& from, bytes& into) const {
     cipher_work work = cipher_for(own_, from.number, from.last, false);
     int filled = 0;
     int more = 0;
-    bool good = EVP_DecryptUpdate(work.get(), raw(into.data()) + before, &filled,
-                                  raw(from.encrypted.data()), static_cast<int>(size)) == 1 &&
-                EVP_CIPHER_CTX_ctrl(work.get(), EVP_CTRL_AEAD_SET_TAG, encrypted_tag_bytes,
-                                    const_cast<std::byte*>(tag.data())) == 1 &&
-                EVP_DecryptFinal_ex(work.get(), raw(into.data()) + before + filled, &more) == 1;
+    bool good =
+        EVP_DecryptUpdate(work.get(), octets_of(into.data()) + before, &filled,
+                          octets_of(from.encrypted.data()), static_cast<int>(size)) == 1 &&
+        EVP_CIPHER_CTX_ctrl(work.get(), EVP_CTRL_AEAD_SET_TAG, encrypted_tag_bytes,
+                            const_cast<std::byte*>(tag.data())) == 1 &&
+        EVP_DecryptFinal_ex(work.get(), octets_of(into.data()) + before + filled, &more) == 1;
     if (good) return {};
     into.resize(before); // what is not authentic is shown to nobody
     return fail(errc::log_damaged, "its block " + std::to_string(from.number) +

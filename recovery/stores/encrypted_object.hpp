@@ -1,8 +1,8 @@
 #pragma once
 #include "base/bytes.hpp"
 #include "base/result.hpp"
+#include "recovery/keys.hpp" // IWYU pragma: export
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,8 +12,6 @@
 // AES-256-GCM, so that a part can be read alone. A block decrypts only under its object's name and at its own
 // position. Whether it is the last block is authenticated too.
 namespace weft {
-
-using store_key = std::array<std::byte, 32>;
 
 inline constexpr std::size_t encrypted_header_bytes = 48;
 // Before encryption. The last block may be shorter.

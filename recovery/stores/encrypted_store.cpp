@@ -1,9 +1,6 @@
 #include "recovery/stores/encrypted_store.hpp"
 
-#include "recovery/disk/posix_calls.hpp"
-
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 namespace weft {
@@ -131,32 +128,6 @@ private:
 std::unique_ptr<object_store> open_encrypted_store(std::unique_ptr<object_store> inner,
                                                    const store_key& key) {
     return std::make_unique<encrypted_store>(std::move(inner), key);
-}
-
-result<store_key> read_key_file(const std::string& path) {
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    constexpr std::string_view blank = " \t\r\n";
-    constexpr std::string_view remedy =
-        "; a key file holds 64 hexadecimal digits, as 'openssl rand -hex 32' prints them";
-    auto content = read_small_file(path, 4096);
-    if (!content) return fail(errc::invalid_argument, content.error().detail + std::string(remedy));
-    std::string_view text = *content;
-    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
-    text.remove_prefix(std::min(text.find_first_not_of(blank), text.size()));
-    text = text.substr(0, text.find_last_not_of(blank) + 1);
-    store_key out;
-    if (text.size() != 2 * out.size()) {
-        return fail(errc::invalid_argument, path + ": " + std::to_string(text.size()) +
-                                                " characters" + std::string(remedy));
-    }
-    for (std::size_t at = 0; at < out.size(); ++at) {
-        unsigned code = 0;
-        const char* digits = text.data() + 2 * at;
-        if (std::from_chars(digits, digits + 2, code, 16).ptr != digits + 2)
-            return fail(errc::invalid_argument, path + ": other characters" + std::string(remedy));
-        out[at] = static_cast<std::byte>(code);
-    }
-    return out;
 }
 
 } // namespace weft

@@ -3,7 +3,6 @@
 #include "recovery/stores/object_store.hpp"
 
 #include <memory>
-#include <string>
 
 namespace weft {
 
@@ -13,10 +12,5 @@ namespace weft {
 //   errors   invalid_argument: not encrypted, or with another key; log_damaged: not what was written
 [[nodiscard]] std::unique_ptr<object_store>
 open_encrypted_store(std::unique_ptr<object_store> inner, const store_key& key);
-
-// The key in a file: 64 hexadecimal digits, as `openssl rand -hex 32` prints them.
-//
-//   invalid_argument   no such file, or something else is in it
-[[nodiscard]] result<store_key> read_key_file(const std::string& path);
 
 } // namespace weft

@@ -29,8 +29,8 @@ result<std::unique_ptr<object_store>> open_plain_store(const std::string& url,
 
 result<std::unique_ptr<object_store>> open_store(const std::string& url, const store_options& how) {
     auto store = open_plain_store(url, how);
-    if (!store || how.key_file.empty()) return store;
-    auto key = read_key_file(how.key_file);
+    if (!store || (how.key_file.empty() && !how.key.given())) return store;
+    auto key = how.key_file.empty() ? secret_of(how.key) : read_key_file(how.key_file);
     if (!key) return fail(key.error());
     return open_encrypted_store(std::move(*store), *key);
 }

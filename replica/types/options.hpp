@@ -1,5 +1,6 @@
 #pragma once
 #include "base/compress.hpp"
+#include "base/encryption_key.hpp"
 #include "base/format_level.hpp"
 #include "base/ids.hpp"
 #include "base/limits.hpp"
@@ -154,6 +155,10 @@ struct replica_options {
     // The directory is opened in place of its own program, and without that program's options. The replica
     // dials nobody, and leaves its entry in the list of members as it is. It takes links that it is given.
     bool stands_in = false;
+    // Encrypts a new directory, and opens an encrypted one: docs/security.md. Each member has its own key.
+    encryption_key dir_key = {};
+    // Set by weft: see disk::key_name.
+    std::string dir_key_name = {};
 
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }

@@ -362,6 +362,7 @@ struct replica_status {
     std::vector<std::string> join_warnings = {};
     std::vector<link_usage> usage = {};          // by name; given where `links` is
     std::vector<std::string> metered_peers = {}; // their absence is no warning
+    std::string dir_key_name = {}; // the public name of the directory's key; empty: not encrypted
 };
 
 } // namespace weft

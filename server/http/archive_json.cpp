@@ -84,6 +84,7 @@ result<backup_request> read_backup_request(std::string_view body) {
     backup_request out;
     std::string kind(to_string(out.options.kind));
     std::string packed(to_string(out.options.packed));
+    std::string key;
     auto store = [&](const json::value& input) {
         return read_store_options(input, out.options.store);
     };
@@ -92,9 +93,11 @@ result<backup_request> read_backup_request(std::string_view body) {
                                    {"name", text("name", out.options.name)},
                                    {"codec", text("codec", packed)},
                                    {"scratch", flag("scratch", out.options.scratch)},
+                                   {"key", text("key", key)},
                                    {"new_archive", flag("new_archive", out.new_archive)},
                                    {"store", store}});
     if (!read) return fail(read.error());
+    if (!key.empty()) out.options.store.key = encryption_key::of_bytes(as_bytes(key));
     bool known = false;
     for (auto one : {backup_kind::full, backup_kind::differential, backup_kind::incremental}) {
         if (kind != to_string(one)) continue;

@@ -266,6 +266,7 @@ json::object json_of(const replica_status& status) {
         {"usage", json_of(status.usage)},
         {"awaits_state", status.awaits_state},
         {"join_warnings", json::array(status.join_warnings.begin(), status.join_warnings.end())},
+        {"dir_key", status.dir_key_name.empty() ? json::value() : json::value(status.dir_key_name)},
         {"disk_full", status.disk_full},
         {"clock_ahead", status.clock_ahead},
         {"clocks_ahead", std::move(clocks)},

@@ -474,6 +474,22 @@ static void the_log_comes_through_a_queue(void) {
     OK(weft_close(other));
 }
 
+static void a_key_is_given_as_bytes(void) {
+    const unsigned char key[32] = {0, 1, 2};
+    weft_replica* secret;
+    OK(weft_open_with_key("b", "cluster = 'shop'", key, sizeof key, &secret));
+    weft_set(b, N("k"), weft_int(7));
+    OK(weft_commit(secret, b, NULL));
+    OK(weft_close(secret));
+    FAILS(weft_open("b", NULL, &secret), WRONG_KEY, "no key was given");
+    FAILS(weft_open_with_key("c", NULL, NULL, 32, &secret), INVALID_ARGUMENT, "0 bytes");
+    FAILS(weft_open_with_key("b", "dir_key = 'file'", key, 32, &secret), INVALID_ARGUMENT,
+          "either");
+    OK(weft_open_with_key("b", NULL, key, sizeof key, &secret));
+    CHECK(get(secret, N("k"))->integer == 7);
+    OK(weft_close(secret));
+}
+
 #define CASE(name) {#name, name}
 static const struct {
     const char* name;
@@ -489,6 +505,7 @@ static const struct {
     CASE(records_are_read_written_and_found_by_a_shape),
     CASE(a_wrong_shape_is_refused_with_its_place),
     CASE(the_log_comes_through_a_queue),
+    CASE(a_key_is_given_as_bytes),
     CASE(misuse_is_an_error_and_sets_no_output),
     CASE(handles_are_freed_in_any_order),
     CASE(a_close_ends_the_calls_of_other_threads),

@@ -2,6 +2,7 @@
 #include "base/limits.hpp"
 #include "recovery/disk/audit_log.hpp"
 #include "recovery/disk/identity.hpp"
+#include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/wal.hpp"
@@ -130,9 +131,11 @@ void snapshot(byte_view data) {
 
 void identity(byte_view data) {
     machine on("identity.weft", data);
+    auto keys = find_keys(on.files);
     auto found = load_identity(on.files);
     if (!found) return;
-    WEFT_CHECK(found->has_value());
+    WEFT_CHECK(found->has_value() && keys && keys->key == "");
+    WEFT_CHECK(carry_identity(on.files, on.files).has_value() && load_identity(on.files) == found);
     WEFT_CHECK(store_identity(on.files, **found).has_value());
     auto again = load_identity(on.files);
     (*found)->spent_durably = true; // what a file of today's format says

@@ -153,3 +153,21 @@ def test_the_pages_print_what_they_say(page, capsys):
     code = "".join(re.findall(r"```python\n(.*?)```", (ROOT / page).read_text(), re.S))
     exec(code, {"__name__": __name__})
     assert capsys.readouterr().out.splitlines() == re.findall(r"print\(.*  # (.*)", code) != []
+
+
+def test_a_key_is_a_file_or_bytes(place):
+    key, file = bytes(range(32)), place / "dir.key"
+    file.touch(0o600)
+    file.write_text(key.hex())
+    with weft.open("d", dir_key=key, cluster="shop") as first:
+        first["k"] = "qzmarkqz"
+    assert not any(b"qzmarkqz" in one.read_bytes() for one in (place / "d").iterdir())
+    for same in (file, "dir.key", bytearray(key), file.read_bytes()):
+        with weft.open("d", dir_key=same) as again:
+            assert again["k"] == "qzmarkqz"
+    for wrong in (None, bytes(32)):
+        with pytest.raises(weft.WrongKey, match="dir_key="):
+            weft.open("d", dir_key=wrong)
+    for empty in (b"", ""):
+        pytest.raises(weft.InvalidArgument, weft.open, "e", dir_key=empty)
+    assert not (place / "e").exists()

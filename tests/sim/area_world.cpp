@@ -62,6 +62,7 @@ void area_world::build() {
         options.snapshot_log_bytes = drawn_.snapshot_log_bytes;
         options.log_segment_bytes = drawn_.segment_bytes;
         options.log_bytes_max = drawn_.log_bytes_max;
+        options.dir_key = options_.key_of(i);
         if (!drawn_.plan) options.peers = draw_peers(i, random);
         if (drawn_.plan && i > 0) options.join = {"sim:" + member_name(drawn_, 0)};
         member_state fresh;

@@ -1,6 +1,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/verify_archive.hpp"
+#include "recovery/disk/encrypted_disk.hpp"
 #include "recovery/disk/silent_events.hpp"
 #include "tests/sim/area_world.hpp"
 
@@ -76,9 +77,11 @@ result<restore_report> area_world::restore_into(sim_directory& into, const resto
     sim_loop run(cluster_.timeline(), time);
     sim_random chance(random_.fork());
     silent_events nobody;
-    sim_disk files(into, run, time, [] { return 0; });
+    auto files = open_with_key(std::make_unique<sim_disk>(into, run, time, [] { return 0; }),
+                               how.dir_key, nobody, &chance);
+    if (!files) return fail(files.error());
     store_->unreachable = false;
-    return restore(*store_->open(), {time, chance, files, run, nobody}, how);
+    return restore(*store_->open(), {time, chance, **files, run, nobody}, how);
 }
 
 // The others have just written on top of each other's changes, so the archive may have a change without its
@@ -98,7 +101,8 @@ void area_world::replace(std::size_t index, random_generator& random) {
     lose_disk(index, random);
     if (losses_.size() == losses || members_[index].gone) return;
     with_setting_.clear(); // the archive may not have them yet
-    auto done = restore_into(at(index).directory(), {.replace = at(index).name()});
+    auto done = restore_into(at(index).directory(),
+                             {.replace = at(index).name(), .dir_key = options_.key_of(index)});
     note(at(index).name() +
          (done ? " is restored" : " is not restored: " + to_string(done.error())));
     if (!done) ++counts_["not replaced"];

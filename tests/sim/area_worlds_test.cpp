@@ -111,6 +111,12 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_world({.seed = 333, .areas = true, .features = *parse_features("all")});
 }
 
+BOOST_AUTO_TEST_CASE(nothing_is_lost_in_encrypted_directories) {
+    run_area_worlds({.areas = true, .encrypted = true}, 40, 2);
+    run_area_worlds(
+        {.areas = true, .features = *parse_features("archive,replace"), .encrypted = true}, 8, 1);
+}
+
 BOOST_AUTO_TEST_CASE(no_default_replaces_a_setting_at_members_that_have_just_joined) {
     run_area_worlds({.areas = true, .features = *parse_features("guards,newcomers")}, 200, 10);
 }

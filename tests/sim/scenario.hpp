@@ -1,4 +1,5 @@
 #pragma once
+#include "base/encryption_key.hpp"
 #include "base/limits.hpp"
 #include "simulator/network.hpp"
 #include "tests/sim/workload.hpp"
@@ -50,7 +51,13 @@ struct world_options {
     bool one_disk_lost = false; // with `areas`: exactly one disk is lost
     bool presence = false;      // members put entries and publish messages, too
     feature_set features = {};  // with `areas`
+    bool encrypted = false;     // each member's directory has a key; not with `values`
 
+    // The key of a member's directory, if it has one.
+    [[nodiscard]] encryption_key key_of(std::size_t member) const {
+        return encrypted ? encryption_key::of_bytes(bytes(32, static_cast<std::byte>(member)))
+                         : encryption_key();
+    }
     [[nodiscard]] bool has(feature one) const { return features.contains(one); }
     bool operator==(const world_options&) const = default;
 };

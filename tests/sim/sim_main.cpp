@@ -112,6 +112,7 @@ void choose_kind(world_options& options) {
     options.features = turn == 13 ? *parse_features("all") : feature_set();
     options.areas = turn % 8 == 0 || !options.features.empty();
     options.values = turn == 4 || turn == 11;
+    options.encrypted = options.seed % 5 == 0 && !options.values;
 }
 
 int usage(const char* wrong) {
@@ -136,8 +137,9 @@ int usage(const char* wrong) {
         "                   majority,guards,messages,metered,newcomers\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
-        "  --mixed          of 16 seeds two have areas, two values, and one all features; the "
-        "default\n"
+        "  --encrypted      directories have keys; not with --values\n"
+        "  --mixed          of 16 seeds two have areas, two values, and one all features; every\n"
+        "                   fifth is encrypted. The default\n"
         "  --verbose        prints what replicas report\n"
         "  --speed          how fast is simulated time under load and faults?\n"
         "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
@@ -170,6 +172,10 @@ int main(int count, char** words) {
         }
         if (word == "--presence") {
             options.presence = true;
+            continue;
+        }
+        if (word == "--encrypted") {
+            options.encrypted = true;
             continue;
         }
         if (word == "--plans") {

@@ -1,3 +1,4 @@
+#include "tests/sanitized.hpp"
 #include "tests/seeds.hpp"
 #include "tests/sim/story.hpp"
 #include "tests/sim/world.hpp"
@@ -43,6 +44,22 @@ BOOST_DATA_TEST_CASE(members_converge_under_plans_that_change, data::make(seeds:
     world.run();
     for (const std::string& wrong : world.found())
         BOOST_ERROR(wrong << "; replay: ./dev sim " << seed << " --plans");
+}
+
+BOOST_AUTO_TEST_CASE(encrypted_replicas_converge_and_replay_alike) {
+    const std::uint64_t worlds = tests::in_parts ? 2 : 20;
+    std::uint64_t last_hash = 0;
+    world_options options{.encrypted = true};
+    for (options.seed = 1; options.seed <= worlds; ++options.seed) {
+        sim::world world(options);
+        world.run();
+        last_hash = world.trace_hash();
+        for (const std::string& wrong : world.found())
+            BOOST_ERROR(wrong << "; replay: ./dev sim " << command_line(options));
+    }
+    sim::world again({.seed = worlds, .encrypted = true});
+    again.run();
+    BOOST_TEST(again.trace_hash() == last_hash);
 }
 
 BOOST_AUTO_TEST_CASE(seeds_that_found_something_stay_good) {

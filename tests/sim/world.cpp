@@ -119,6 +119,7 @@ void world::build() {
         fresh.options().snapshot_interval_ms = drawn_.snapshot_interval_ms;
         fresh.options().log_segment_bytes = drawn_.segment_bytes;
         fresh.options().log_bytes_max = drawn_.log_bytes_max;
+        fresh.options().dir_key = options_.key_of(i);
         if (options_.conflicts) fresh.options().conflict_rules = all_strategies();
         fresh.set_sync_ms(0, drawn_.sync_ms_max);
         fresh.set_skew_ms(random.between(-drawn_.skew_ms_max, drawn_.skew_ms_max));

@@ -1,3 +1,4 @@
+#include "recovery/disk/key_guard.hpp"
 #include "replica/state/change_codec.hpp"
 #include "tests/sim/world.hpp"
 
@@ -270,6 +271,7 @@ void world::rot(std::size_t index, std::int64_t for_ms, random_generator& random
 void world::mend(std::size_t index, const error& refused) {
     host& one = at(index);
     std::string rotten = std::exchange(machines_[index].rotten, {});
+    rotten.resize(rotten.size() - suffix_of_key(key_in_name(rotten)).size());
     note(one.name() + " is repaired: " + to_string(refused));
     if (to_string(refused).find(rotten) == std::string::npos) {
         problem(one.name() + " does not say that " + rotten + " is damaged: " + to_string(refused));

@@ -34,6 +34,7 @@
 #include "node/commands/primary_run.cpp"
 #include "node/commands/publish.cpp"
 #include "node/commands/put.cpp"
+#include "node/commands/rekey.cpp"
 #include "node/commands/release.cpp"
 #include "node/commands/reload.cpp"
 #include "node/commands/remove.cpp"

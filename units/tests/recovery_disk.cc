@@ -2,6 +2,7 @@
 #include "tests/recovery/audit_log_test.cpp"
 #include "tests/recovery/disk_test.cpp"
 #include "tests/recovery/embedding_test.cpp"
+#include "tests/recovery/encrypted_disk_test.cpp"
 #include "tests/recovery/identity_test.cpp"
 #include "tests/recovery/reserved_space_test.cpp"
 #include "tests/recovery/short_runs_test.cpp"

@@ -10,6 +10,7 @@
 #include "tests/sim/full_disk_test.cpp"
 #include "tests/sim/live_copy_test.cpp"
 #include "tests/sim/put_back_test.cpp"
+#include "tests/sim/rekey_test.cpp"
 #include "tests/sim/resumed_test.cpp"
 #include "tests/sim/revert_test.cpp"
 #include "tests/sim/rights_test.cpp"
