@@ -52,7 +52,7 @@ void compare(benchmark::State& state, std::size_t count,
 }
 
 // Writes registers of 100 bytes, and waits for the disk after every `wait_every` transactions.
-void write(replica& r, std::size_t count, std::size_t in_one, std::size_t wait_every) {
+void write_registers(replica& r, std::size_t count, std::size_t in_one, std::size_t wait_every) {
     random_generator random(seeds::bench);
     bench::noise values;
     for (std::size_t done = 0, made = 1; done < count; ++made) {
@@ -69,7 +69,8 @@ void writes(benchmark::State& state, std::size_t all, std::size_t in_one, std::s
     std::size_t count = bench::sized(all);
     compare(state, count, [&](bool encrypted) {
         bench::scratch place;
-        return run_alone(place, encrypted, [&](replica& r) { write(r, count, in_one, wait_every); })
+        return run_alone(place, encrypted,
+                         [&](replica& r) { write_registers(r, count, in_one, wait_every); })
             .second;
     });
 }
@@ -82,7 +83,7 @@ void start(benchmark::State& state, bool from_snapshot) {
     bench::scratch place;
     for (bool encrypted : {false, true}) {
         run_alone(place, encrypted, [&](replica& r) {
-            if (!from_snapshot) return write(r, count, 100, SIZE_MAX);
+            if (!from_snapshot) return write_registers(r, count, 100, SIZE_MAX);
             bench::fill(r, count);
             if (!r.snapshot()) std::_Exit(1);
         });

@@ -1,4 +1,5 @@
 #include "node/command_options.hpp"
+#include "node/terminal.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -240,10 +241,14 @@ CLI::Validator whole_path() {
 
 void add_store_options(CLI::App& to, store_options& store) {
     auto path = [&](const char* name, std::string& into, const char* what) {
-        to.add_option(name, into, what)->type_name("FILE")->transform(whole_path());
+        return to.add_option(name, into, what)->type_name("FILE")->transform(whole_path());
     };
     path("--key-file,--key", store.key_file,
-         "encrypt all that is stored, with the 64 hexadecimal digits in FILE");
+         "encrypt the archive or backup, with the 64 hexadecimal digits in FILE")
+        ->each([](const std::string& file) {
+            if (file.empty())
+                print_error("weft: --key-file is empty, so the archive is not encrypted");
+        });
     to.add_option("--s3-endpoint", store.endpoint,
                   "the S3 service, if it is not Amazon's (or AWS_ENDPOINT_URL); "
                   "https://{bucket}.HOST puts the bucket into the host's name")

@@ -154,6 +154,14 @@ void warn_of_exposed(const store_options& store) {
     warn_of_exposed(store.credentials_file);
 }
 
+std::string dir_key_words(const encryption_key& key) {
+    if (!key.given()) return {};
+    std::error_code unknown; // a pipe cannot be read again
+    return " --dir-key " + (std::filesystem::is_regular_file(key.file(), unknown)
+                                ? word_for_shell(key.file())
+                                : "FILE");
+}
+
 std::string held_back_for(const std::string& member) {
     if (member.starts_with("readers that dial ")) {
         return "texts, lists and JSON values are not written in the first seconds after an "

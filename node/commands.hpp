@@ -124,6 +124,8 @@ bool note_missing_area(client& node, const std::string& area);
 
 // Warns if every user of this machine can read or change the store's key file or its credentials.
 void warn_of_exposed(const store_options& store);
+// " --dir-key FILE" for a command that is suggested; empty without a key.
+[[nodiscard]] std::string dir_key_words(const encryption_key& key);
 
 // Sends GET /v1/`what` and returns the answer. Fails with unreachable if the node is silent for 10 s.
 [[nodiscard]] result<boost::json::value> ask_at_once(const std::string& dir, std::string_view what,

@@ -43,6 +43,11 @@ result<store_key> read_key_file(const std::string& path) {
         return fail(errc::invalid_argument,
                     "the name of the key file is empty; is a variable unset?");
     auto content = read_small_file(path, 4096);
+    if (!content && parse_key(path)) { // no message may repeat it
+        return fail(errc::invalid_argument,
+                    "a key was given where the name of its file is expected. Name a file that "
+                    "holds the key; a program can also pass the key as bytes");
+    }
     if (!content)
         return fail(errc::invalid_argument, content.error().detail + std::string(key_file_remedy));
     auto key = parse_key(*content);

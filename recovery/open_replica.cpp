@@ -154,6 +154,13 @@ result<void> check_stores(replica_home& home, const replica_options& options) {
             home.doors.events.on(*warning);
         return {};
     };
+    if (options.archive.url.empty() && !options.archive.store.key_file.empty() &&
+        options.dir_key_name.empty()) {
+        home.doors.events.on(
+            {severity::warning, "archive.key_unused",
+             "--key-file is the key of an archive, and there is none, so nothing is "
+             "encrypted. The directory's key is given with --dir-key"});
+    }
     auto good = check(options.archive.url, options.archive.store);
     if (good && options.backups.every_ms != 0)
         good = check(options.backups.url, options.backups.store);

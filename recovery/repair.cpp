@@ -2,6 +2,7 @@
 
 #include "recovery/archive/restore.hpp"
 #include "recovery/disk/envelope.hpp"
+#include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/reserved_space.hpp"
@@ -383,7 +384,7 @@ result<std::string> put_aside(disk& files, const std::string& name) {
         aside = name + std::string(aside_suffix) + "-" + std::to_string(more);
     if (auto moved = files.rename(name, aside); !moved) return fail(moved.error());
     if (auto synced = files.sync_directory(); !synced) return fail(synced.error());
-    return aside;
+    return aside + suffix_of_key(files.key_name());
 }
 
 } // namespace weft

@@ -53,7 +53,7 @@ struct repair_report {
 [[nodiscard]] result<repair_report> repair_history(env environment, const replica_options& options,
                                                    bool dry_run);
 
-// Renames a file so that nothing reads it any more, durably; gives its new name.
+// Renames a file so that nothing reads it any more, durably; gives the name that it is stored under.
 [[nodiscard]] result<std::string> put_aside(disk& files, const std::string& name);
 
 } // namespace weft

@@ -22,8 +22,8 @@ void print_rekeyed(const rekey_command& args, const rekey_report& report) {
                    (report.resumed ? "; what an interrupted 'weft rekey' left is removed"
                                    : "; there was nothing to do"));
     }
-    print_line("start it   weft serve --dir " + word_for_shell(args.dir) +
-               (args.to.given() ? " --dir-key " + word_for_shell(args.to.file()) : "") + " …");
+    print_line("start it   weft serve --dir " + word_for_shell(args.dir) + dir_key_words(args.to) +
+               " …");
     if (!args.to.given()) return;
     if (!report.other_files.empty())
         print_line("left as is " + comma_list(report.other_files) + ": not weft's files");

@@ -64,9 +64,10 @@ void print(const restore_command& args, const restore_report& r) {
     print_line("took       " + seconds_text(r.readable_ms) + " until it could be read" +
                (dry ? "" : ", " + seconds_text(r.writable_ms) + " until it was on the disk"));
     if (dry) return;
-    std::string start = "start it   weft serve --dir " + word_for_shell(args.dir);
-    if (const encryption_key& key = args.options.dir_key; key.given())
-        start += " --dir-key " + word_for_shell(key.file());
+    std::string start = "start it   weft serve --dir " + word_for_shell(args.dir) +
+                        dir_key_words(args.options.dir_key);
+    if (!args.options.store.key_file.empty() && !args.options.dir_key.given())
+        print_line("note       the archive is encrypted, but this directory is not; see --dir-key");
     if (args.options.replace.empty()) {
         const std::string& name = args.options.name;
         print_line(start + (name.empty() ? "" : " --name " + word_for_shell(name)));

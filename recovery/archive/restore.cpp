@@ -559,8 +559,8 @@ result<restore_report> restore(const std::string& url, const std::string& direct
         auto opened = open_with_key(directory, *key, events, run); // which makes it
         if (!opened && opened.error().code == errc::wrong_key) {
             return fail(errc::invalid_argument,
-                        directory +
-                            ": a replica is there already; give a directory that is new or empty");
+                        directory + ": a replica is there already, or a restore with another key "
+                                    "was begun there; give a directory that is new or empty");
         }
         if (!opened) return fail(opened.error());
         files = std::move(*opened);

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/codec.hpp"
 #include "recovery/disk/envelope.hpp"
+#include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "replica/state/vector_codec.hpp"
@@ -271,7 +272,8 @@ result<std::optional<identity>> load_identity(disk& files) {
     auto content = (*opened)->read(0, static_cast<std::size_t>(*size));
     if (!content) return fail(content.error());
 
-    std::string path = files.place() + "/" + std::string(identity_file);
+    std::string path =
+        files.place() + "/" + std::string(identity_file) + suffix_of_key(files.key_name());
     auto damaged = [&](std::size_t at, const std::string& why) {
         return fail(errc::log_damaged, path + ": damaged at byte " + std::to_string(at) + ": " +
                                            why + ". Start without it, under a new replica id");

@@ -94,6 +94,9 @@ class Directories(Keyed):
         self.refused(run("rekey", "--dir", secret.dir), USAGE, "--to FILE")
         for file, words in (("", "is empty"), (self.place / "none", "openssl rand"), (f"{plain.dir}.log", "digits")):
             self.refused(run("serve", "--dir", self.place / "new", "--dir-key", file), USAGE, words)
+        typed = run("serve", "--dir", self.place / "new", "--dir-key", key.read_text().strip())
+        self.refused(typed, USAGE, "name of its file")
+        self.assertNotIn(key.read_text().strip(), typed.err)
         self.assertEqual(contents(self.place), before)
         self.assertFalse((self.place / "new").exists())
 
@@ -128,7 +131,8 @@ class Directories(Keyed):
         content[len(content) // 2] ^= 1
         log.write_bytes(content)
         self.refused(run("serve", "--dir", one.dir, "--dir-key", key), DATA, "log_damaged")
-        self.assertIn("put aside", self.done("repair", "--dir", one.dir, "--dir-key", key).out)
+        out = self.done("repair", "--dir", one.dir, "--dir-key", key).out
+        self.assertIn(f"put aside: {next(one.dir.glob('log-*.damaged*')).name}\n", out)
         self.assertEqual(marked(one.dir), [])
         self.assertEqual(one.start().value("k0"), MARK)
 
@@ -186,6 +190,11 @@ class Recovery(Keyed):
                       self.node("c", None, "--archive", self.place / "plain")):
             quiet.stop()
             self.assertNotIn("archive.not_encrypted", quiet.events())
+
+    def test_a_key_that_encrypts_nothing_is_warned_of(self):
+        one = self.node("a", None, "--key-file", self.key())
+        eventually("a warning", lambda: "archive.key_unused" in one.events())
+        self.assertIn("not encrypted", self.done("backup", self.place / "b", "--dir", one.dir, "--key-file", "").err)
 
     def test_a_restore_makes_an_encrypted_directory(self):
         key, archive = self.key(), self.place / "archive"
