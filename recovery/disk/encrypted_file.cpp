@@ -13,38 +13,56 @@ namespace {
 constexpr std::size_t cipher_block_bytes = 16;
 using cipher_block = std::array<std::byte, cipher_block_bytes>;
 
-// AES-256-CFB in one direction.
-class cfb_stream {
+// OpenSSL's AES-256 in one mode, in the direction that encrypts.
+class aes_encryptor {
 public:
-    cfb_stream(const store_key& key, bool encrypts) : key_(key), encrypts_(encrypts) {}
+    aes_encryptor(const EVP_CIPHER* mode, const store_key& key) {
+        WEFT_CHECK(work_ && EVP_EncryptInit_ex(work_.get(), mode, nullptr, octets_of(key.data()),
+                                               nullptr) == 1);
+    }
 
-    // Goes on behind a stored block.
+    // For CFB: goes on behind a stored block.
     void begin(byte_view block) {
-        WEFT_CHECK(block.size() >= cipher_block_bytes);
-        bool first = !work_;
-        if (first) work_.reset(EVP_CIPHER_CTX_new());
-        WEFT_CHECK(work_ && EVP_CipherInit_ex(work_.get(), first ? EVP_aes_256_cfb128() : nullptr,
-                                              nullptr, first ? octets_of(key_.data()) : nullptr,
-                                              octets_of(block.data()), encrypts_ ? 1 : 0) == 1);
+        WEFT_CHECK(block.size() >= cipher_block_bytes &&
+                   EVP_EncryptInit_ex(work_.get(), nullptr, nullptr, nullptr,
+                                      octets_of(block.data())) == 1);
     }
     // `into` may be the place of `from`.
     void apply(byte_view from, std::byte* into) {
         while (!from.empty()) {
-            std::size_t size = std::min<std::size_t>(from.size(), 1U << 30U);
+            int size = static_cast<int>(std::min<std::size_t>(from.size(), 1U << 30U));
             int done = 0;
-            WEFT_CHECK(EVP_CipherUpdate(work_.get(), octets_of(into), &done, octets_of(from.data()),
-                                        static_cast<int>(size)) == 1);
-            from = from.subspan(size);
+            WEFT_CHECK(EVP_EncryptUpdate(work_.get(), octets_of(into), &done,
+                                         octets_of(from.data()), size) == 1 &&
+                       done == size);
+            from = from.subspan(static_cast<std::size_t>(size));
             into += size;
         }
     }
 
 private:
-    const store_key& key_;
-    bool encrypts_;
-    std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> work_{nullptr,
+    std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> work_{EVP_CIPHER_CTX_new(),
                                                                           EVP_CIPHER_CTX_free};
 };
+
+// Replaces stored bytes by the content of all that follows their first block.
+//
+// CFB's key stream for a block is the encryption of the stored block before it (NIST SP 800-38A, 6.3). When
+// reading, all those blocks are known, so they are encrypted together. OpenSSL's own CFB takes them one by
+// one, which is several times slower.
+void decrypt_cfb(aes_encryptor& each_block, bytes& stored) {
+    const std::size_t size = stored.size() - cipher_block_bytes;
+    std::array<std::byte, 4'096> piece;
+    for (std::size_t at = 0; at < size; at += piece.size()) {
+        std::size_t count = std::min(piece.size(), size - at);
+        std::size_t blocks = (count + cipher_block_bytes - 1) / cipher_block_bytes;
+        each_block.apply(byte_view(stored).subspan(at, blocks * cipher_block_bytes), piece.data());
+        const std::byte* encrypted = stored.data() + at + cipher_block_bytes;
+        for (std::size_t i = 0; i < count; ++i) piece[i] ^= encrypted[i];
+        std::copy_n(piece.begin(), count, stored.data() + at);
+    }
+    stored.resize(size);
+}
 
 // The stored bytes that the content at `offset` depends on: a whole block, and the start of its own block.
 struct chain_before {
@@ -59,7 +77,8 @@ struct chain_before {
 class encrypted_file final : public file {
 public:
     encrypted_file(std::unique_ptr<file> stored, const store_key& key, random_source* seeded)
-        : stored_(std::move(stored)), key_(key), seeded_(seeded) {}
+        : stored_(std::move(stored)), seeded_(seeded), reading_(EVP_aes_256_ecb(), key),
+          writing_(EVP_aes_256_cfb128(), key) {}
 
     result<void> append(byte_view data) override { return append_all({&data, 1}); }
 
@@ -116,8 +135,9 @@ public:
                                       lead.size + std::min(size, SIZE_MAX - lead.size));
         if (!got) return got;
         if (got->size() <= lead.size) return bytes{};
-        decrypt(*got);
-        got->erase(got->begin(), got->begin() + static_cast<std::ptrdiff_t>(lead.size));
+        decrypt_cfb(reading_, *got);
+        got->erase(got->begin(),
+                   got->begin() + static_cast<std::ptrdiff_t>(offset % cipher_block_bytes));
         return got;
     }
 
@@ -159,12 +179,6 @@ private:
         return out;
     }
 
-    // Decrypts all behind the first block, in place.
-    void decrypt(std::span<std::byte> stored) {
-        reading_.begin(stored);
-        reading_.apply(stored.subspan(cipher_block_bytes), stored.data() + cipher_block_bytes);
-    }
-
     // Prepares `writing_` for the content at `offset`. Inside a block, the block's start is encrypted again.
     result<void> write_from(std::uint64_t offset) {
         chain_before lead(offset);
@@ -172,18 +186,16 @@ private:
         if (!got) return fail(got.error());
         if (got->size() < lead.size)
             return fail(errc::io_failed, "an encrypted file was shortened while it was in use");
-        decrypt(*got);
         writing_.begin(*got);
-        writing_.apply(byte_view(*got).subspan(cipher_block_bytes),
-                       got->data() + cipher_block_bytes);
+        decrypt_cfb(reading_, *got);
+        writing_.apply(*got, got->data());
         return {};
     }
 
     std::unique_ptr<file> stored_;
-    store_key key_;
     random_source* seeded_;
-    cfb_stream reading_{key_, false};
-    cfb_stream writing_{key_, true};
+    aes_encryptor reading_;
+    aes_encryptor writing_;
     std::uint64_t written_to_ = 0; // the stored size at which `writing_` goes on; 0: at none
 };
 

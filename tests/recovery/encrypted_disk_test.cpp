@@ -55,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_file_reads_like_a_plain_one_after_any_appends_cuts_and_re
     auto written = files->create("a.weft").value();
     bytes model;
     auto some = [&] {
-        bytes out(random.below(random.chance(0.1) ? 300 : 40));
+        bytes out(random.below(random.chance(0.05) ? 9'000 : 40));
         for (std::byte& one : out) one = static_cast<std::byte>(random.next());
         return out;
     };
