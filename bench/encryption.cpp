@@ -8,7 +8,7 @@ using namespace weft;
 
 namespace {
 
-constexpr int rounds = 7;
+constexpr int rounds = 11;
 
 replica_options options_with(bool encrypted) {
     replica_options out{.snapshot_log_bytes = 0};
