@@ -194,6 +194,7 @@ class Recovery(Keyed):
     def test_a_key_that_encrypts_nothing_is_warned_of(self):
         one = self.node("a", None, "--key-file", self.key())
         eventually("a warning", lambda: "archive.key_unused" in one.events())
+        one.do("set", "k", 1)
         self.assertIn("not encrypted", self.done("backup", self.place / "b", "--dir", one.dir, "--key-file", "").err)
 
     def test_a_restore_makes_an_encrypted_directory(self):
