@@ -223,8 +223,8 @@ void command_line::describe_serve() {
     serve
         .add_option(
             "--join", o.join,
-            "the URL of any member of a cluster: this replica joins it, and learns all others; "
-            "may be repeated")
+            "the URL of any member of a cluster: this replica joins it, and learns all others. "
+            "lan: finds members in the local network. May be repeated")
         ->type_name("URL")
         ->expected(1)
         ->take_all();

@@ -21,6 +21,7 @@
 #include "transport/asio_loop.hpp"
 #include "transport/http_proxy.hpp"
 #include "transport/inproc.hpp"
+#include "transport/lan/lan.hpp"
 #include "transport/tcp.hpp"
 #include "transport/tls.hpp"
 
@@ -92,9 +93,10 @@ void resolve_paths(replica_options& options) {
     }
 }
 
-// Fills the registry, and takes what is for it out of the options.
-result<void> add_transports(transport_registry& all, const transport_context& with,
-                            replica_options& options) {
+// Fills the registry, and takes what is for it out of the options. Gives the transport `lan:`, or null if the
+// application has replaced it.
+result<lan_transport*> add_transports(transport_registry& all, const transport_context& with,
+                                      replica_options& options) {
     std::shared_ptr<tls_keys> keys;
     if (options.tls.given()) {
         auto loaded = tls_keys::load(options.tls,
@@ -120,6 +122,13 @@ result<void> add_transports(transport_registry& all, const transport_context& wi
     add("tls+ws", make_tls_ws_transport(with.run, with.arriving, keys, with.events));
     add("tls+wss", make_tls_wss_transport(with.run, with.arriving, keys, with.events));
     add("inproc", make_inproc_transport(with.run, process_hub()));
+    lan_transport* lan = nullptr;
+    if (!options.transports.contains("lan")) {
+        auto made = make_lan_transport(with, all,
+                                       {options.join, options.cluster, options.new_cluster, keys});
+        lan = made.get();
+        all.add("lan", std::move(made));
+    }
     for (const auto& [scheme, make] : std::exchange(options.transports, {})) {
         auto refuse = [&name = scheme](const std::string& why) {
             return fail(errc::invalid_argument, "the transport '" + name + "': " + why);
@@ -134,7 +143,18 @@ result<void> add_transports(transport_registry& all, const transport_context& wi
             return refuse(why.what());
         }
     }
-    return {};
+    return lan;
+}
+
+// On the loop.
+void start_discovery(lan_transport& lan, replica& of) {
+    auto member = [&of]() -> std::optional<lan_member> {
+        engine_port& port = engine_port::of(of);
+        if (port.closed()) return std::nullopt;
+        std::optional<std::uint64_t> list = port.own_list();
+        return lan_member{list.has_value(), list.value_or(0), of.listening()};
+    };
+    lan.start(member, [&of] { of.network_changed(); });
 }
 
 } // namespace
@@ -306,7 +326,8 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.wait_for_events();
     if (!opened) return fail(opened.error());
     p.opened = std::move(*opened);
-    p.on_loop([&p] {
+    p.on_loop([&] {
+        if (*added != nullptr) start_discovery(**added, *p.opened);
         p.freed.emplace(p.run, p.time, *p.opened);
         return true;
     });

@@ -23,6 +23,7 @@
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
+#include "replica/state/catalogue.hpp"
 #include "transport/limits.hpp"
 
 #include <algorithm>
@@ -203,6 +204,12 @@ result<std::optional<identity>> find_identity(env& environment, const std::strin
     return stored;
 }
 
+// On a LAN the first member needs --new-cluster until a second one has joined.
+bool founds_on_lan(const replica_options& options, const core& state) {
+    return std::ranges::count(options.join, "lan", url_scheme) > 0 &&
+           !read_catalogue(state.data.history.objects()).exists;
+}
+
 // Decides who the replica is from now on. `there` is what was replayed.
 identity identify(env& environment, const replica_options& options,
                   const std::optional<identity>& known, const directory_facts& facts,
@@ -251,7 +258,8 @@ identity identify(env& environment, const replica_options& options,
     who.unsent = unsent_at_start(who.unsent, who.id, decisions.applied());
     // The snapshot holds a peer's state, and the process died before the identity said so.
     if (!who.base && !log.floor().covers(there.start.floor)) who.base = there.start.at;
-    if (options.new_cluster && options.area.empty() && !who.awaits_state && known) {
+    if (options.new_cluster && options.area.empty() && !who.awaits_state && known &&
+        !founds_on_lan(options, decisions)) {
         environment.events.on(
             {severity::warning, "cluster.not_new",
              "--new-cluster is given, and the cluster exists. Leave it out: after a lost "

@@ -29,4 +29,13 @@ inline constexpr std::int64_t queue_slack_ms = 100;
 inline constexpr std::uint64_t rate_bytes_per_s_min = 1U << 10U; // the lowest --rate
 inline constexpr std::size_t first_areas_max = 64;               // that --first names
 
+// Discovery on a LAN. A dial of `lan:` waits this long for answers.
+inline constexpr std::int64_t lan_answers_wait_ms = 1'200;
+inline constexpr std::int64_t lan_answer_gap_ms = 1'000;  // between two answers of one member
+inline constexpr std::int64_t lan_answer_life_ms = 3'000; // for so long an answer may be dialed
+inline constexpr std::int64_t lan_interfaces_poll_ms =
+    1'000;                                          // between two looks at the machine's addresses
+inline constexpr std::size_t lan_members_max = 256; // whose answers are remembered
+inline constexpr std::size_t lan_packet_bytes_max = 9'000; // larger packets are ignored
+
 } // namespace weft::limits

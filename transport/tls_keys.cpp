@@ -16,6 +16,7 @@
 #include <openssl/core_names.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
+#include <openssl/hmac.h>
 #include <openssl/kdf.h>
 #include <openssl/param_build.h>
 #include <openssl/pem.h>
@@ -98,12 +99,11 @@ result<std::string> read_secret(const std::string& name) {
 }
 
 // RFC 5869
-result<std::array<unsigned char, 48>> derived(const std::string& secret) {
+result<std::array<unsigned char, 48>> derived(const std::string& secret, std::string use) {
     std::array<unsigned char, 48> out{};
     std::unique_ptr<EVP_KDF, freed<EVP_KDF_free>> kind(EVP_KDF_fetch(nullptr, "HKDF", nullptr));
     std::unique_ptr<EVP_KDF_CTX, freed<EVP_KDF_CTX_free>> how(EVP_KDF_CTX_new(kind.get()));
     std::string digest = "SHA256";
-    std::string use = "weft: key of a cluster, 1";
     std::string material = secret;
     std::array<OSSL_PARAM, 4> with = {
         OSSL_PARAM_construct_utf8_string(OSSL_KDF_PARAM_DIGEST, digest.data(), 0),
@@ -118,7 +118,7 @@ result<std::array<unsigned char, 48>> derived(const std::string& secret) {
 // A key on the curve P-256, which browsers know, too: the same for the same secret.
 //   source  NIST SP 800-186, 3.2.1.3; FIPS 186-5, A.2.1, for how a number below the order is made
 result<own_key> key_of(const std::string& secret) {
-    auto random = derived(secret);
+    auto random = derived(secret, "weft: key of a cluster, 1");
     if (!random) return fail(random.error());
     std::unique_ptr<EC_GROUP, freed<EC_GROUP_free>> curve(
         EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1));
@@ -368,6 +368,9 @@ result<tls_keys::contexts> tls_keys::make(const tls_files& files) {
         auto derived_key = key_of(*secret);
         if (!derived_key) return fail(derived_key.error());
         key = std::move(*derived_key);
+        auto proof_key = derived(*secret, "weft: key for discovery, 1");
+        if (!proof_key) return fail(proof_key.error());
+        out.proof_key = *proof_key;
         auto certificate = certificate_of(key.get());
         if (!certificate) return fail(certificate.error());
         own.certificates.push_back(std::move(*certificate));
@@ -493,6 +496,21 @@ std::optional<std::int64_t> tls_keys::ends_ms() {
     std::lock_guard hold(lock_);
     reload_if_changed();
     return current_.ends_ms;
+}
+
+std::string tls_keys::proof_of(std::string_view text) const {
+    std::lock_guard hold(lock_);
+    reload_if_changed();
+    std::array<unsigned char, SHA256_DIGEST_LENGTH> out{};
+    const auto& key = current_.proof_key;
+    WEFT_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+                    reinterpret_cast<const unsigned char*>(text.data()), text.size(), out.data(),
+                    nullptr) != nullptr);
+    return to_hex(std::as_bytes(std::span(out)).first(12));
+}
+
+bool tls_keys::are_equal(std::string_view one, std::string_view other) {
+    return one.size() == other.size() && CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
 }
 
 result<tls_keys::context> client_context(const std::string& ca) {

@@ -3,6 +3,7 @@
 #include "base/result.hpp"
 #include "base/tls_files.hpp"
 
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -11,6 +12,7 @@
 #include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
 
 struct ssl_ctx_st; // of OpenSSL
 struct ssl_session_st;
@@ -54,6 +56,11 @@ public:
     [[nodiscard]] std::string curl_pin() const;
     // When this member's certificate expires, in Unix milliseconds; nothing if it never does.
     [[nodiscard]] std::optional<std::int64_t> ends_ms();
+    // 24 hexadecimal digits of an HMAC of `text`, under a key that is derived from the secret for this purpose
+    // alone. With certificates there is no shared secret, so anybody can compute them.
+    [[nodiscard]] std::string proof_of(std::string_view text) const;
+    // Compares two proofs in constant time.
+    [[nodiscard]] static bool are_equal(std::string_view one, std::string_view other);
 
 private:
     struct contexts {
@@ -63,6 +70,7 @@ private:
         std::string curl_pin;
         std::optional<std::int64_t> ends_ms;
         std::map<std::string, std::shared_ptr<tls_ticket>> tickets = {};
+        std::array<unsigned char, 48> proof_key = {};
     };
     tls_keys(tls_files files, std::function<void(const log_event&)> on_event)
         : files_(std::move(files)), on_event_(std::move(on_event)) {}

@@ -1,6 +1,7 @@
 #include "replica/links/join_addresses.hpp"
 
 #include "base/limits.hpp"
+#include "transport/registry.hpp"
 
 #include <algorithm>
 
@@ -13,10 +14,13 @@ bool is_of_wrong_cluster(const peer_entry& address) {
     return address.last_error && address.last_error->code == errc::wrong_cluster;
 }
 
-// Whether a member that this replica does not know may be there.
+bool is_lan(const peer_entry& address) { return url_scheme(address.url) == "lan"; }
+
+// Whether a member that this replica does not know may be there. Only listed members answer on a LAN.
 bool is_unexplored(const peer_entry& address, const catalogue& listed) {
     auto has_it = [&](const listed_member& one) { return one.what.url == address.url; };
     if (std::ranges::any_of(listed.members, has_it)) return false;
+    if (is_lan(address) && listed.exists) return is_of_wrong_cluster(address);
     return (!address.met && !address.dialing.led_here) || is_of_wrong_cluster(address);
 }
 
@@ -74,6 +78,9 @@ std::vector<std::string> join_warnings(const peer_table& all, const membership& 
         std::string text = "the --join address " + address.url;
         if (is_of_wrong_cluster(address)) {
             text += " answers " + to_string(address.last_error.value_or(error{}));
+        } else if (is_lan(address)) {
+            text += " has found no member yet";
+            if (address.last_error) text += ": " + address.last_error->detail;
         } else {
             text += " has never answered";
             if (address.last_error) text += " (" + address.last_error->detail + ")";

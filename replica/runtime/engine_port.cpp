@@ -234,6 +234,13 @@ void engine_port::set_archived(archived_part what) {
     driver_.with_core([&](core& c) { c.data.marks.is_archived(std::move(what)); });
 }
 
+std::optional<std::uint64_t> engine_port::own_list() {
+    return driver_.with_core([](core& c) {
+        const membership& members = c.links.membership;
+        return members.is_listed() ? std::optional(members.listed().id) : std::nullopt;
+    });
+}
+
 bool engine_port::awaits_data() {
     return driver_.ties().all->lacks_areas() ||
            driver_.with_core([](core& c) { return c.data.initial_sync.is_on_its_way(); });

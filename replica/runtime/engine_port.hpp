@@ -173,6 +173,8 @@ public:
 
     [[nodiscard]] history_position position();
     [[nodiscard]] replica_identity identity();
+    // The id of the list of members, if this member is in it.
+    [[nodiscard]] std::optional<std::uint64_t> own_list();
     // The newest run of each origin.
     [[nodiscard]] std::vector<origin_state> heads();
     // The member of each replica id that has written.

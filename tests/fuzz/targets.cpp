@@ -14,6 +14,7 @@ std::span<const target> targets() {
         target{"xml", xml},           target{"object", object},   target{"repository", repository},
         target{"ballot", ballot},     target{"volume", volume},   target{"redis", redis},
         target{"pieces", pieces},     target{"packed", packed},   target{"difference", difference},
+        target{"mdns", mdns},
     };
     return all;
 }

@@ -2,6 +2,7 @@
 #include "transport/arrivals.cpp"
 #include "transport/conformance/claims.cpp"
 #include "transport/inproc.cpp"
+#include "transport/lan/packets.cpp"
 #include "transport/link.cpp"
 #include "transport/loop_threads.cpp"
 #include "transport/pieces/paced_line.cpp"

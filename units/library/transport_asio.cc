@@ -8,6 +8,8 @@
 #include "transport/conformance/check.cpp"
 #include "transport/http_proxy.cpp"
 #include "transport/handshake_watch.cpp"
+#include "transport/lan/lan.cpp"
+#include "transport/lan/mdns_socket.cpp"
 #include "transport/stream_acceptor.cpp"
 #include "transport/stream_link.cpp"
 #include "transport/stream_url.cpp"

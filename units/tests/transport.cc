@@ -1,6 +1,7 @@
 #include "tests/transport/arrivals_test.cpp"
 #include "tests/transport/asio_loop_test.cpp"
 #include "tests/transport/inproc_test.cpp"
+#include "tests/transport/lan_test.cpp"
 #include "tests/transport/pieces_test.cpp"
 #include "tests/transport/registry_test.cpp"
 #include "tests/transport/streams_test.cpp"

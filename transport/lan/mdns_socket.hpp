@@ -1,0 +1,52 @@
+#pragma once
+#include "base/bytes.hpp"
+#include "base/result.hpp"
+
+#include <compare>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+class asio_loop;
+
+// An IPv4 address of this machine, on an interface that is up and carries multicast.
+struct lan_address {
+    std::string interface;
+    unsigned index = 0;        // of the interface
+    std::uint32_t address = 0; // in the host's byte order, and so is:
+    std::uint32_t mask = 0;
+
+    [[nodiscard]] bool has_in_subnet(std::uint32_t other) const {
+        return ((other ^ address) & mask) == 0;
+    }
+    auto operator<=>(const lan_address&) const = default;
+};
+
+// Sorted. Loopback and point-to-point interfaces are left out.
+[[nodiscard]] result<std::vector<lan_address>> read_lan_addresses();
+
+// "192.168.1.7"
+[[nodiscard]] std::string dotted(std::uint32_t address);
+
+// A socket at the mDNS group. Other mDNS programs and other members can run on the same machine, and it hears
+// them, too. Loop thread only.
+class mdns_socket {
+public:
+    // `index` is that of the interface where the packet came in.
+    using receiver = std::function<void(byte_view packet, unsigned index, std::uint32_t sender)>;
+
+    // Joins the group on the interfaces of `at`. `on_packet` is called until the socket is destroyed, which
+    // it must not do itself.
+    [[nodiscard]] static result<std::unique_ptr<mdns_socket>>
+    open(asio_loop& event_loop, const std::vector<lan_address>& at, receiver on_packet);
+    virtual ~mdns_socket() = default;
+
+    // Sends to the group. Never waits.
+    [[nodiscard]] virtual result<void> send(const lan_address& from, byte_view packet) = 0;
+};
+
+} // namespace weft
