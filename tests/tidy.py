@@ -126,8 +126,8 @@ FOREIGN = [
     # What is left with a .h is POSIX.
     (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/offer_line.cpp", "base/secret_file.cpp",
                  "transport/adapter/*.cpp", "transport/conformance/check.cpp",
-                 "transport/sockets.cpp", "recovery/*.cpp", "clock/system_time.cpp", "server/*.cpp", "node/*.cpp",
-                 "c_api/*.cpp"]),
+                 "transport/sockets.cpp", "transport/lan/mdns_socket.cpp", "recovery/*.cpp", "clock/system_time.cpp",
+                 "server/*.cpp", "node/*.cpp", "c_api/*.cpp"]),
 ]
 STANDARD = r"[a-z_0-9]+$"
 

@@ -56,8 +56,8 @@ public:
     [[nodiscard]] std::string curl_pin() const;
     // When this member's certificate expires, in Unix milliseconds; nothing if it never does.
     [[nodiscard]] std::optional<std::int64_t> ends_ms();
-    // 24 hexadecimal digits of an HMAC of `text`, under a key that is derived from the secret for this purpose
-    // alone. With certificates there is no shared secret, so anybody can compute them.
+    // 24 hexadecimal digits of an HMAC of `text`, under a key that is derived from the secret for this
+    // purpose alone. With certificates there is no shared secret, so anybody can compute them.
     [[nodiscard]] std::string proof_of(std::string_view text) const;
     // Compares two proofs in constant time.
     [[nodiscard]] static bool are_equal(std::string_view one, std::string_view other);
