@@ -124,6 +124,10 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
     add("inproc", make_inproc_transport(with.run, process_hub()));
     lan_transport* lan = nullptr;
     if (!options.transports.contains("lan")) {
+        if (url_scheme(options.advertise) == "lan" ||
+            std::ranges::count(options.peers, "lan", url_scheme) > 0)
+            return fail(errc::invalid_argument,
+                        "lan: is no member's address, and works only with --join");
         auto made = make_lan_transport(with, all,
                                        {options.join, options.cluster, options.new_cluster, keys});
         lan = made.get();
@@ -152,9 +156,11 @@ void start_discovery(lan_transport& lan, replica& of) {
         engine_port& port = engine_port::of(of);
         if (port.closed()) return std::nullopt;
         std::optional<std::uint64_t> list = port.own_list();
-        return lan_member{list.has_value(), list.value_or(0), of.listening()};
+        return lan_member{list.has_value(), list.value_or(0), of.listening(), port.knows_removal()};
     };
-    lan.start(member, [&of] { of.network_changed(); });
+    lan.start(
+        {member, [&of] { of.network_changed(); },
+         [&of](std::string text) { engine_port::of(of).set_discovery_warning(std::move(text)); }});
 }
 
 } // namespace

@@ -221,6 +221,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.presence = presence_of(basics, links);
     out.join_warnings =
         join_warnings(links.peers, links.membership, basics.options, out.awaits_state);
+    if (!links.peers.discovery_warning.empty())
+        out.join_warnings.push_back(links.peers.discovery_warning);
     for (const peer_entry& p : links.peers) {
         // Merged into a configured entry, or an address to join by that is not needed now.
         bool is_awaited = p.joins && p.dialing.dials && !p.dialing.is_patient &&

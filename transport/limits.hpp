@@ -34,8 +34,11 @@ inline constexpr std::int64_t lan_answers_wait_ms = 1'200;
 inline constexpr std::int64_t lan_answer_gap_ms = 1'000;  // between two answers of one member
 inline constexpr std::int64_t lan_answer_life_ms = 3'000; // for so long an answer may be dialed
 inline constexpr std::int64_t lan_interfaces_poll_ms =
-    1'000;                                          // between two looks at the machine's addresses
-inline constexpr std::size_t lan_members_max = 256; // whose answers are remembered
+    1'000; // between two looks at the machine's addresses
+// A second cluster is asked again after so long, and warned of if it answers. After twice as long a silence
+// the warning ends.
+inline constexpr std::int64_t lan_other_cluster_ask_ms = 5'000;
+inline constexpr std::size_t lan_members_max = 256;        // whose answers are remembered
 inline constexpr std::size_t lan_packet_bytes_max = 9'000; // larger packets are ignored
 
 } // namespace weft::limits

@@ -31,6 +31,9 @@ result<transport*> transport_registry::find(std::string_view url) const {
     std::string known;
     for (const auto& [scheme, how] : transports_) known += (known.empty() ? "" : ", ") + scheme;
     std::string text(url);
+    if (transports_.contains(url))
+        return fail(errc::invalid_argument,
+                    "\"" + text + "\": a scheme needs its colon; write " + text + ":");
     bool address = url.find('/') == url.npos && transports_.contains("tcp") &&
                    (url.starts_with('[') || url.find(':') == url.rfind(':'));
     return fail(errc::invalid_argument,

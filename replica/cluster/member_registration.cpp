@@ -209,7 +209,8 @@ result<void> member_registration::check_joined() const {
     }
     bool alone = std::none_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return e.second.caught_up; });
-    if (membership_.listed().exists || options_.join.empty() || !alone) return {};
+    if (membership_.listed().exists || options_.join.empty() || options_.new_cluster || !alone)
+        return {};
     return fail(errc::unreachable,
                 "this replica has not joined its cluster yet: no member answers at " +
                     options_.join.front() + ". 'weft status' says why");

@@ -71,6 +71,7 @@ std::vector<std::string> join_warnings(const peer_table& all, const membership& 
                                        const replica_options& options, bool awaits_state) {
     std::vector<std::string> out;
     bool has_met = false;
+    bool has_own_advice = false; // about --new-cluster
     for (const peer_entry& address : all) {
         if (!address.joins) continue;
         has_met = has_met || address.met;
@@ -79,6 +80,7 @@ std::vector<std::string> join_warnings(const peer_table& all, const membership& 
         if (is_of_wrong_cluster(address)) {
             text += " answers " + to_string(address.last_error.value_or(error{}));
         } else if (is_lan(address)) {
+            has_own_advice = true;
             text += " has found no member yet";
             if (address.last_error) text += ": " + address.last_error->detail;
         } else {
@@ -89,7 +91,7 @@ std::vector<std::string> join_warnings(const peer_table& all, const membership& 
         }
         out.push_back(std::move(text));
     }
-    if (!out.empty() && !has_met && awaits_state && !options.is_partial())
+    if (!out.empty() && !has_met && !has_own_advice && awaits_state && !options.is_partial())
         out.back() +=
             ". If this is the first member of a new cluster, start it once with --new-cluster";
     if (out.empty() && has_met && !options.join.empty() && !members.knows_members())

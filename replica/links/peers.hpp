@@ -93,6 +93,8 @@ public:
         return private_urls_.contains(url);
     }
 
+    std::string discovery_warning; // from the transport `lan:`, for the status; may be empty
+
 private:
     const replica_options& options_;
     random_generator& random_;

@@ -241,6 +241,14 @@ std::optional<std::uint64_t> engine_port::own_list() {
     });
 }
 
+bool engine_port::knows_removal() {
+    return driver_.with_core([](core& c) { return c.links.membership.knows_removal(); });
+}
+
+void engine_port::set_discovery_warning(std::string text) {
+    driver_.with_core([&](core& c) { c.links.peers.discovery_warning = std::move(text); });
+}
+
 bool engine_port::awaits_data() {
     return driver_.ties().all->lacks_areas() ||
            driver_.with_core([](core& c) { return c.data.initial_sync.is_on_its_way(); });

@@ -175,6 +175,9 @@ public:
     [[nodiscard]] replica_identity identity();
     // The id of the list of members, if this member is in it.
     [[nodiscard]] std::optional<std::uint64_t> own_list();
+    [[nodiscard]] bool knows_removal();
+    // Adds to replica_status::join_warnings, until it is called with an empty text.
+    void set_discovery_warning(std::string text);
     // The newest run of each origin.
     [[nodiscard]] std::vector<origin_state> heads();
     // The member of each replica id that has written.

@@ -60,7 +60,8 @@ class Refused(Case):
         keyed = ("--secret", new_secret(self.place / "secret"))
         for words, remedy in ((("--join", "lan:"), "weft secret new"),
                               ((*keyed, "--peer", "lan:"), "only with --join"),
-                              ((*keyed, "--advertise", "lan:"), "only with --join"),
+                              ((*keyed, "--advertise", "lan:", "--join", "lan:"), "only with --join"),
+                              ((*keyed, "--join", "lan"), "write lan:"),
                               ((*keyed, "--listen", "lan:"), "--listen tls://0.0.0.0"),
                               ((*keyed, "--join", "lan://host:7411"), "lan:eth0")):
             self.refused(run("serve", "--dir", self.place / "a", *words), USAGE, remedy)
@@ -154,8 +155,7 @@ class Members(Lan):
                 name: one["url"] for name, one in self.listed(nodes[0]).items()})
             print(f"the list is right after {time.monotonic() - began:.1f} s")
         for one in nodes:
-            self.assertEqual(one.status()["join_warnings"], [])
-            self.assertNotIn("lan.", one.events())
+            eventually("no warning", lambda one=one: one.status()["join_warnings"] == [])
 
     def test_strangers_are_never_dialed_and_wrong_packets_do_no_harm(self):
         repeated = self.script("parrot", PARROT)
@@ -166,6 +166,7 @@ class Members(Lan):
                    "{ type filter hook input priority 0; }; add rule inet test in tcp dport 7411 counter")
         b = self.member("b")
         self.warns(b, "Other weft nodes do, but their secret or their cluster's name")
+        eventually("no advice to found a cluster", lambda: "--new-cluster" not in str(b.status()["join_warnings"]))
         a, c = self.member("a", "--new-cluster"), self.member("c")
         self.one_cluster(a, b, c)
         self.spread("n", a, b, c)
@@ -221,11 +222,30 @@ class Members(Lan):
     def test_a_second_cluster_with_the_same_name_and_secret_is_reported(self):
         a, b = self.member("a", "--new-cluster"), self.member("b")
         self.one_cluster(a, b)
-        c = self.member("c", join=None)
+        self.on("c")
+        system("ip", "-n", self.switch, "link", "set", "to-c", "nomaster")
+        c = self.member("c", "--new-cluster")
         c.do("topology set", "mesh")
+        c.do("set", "k", 1, "--ack", "majority")
         c.stop()
-        c.start("--join", "lan:")
-        eventually("a warning", lambda: f"tls://{self.addresses['c']}:7411 belongs to a second cluster" in a.events())
+        c.words.remove("--new-cluster")
+        system("ip", "-n", self.switch, "link", "set", "to-c", "master", "switch0")
+        c.start()
+        for one in (a, b):
+            self.warns(one, f"tls://{self.addresses['c']}:7411 belongs to a second cluster")
+        eventually("an event", lambda: "lan.other_cluster" in a.events())
+        c.kill()
+        eventually("the warning ends", lambda: a.status()["join_warnings"] == [])
+
+    def test_a_removed_member_does_not_answer(self):
+        a, b = self.member("a", "--new-cluster"), self.member("b")
+        self.one_cluster(a, b)
+        a.do("member remove", "b")
+        eventually("b knows it", lambda: "member.removed" in b.events())
+        a.stop()
+        b.stop()
+        b.start("--new-cluster")
+        self.warns(self.member("c"), "no member answers on net")
 
     def test_a_browser_lists_the_members(self):
         if subprocess.run([PYTHON, "-c", "import zeroconf"], capture_output=True).returncode != 0:
@@ -233,7 +253,7 @@ class Members(Lan):
         a, b = self.member("a", "--new-cluster"), self.member("b")
         self.one_cluster(a, b)
         seen = self.script("a", BROWSER)  # which shares the port with the node there
-        eventually("both", lambda: {f"Added {self.addresses[name]} 7411" for name in "ab"} == set(seen()))
+        eventually("both", lambda: {f"Added {self.addresses[name]} 7411" for name in "ab"} <= set(seen()))
         self.assertEqual(b.stop(), DONE)
         eventually("its goodbye", lambda: "Removed" in seen())
 

@@ -17,7 +17,6 @@ public:
         std::string url;
         instant heard;
         std::optional<instant> dialed = {};
-        bool has_other_list = false;
     };
 
     // Notes an answer. Beyond limits::lan_members_max, the member that has been silent longest is forgotten.

@@ -73,11 +73,9 @@ public:
         wake_at(time_.now());
     }
 
-    void start(std::function<std::optional<lan_member>()> member,
-               std::function<void()> network_changed) override {
+    void start(lan_owner owner) override {
         if (!how_.keys || interfaces_.empty()) return;
-        ask_member_ = std::move(member);
-        network_changed_ = std::move(network_changed);
+        owner_ = std::move(owner);
         next_poll_ = time_.now();
         step();
     }
@@ -97,6 +95,12 @@ private:
         instant due = instant::never();
         instant quiet_until = {};
     };
+    // When members with another list were heard.
+    struct other_cluster {
+        instant first;
+        instant last;
+        bool is_reported;
+    };
 
     void wake_at(instant when) {
         if (!alarm_) alarm_ = run_.make_timer([this] { step(); });
@@ -111,6 +115,7 @@ private:
             next_poll_ = now.after_ms(limits::lan_interfaces_poll_ms);
             follow_addresses();
             follow_member(now);
+            follow_other_cluster(now);
             has_looked_ = true;
         }
         wake_at(next_poll_);
@@ -146,14 +151,14 @@ private:
         if (!opened) return note_problem(opened.error());
         socket_ = std::move(*opened);
         reported_.clear();
-        if (has_looked_) network_changed_();
+        if (has_looked_) owner_.network_changed();
     }
 
     void follow_member(instant now) {
-        std::optional<lan_member> told = ask_member_();
+        std::optional<lan_member> told = owner_.member();
         if (!told) return say_goodbye();
         lan_member before = std::exchange(member_, std::move(*told));
-        bool answers = member_.is_listed || how_.new_cluster;
+        bool answers = (member_.is_listed || how_.new_cluster) && !member_.is_removed;
         bool is_heard = false;
         for (auto& [at, own] : own_) {
             std::uint16_t port = tls_port_at(dotted(at.address), member_.listening);
@@ -164,9 +169,10 @@ private:
         }
         if (!is_heard && !own_.empty() &&
             (!member_.listening.empty() || (how_.new_cluster && !member_.is_listed))) {
-            report("lan.not_announced",
-                   "other members cannot find this one, because it does not listen for TLS on the "
-                   "LAN. It still finds them. Add --listen tls://0.0.0.0:PORT");
+            report(
+                "lan.not_announced",
+                "other members cannot find this one, because no --listen is tls:// with 0.0.0.0 or "
+                "with its address in digits. It still finds them. Add --listen tls://0.0.0.0:PORT");
         }
     }
 
@@ -206,7 +212,10 @@ private:
         own.quiet_until = now.after_ms(limits::lan_answer_gap_ms);
         lan_instance shown{own.label, own.port, {}, list_proof(own.label)};
         shown.proof = proof(shown, at.address);
-        if (auto sent = socket_->send(at, lan_answer(shown, at.address)); !sent)
+        auto sent = socket_->send(at, lan_answer(shown, at.address));
+        if (sent) return;
+        auto still = read_lan_addresses(); // the address may have gone since the last poll
+        if (still && std::ranges::count(*still, at) > 0)
             report("lan.unusable", sent.error().detail);
     }
 
@@ -247,18 +256,38 @@ private:
         }
         found_members::member& found =
             found_.hear(one.label, at.interface, url_of("tls", dotted(sender), one.port), now);
-        if (member_.is_listed && !one.list_proof.empty() &&
-            one.list_proof != list_proof(one.label) && !std::exchange(found.has_other_list, true) &&
-            events_ != nullptr) {
-            events_->on({severity::warning, "lan.other_cluster",
-                         found.url + " belongs to a second cluster with this name and these keys, "
-                                     "and the two do not share data. Perhaps a member with an "
-                                     "empty directory was started with --new-cluster"});
-        }
+        if (member_.is_listed && !one.list_proof.empty() && one.list_proof != list_proof(one.label))
+            hear_other_cluster(found.url, now);
         if (!waiting_.empty()) {
             wake_at(now);
         } else if (!found.dialed && std::exchange(found_nobody_, false) && !member_.is_listed) {
-            network_changed_();
+            owner_.network_changed();
+        }
+    }
+
+    // Members that begin a cluster together have several lists for a moment, so one answer proves nothing.
+    void hear_other_cluster(const std::string& url, instant now) {
+        if (!other_cluster_) other_cluster_ = {now, now, false};
+        other_cluster_->last = now;
+        if (now.ms_since(other_cluster_->first) < limits::lan_other_cluster_ask_ms ||
+            std::exchange(other_cluster_->is_reported, true))
+            return;
+        std::string text = url + " belongs to a second cluster with this name and these keys, and "
+                                 "the two do not share data. Perhaps a member with an empty "
+                                 "directory was started with --new-cluster";
+        if (events_ != nullptr) events_->on({severity::warning, "lan.other_cluster", text});
+        owner_.set_warning(std::move(text));
+    }
+
+    // Members answer only when asked. So they are asked whether the other cluster is still there.
+    void follow_other_cluster(instant now) {
+        if (!other_cluster_) return;
+        std::int64_t silent_ms = now.ms_since(other_cluster_->last);
+        if (silent_ms > 2 * limits::lan_other_cluster_ask_ms) {
+            other_cluster_.reset();
+            owner_.set_warning({});
+        } else if (silent_ms > limits::lan_other_cluster_ask_ms && socket_) {
+            for (const auto& [at, own] : own_) (void)socket_->send(at, lan_question());
         }
     }
 
@@ -283,10 +312,13 @@ private:
 
     void ask(waiting_dial& one, const std::string& interface, instant now) {
         one.until = now.after_ms(limits::lan_answers_wait_ms);
-        one.hindrance = problem_.value_or(
-            error{errc::unreachable,
-                  (interface.empty() ? "no interface" : "no interface named " + interface) +
-                      " is up with an IPv4 address and multicast; check the cable, and DHCP"});
+        one.hindrance = problem_.value_or(error{
+            errc::unreachable,
+            interface.empty()
+                ? "no interface is up with an IPv4 address and multicast; check the cable, and DHCP"
+                : "no interface named " + interface +
+                      " is up with an IPv4 address and multicast; 'ip address' lists the "
+                      "interfaces"});
         bool has_asked = false;
         for (const auto& [at, own] : own_) {
             if (!socket_ || (!interface.empty() && at.interface != interface)) continue;
@@ -307,9 +339,12 @@ private:
         if (stranger_heard_ && now.ms_since(*stranger_heard_) <= limits::lan_answer_life_ms)
             return {errc::unreachable, why + ". Other weft nodes do, but their secret or their "
                                              "cluster's name is not this member's"};
-        return {errc::unreachable,
-                why + ". Check that a member in this subnet runs with --join lan: and the same "
-                      "secret, and that the network and firewalls pass multicast to UDP port 5353"};
+        why +=
+            ". Check that a member in this subnet runs with --join lan: and the same secret, and "
+            "that the network and firewalls pass multicast to UDP port 5353";
+        if (!member_.is_listed && !how_.new_cluster)
+            why += ". The first member of a new cluster answers only with --new-cluster";
+        return {errc::unreachable, why};
     }
 
     bool refuse(waiting_dial& one, error why) {
@@ -335,8 +370,7 @@ private:
     event_sink* events_;
     transport_registry& dialing_;
     lan_settings how_;
-    std::function<std::optional<lan_member>()> ask_member_;
-    std::function<void()> network_changed_;
+    lan_owner owner_;
     std::set<std::string> interfaces_; // that `join` names; the empty name stands for all
     system_time time_;
     system_random random_;
@@ -355,6 +389,7 @@ private:
     found_members found_;
     bool found_nobody_ = false; // at the last dial
     std::optional<instant> stranger_heard_;
+    std::optional<other_cluster> other_cluster_;
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 

@@ -19,6 +19,15 @@ struct lan_member {
     bool is_listed = false;    // in a cluster's list of members
     std::uint64_t list_id = 0; // of that list
     std::vector<std::string> listening = {};
+    bool is_removed = false; // then it must not lead newcomers to itself
+};
+
+// The calls by which discovery reaches its member. All are made on the loop.
+struct lan_owner {
+    std::function<std::optional<lan_member>()>
+        member;                                   // about once a second; nothing once it is closed
+    std::function<void()> network_changed;        // a dial that has failed may succeed now
+    std::function<void(std::string)> set_warning; // for the status; an empty text ends it
 };
 
 struct lan_settings {
@@ -35,11 +44,8 @@ struct lan_settings {
 // new cluster. If all members answered, two groups that start apart would form two clusters.
 class lan_transport : public transport {
 public:
-    // Nothing is sent before this, and dials wait for it. Both functions are called on the loop: `member`
-    // about once a second, and it gives nothing once the member is closed; `network_changed` when a dial that
-    // has failed may succeed now.
-    virtual void start(std::function<std::optional<lan_member>()> member,
-                       std::function<void()> network_changed) = 0;
+    // Nothing is sent before this, and dials wait for it. On the loop.
+    virtual void start(lan_owner owner) = 0;
 };
 
 [[nodiscard]] std::unique_ptr<lan_transport>

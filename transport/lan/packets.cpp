@@ -13,6 +13,7 @@ namespace {
 using dns_name = std::vector<std::string>; // its labels, in lower case
 
 // RFC 1035, 3.2.2, and RFC 2782.
+// NOLINTNEXTLINE(performance-enum-size): a packet has 16 bits there, and any value
 enum class dns_type : std::uint16_t { a = 1, ptr = 12, txt = 16, srv = 33, any = 255 };
 
 constexpr std::uint32_t dns_response = 0x8000;
