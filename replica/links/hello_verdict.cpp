@@ -87,11 +87,11 @@ two_links judge_links(const hello_message& hello, const session& newer, const se
 }
 
 error two_with_one_id(replica_id id, const std::string& names) {
-    return {
-        errc::duplicate_replica,
-        "two live replicas have the id " + to_string(id) + " (" + names +
-            "): one directory is a copy of the other. Stop one, remove the files identity.weft* "
-            "from its directory and start it again: it takes a new id and keeps its data"};
+    return {errc::duplicate_replica,
+            "two live replicas have the id " + to_string(id) + " (" + names +
+                "): one directory is a copy of the other. Stop one, remove the file identity.weft "
+                "from its directory, also one that ends in .enc-…, and start it again: it takes a "
+                "new id and keeps its data"};
 }
 
 } // namespace weft

@@ -320,6 +320,12 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
 // An operator resets each area of the member that has not become equal.
 void area_world::reset(std::size_t index, std::size_t keeper) {
     run_ms(links_mend_ms);
+    // The plan may have moved the member's link. Then the operator takes the peer that the status names.
+    std::string from = at(keeper).name();
+    std::vector<peer_status> peers = at(index)->status().value().peers;
+    auto blocked = std::ranges::find(peers, peer_state::blocked, &peer_status::state);
+    if (std::ranges::count(peers, from, &peer_status::name) == 0 && blocked != peers.end())
+        from = blocked->name;
     for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
         if (held(index, area).is != tenure::held || unsettled(area).empty()) continue;
         run_ms(3'000); // the look has opened the area, and it links
@@ -328,13 +334,24 @@ void area_world::reset(std::size_t index, std::size_t keeper) {
         bool is_metered = at(index).options().line == line_kind::metered;
         at(index)
             ->area(model_.name(area))
-            .reset({.from = at(keeper).name(), .accept_loss = is_metered},
+            .reset({.from = from, .accept_loss = is_metered},
                    [answer](result<reset_summary> done) { *answer = std::move(done); });
         (void)cluster_.run_until([&] { return answer->has_value(); });
         ++counts_["reset"];
         if (*answer && **answer) continue;
         problem(place(index, area) +
                 " cannot be reset: " + (*answer ? to_string((*answer)->error()) : "no answer"));
+    }
+    if (from == at(keeper).name()) return;
+    // A link that is blocked already does not tell of the reset, so an office that has no link with the reset
+    // member does not follow it. That is a known fault, and this is its remedy: docs/progress.md.
+    run_ms(3'000);
+    peers = at(keeper)->status().value().peers;
+    for (const peer_status& peer : peers) {
+        if (peer.state != peer_state::blocked) continue;
+        (void)at(keeper)->pause_peer(peer.name);
+        run_ms(100);
+        (void)at(keeper)->resume_peer(peer.name);
     }
 }
 
