@@ -53,9 +53,8 @@ struct stocked_member : electing {
         host& opened = aside.add("a", {});
         opened.replace_directory(image.copy(image.facts()));
         opened.options().dir_key = how.to;
-        if (auto started = opened.start(); !started) {
-            BOOST_REQUIRE_MESSAGE(started.error().code == errc::wrong_key,
-                                  to_string(started.error()));
+        if (auto tried = opened.start(); !tried) {
+            BOOST_REQUIRE_MESSAGE(tried.error().code == errc::wrong_key, to_string(tried.error()));
             opened.options().dir_key = how.from;
             start(opened);
         }
