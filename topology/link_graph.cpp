@@ -30,6 +30,7 @@ void link_graph::find_ways(std::size_t origin, ways& out) const {
     out.order.assign(1, origin);
     out.hops[origin] = 0;
     auto go_on_from = [&](std::size_t here) {
+        if (out.order.size() == size()) return; // in a mesh, after the first member
         for (std::size_t there : linked_[here]) {
             if (out.hops[there] != unreached) continue;
             out.hops[there] = out.hops[here] + 1;
