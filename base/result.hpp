@@ -50,7 +50,7 @@ enum class errc : std::uint8_t {
     stale_token,        // the fencing token is of an earlier primary
     read_only,          // this replica takes no local writes
     unauthenticated,    // the request has no access token, or one that the node does not know
-    forbidden,          // the access token is known, but does not allow this request
+    forbidden,          // an access token, or the grants of a device, do not allow this
     not_held,           // this member does not hold that area
     not_here_yet,       // this member holds the area, and its state has not come yet
     wrong_key,          // a directory's key is missing or wrong, or the directory has none

@@ -87,7 +87,9 @@ void open_member(const char* directory, const char* options, const encryption_ke
         misuse("give either the option 'dir_key' or the key's bytes");
     key = must(load_key(own_key.given() ? own_key : key));
     if (how.options.name.empty()) how.options.name = member_name_in(directory, key);
-    if (how.options.name.empty()) how.options.name = default_member_name(directory);
+    must(load_invitation(how.options));
+    if (how.options.name.empty() && how.options.invitation.empty())
+        how.options.name = default_member_name(directory);
     must(check_places(how));
     std::string& cluster = how.options.cluster;
     if (cluster.empty()) cluster = cluster_of(directory, key);

@@ -70,6 +70,7 @@ int run(const bundle_command& args);
 int run(const apply_command& args);
 int run(const secret_command& args);
 int run(const token_command& args);
+int run(const device_command& args);
 int run(const hold_command& args);
 int run(const release_command& args);
 int run(const areas_command& args);
@@ -124,6 +125,8 @@ bool note_missing_area(client& node, const std::string& area);
 
 // Warns if every user of this machine can read or change the store's key file or its credentials.
 void warn_of_exposed(const store_options& store);
+// What a device may do, from its JSON: "read prices; write tab:7".
+[[nodiscard]] std::string grants_text(const boost::json::value& device);
 // " --dir-key FILE" for a command that is suggested; empty without a key.
 [[nodiscard]] std::string dir_key_words(const encryption_key& key);
 

@@ -58,6 +58,7 @@ public:
         describe_health(app_, chosen);
         describe_dr(app_, chosen);
         describe_access(app_, chosen);
+        describe_devices(app_, chosen);
         describe_reload(app_, chosen);
         describe_bundles(app_, chosen);
         describe_texts(app_, chosen);
@@ -316,6 +317,7 @@ void command_line::describe_serve() {
                "encrypt the directory with the 64 hexadecimal digits in FILE; see 'weft rekey'");
     add_hold_option(serve, o.hold);
     add_line_options(serve, o);
+    add_device_options(serve, o);
     add_archive_options(serve, o.archive);
     add_primary_options(serve, args);
     add_tls_options(serve, o.tls);
@@ -586,6 +588,7 @@ void command_line::group_commands() {
                     "convert", "expire", "persist", "delete", "import"});
     group("Presence and messages", {"presence", "publish", "listen"});
     group("Areas", {"areas", "hold", "release", "area"});
+    group("Devices", {"devices", "device"});
     group("Conflicts", {"conflicts", "audit"});
     group("Cluster",
           {"members", "member", "topology", "primary", "secret", "token", "bundle", "apply"});

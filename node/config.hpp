@@ -400,6 +400,27 @@ struct token_command {
     bool json = false;
 };
 
+struct device_command {
+    enum class what : std::uint8_t { list, add, set, revoke };
+    what asked{};
+    std::string dir;
+    std::string name; // list: empty for all
+    std::vector<std::string> read;
+    std::vector<std::string> write;
+    std::vector<std::string> add_read;
+    std::vector<std::string> add_write;
+    std::vector<std::string> remove;
+    std::vector<std::string> addresses;
+    std::optional<std::uint64_t> max_area_bytes;
+    std::optional<std::uint64_t> max_areas;
+    std::optional<std::uint64_t> max_ids;
+    std::optional<std::uint64_t> max_bytes_per_s;
+    std::optional<double> for_s;
+    bool allow = false;
+    std::string file; // for the invitation; empty: standard output
+    bool json = false;
+};
+
 struct verify_command {
     std::string dir;
     std::optional<std::string> area; // nothing: all that the node holds
@@ -486,7 +507,7 @@ using command = std::variant<
     apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
     areas_command, area_move_command, area_remove_command, presence_command, publish_command,
     listen_command, sql_command, index_command, reset_command, void_command, stdio_command,
-    rekey_command>;
+    rekey_command, device_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

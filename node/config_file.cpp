@@ -1,8 +1,10 @@
 #include "node/config_file.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
 #include "node/line_words.hpp"
 #include "node/toml_reader.hpp"
+#include "replica/state/device_text.hpp"
 #include "replica/types/area_status.hpp"
 #include "server/http/origin.hpp"
 #include "server/http/request.hpp"
@@ -297,6 +299,10 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
               return {};
           }},
          {"secret", reader.text(o.tls.secret)},
+         {"listen_devices", reader.texts(o.listen_devices)},
+         {"advertise_devices", reader.texts(o.advertise_devices)},
+         {"device_key", reader.text(o.device_key)},
+         {"invitation", reader.text(o.invitation)},
          {"dir_key", reader.key_file(o.dir_key)},
          {"tls_cert", reader.text(o.tls.cert)},
          {"tls_key", reader.text(o.tls.key)},
@@ -352,6 +358,17 @@ serve_options serve_options_of(const serve_command& from) {
 
 result<std::string> read_config_text(const std::string& file_name) {
     return read_small_file(file_name);
+}
+
+result<void> load_invitation(replica_options& options) {
+    if (options.invitation.empty() || trimmed(options.invitation).starts_with("weft-invitation-"))
+        return {};
+    auto text = read_small_file(options.invitation);
+    if (!text) return fail(text.error());
+    if (auto good = read_invitation(*text); !good)
+        return fail(good.error().code, options.invitation + ": " + good.error().detail);
+    options.invitation = std::move(*text);
+    return {};
 }
 
 result<void> read_config_file(const std::string& file_name, serve_command& into) {

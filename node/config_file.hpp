@@ -17,6 +17,8 @@ namespace weft {
 [[nodiscard]] result<void> parse_config(std::string_view text, const std::string& file_name,
                                         serve_command& into);
 [[nodiscard]] result<void> read_config_file(const std::string& file_name, serve_command& into);
+// The option `invitation` holds the text, or names a file with it. Afterwards it holds the text.
+[[nodiscard]] result<void> load_invitation(replica_options& options);
 [[nodiscard]] result<std::string> read_config_text(const std::string& file_name);
 // invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.
 [[nodiscard]] result<void> check_places(const serve_command& args);

@@ -16,6 +16,7 @@
 #include "recovery/rekey.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/runtime/engine_port.hpp"
 #include "transport/adapter/adapter.hpp"
 #include "transport/asio_loop.hpp"
@@ -82,8 +83,8 @@ private:
 void resolve_paths(replica_options& options) {
     const first_directory home;
     tls_files& tls = options.tls;
-    for (std::string* path :
-         {&tls.secret, &tls.cert, &tls.key, &tls.ca, &options.archive.url, &options.backups.url})
+    for (std::string* path : {&options.device_key, &tls.secret, &tls.cert, &tls.key, &tls.ca,
+                              &options.archive.url, &options.backups.url})
         *path = home.resolve(*path);
     for (store_options* store : {&options.archive.store, &options.backups.store}) {
         for (std::string* path : {&store->key_file, &store->credentials_file, &store->ca_file})
@@ -91,6 +92,13 @@ void resolve_paths(replica_options& options) {
         if (store->key_file.empty() && !store->key.secret() && !store->key.file().empty())
             store->key_file = home.resolve(store->key.file());
     }
+}
+
+result<std::optional<http_proxy>> take_proxy(replica_options& options) {
+    if (options.proxy.empty()) return std::nullopt;
+    auto parsed = http_proxy::parse(std::exchange(options.proxy, {}));
+    if (!parsed) return fail(parsed.error());
+    return std::move(*parsed);
 }
 
 // Fills the registry, and takes what is for it out of the options. Gives the transport `lan:`, or null if the
@@ -104,14 +112,10 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
         if (!loaded) return fail(loaded.error());
         keys = std::move(*loaded);
     }
-    std::optional<http_proxy> proxy;
-    if (!options.proxy.empty()) {
-        auto parsed = http_proxy::parse(std::exchange(options.proxy, {}));
-        if (!parsed) return fail(parsed.error());
-        proxy = std::move(*parsed);
-    }
+    auto proxy = take_proxy(options);
+    if (!proxy) return fail(proxy.error());
     auto add = [&](const char* scheme, std::unique_ptr<transport> how) {
-        if (proxy) dial_through(*how, *proxy);
+        if (*proxy) dial_through(*how, **proxy);
         all.add(scheme, std::move(how));
     };
     add("tcp", make_tcp_transport(with.run, with.arriving, with.events));
@@ -148,6 +152,66 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
         }
     }
     return lan;
+}
+
+// The invitation that the options or the directory have.
+result<std::optional<invitation>>
+find_invitation(const std::string& directory, const encryption_key& key, const std::string& given) {
+    if (!given.empty()) return read_invitation(given);
+    if (!check_replica_in(directory)) return std::nullopt;
+    asio_loop run; // nothing here waits for it
+    silent_events nobody;
+    auto files = open_with_key(directory, key, nobody, run);
+    return files ? stored_invitation(**files) : fail(files.error());
+}
+
+// In the place of add_transports. A device dials only where the member must prove its key, or inside this
+// process: so nobody else gets its token.
+result<lan_transport*> add_transports_of_device(transport_registry& all,
+                                                const transport_context& with,
+                                                replica_options& options, const std::string& pin) {
+    options.transports.clear();
+    auto proxy = take_proxy(options);
+    if (!proxy) return fail(proxy.error());
+    all.add("inproc", make_inproc_transport(with.run, process_hub()));
+    if (pin.empty()) return nullptr;
+    for (const char* scheme : tls_schemes) {
+        auto how = make_transport_of_device(with, scheme, pin);
+        if (*proxy) dial_through(*how, **proxy);
+        all.add(scheme, std::move(how));
+    }
+    return nullptr;
+}
+
+// Fills the registry of the listeners for devices. Gives their keys; null if all are inside this process.
+result<std::shared_ptr<tls_keys>> add_transports_for_devices(transport_registry& all,
+                                                             const transport_context& with,
+                                                             const replica_options& options) {
+    all.add("inproc", make_inproc_transport(with.run, process_hub()));
+    for (const std::string& url : options.listen_devices) {
+        if (url_scheme(url) == "inproc") continue;
+        if (std::ranges::count(tls_schemes, url_scheme(url)) == 0)
+            return fail(errc::invalid_argument,
+                        "--listen-devices " + url + ": devices need TLS, as in tls://0.0.0.0:7412");
+        if (options.device_key.empty()) {
+            return fail(errc::invalid_argument,
+                        "--listen-devices needs --device-key FILE. 'weft secret new FILE' makes "
+                        "one; give the same file to all members that serve devices");
+        }
+    }
+    if (options.device_key.empty()) return nullptr;
+    auto keys = tls_keys::load({.secret = options.device_key},
+                               [to = with.events](const log_event& event) { to->on(event); });
+    if (!keys) return fail(keys.error().code, "--device-key " + keys.error().detail);
+    auto of_members = tls_keys::load({.secret = options.tls.secret}, [](const log_event&) {});
+    if (of_members && (*of_members)->pin() == (*keys)->pin()) {
+        return fail(errc::invalid_argument,
+                    "--device-key is the cluster's secret, so a new secret would lock all devices "
+                    "out: make another with 'weft secret new FILE'");
+    }
+    for (const char* scheme : tls_schemes)
+        all.add(scheme, make_transport_for_devices(with, scheme, *keys));
+    return keys;
 }
 
 // On the loop.
@@ -210,6 +274,8 @@ struct durable_replica::parts {
         std::atomic<std::size_t> left_out_{0};
     } events{run};
     std::optional<transport_registry> transports{std::in_place, run};
+    std::optional<transport_registry> device_transports{std::in_place,
+                                                        run}; // with a budget of their own
     std::unique_ptr<disk> files;
     std::unique_ptr<replica> opened;
     std::optional<freed_memory> freed;
@@ -237,6 +303,7 @@ struct durable_replica::parts {
             freed.reset();
             opened.reset();
             transports.reset();
+            device_transports.reset();
             return true;
         });
         wait_for_events();
@@ -294,6 +361,8 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     if (!key) return fail(key.error());
     if (options.name.empty()) options.name = member_name_in(directory, *key);
     resolve_paths(options);
+    auto invited = find_invitation(directory, *key, options.invitation);
+    if (!invited) return fail(invited.error());
     std::unique_ptr<durable_replica::parts, durable_replica::end> made;
     try {
         made.reset(new durable_replica::parts);
@@ -303,8 +372,14 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     durable_replica::parts& p = *made;
     p.events.on_event = std::move(on_event);
     p.transports->arriving()->set_limit(limits::buffer_share(options.buffer_bytes_max));
-    auto added =
-        add_transports(*p.transports, {p.run, p.transports->arriving(), &p.events}, options);
+    p.device_transports->arriving()->set_limit(limits::buffer_share(options.buffer_bytes_max));
+    const transport_context with{p.run, p.transports->arriving(), &p.events};
+    auto added = *invited ? add_transports_of_device(*p.transports, with, options, (*invited)->pin)
+                          : add_transports(*p.transports, with, options);
+    result<std::shared_ptr<tls_keys>> device_keys;
+    if (!options.listen_devices.empty())
+        device_keys = add_transports_for_devices(
+            *p.device_transports, {p.run, p.device_transports->arriving(), &p.events}, options);
     for (const store_options* store : {&options.archive.store, &options.backups.store}) {
         for (const std::string* file : {&store->key_file, &store->credentials_file}) {
             if (auto warning = exposed_secret(*file)) p.events.on(*warning);
@@ -312,6 +387,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     }
     p.run.start(); // the end of `parts` runs there
     if (!added) return fail(added.error());
+    if (!device_keys) return fail(device_keys.error());
     auto files = open_with_key(std::move(directory), *key, p.events, p.run);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
@@ -327,6 +403,8 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
                 }).detach();
             }};
         home.writers_can_wait = true;
+        home.device_transports = &*p.device_transports;
+        if (*device_keys) home.device_pin = [keys = *device_keys] { return keys->pin(); };
         return open_replica(std::move(home), options);
     });
     p.wait_for_events();

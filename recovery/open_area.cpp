@@ -55,7 +55,9 @@ private:
 // What all areas have of the member's options. The member's core links and votes.
 replica_options options_of_areas(replica_options options) {
     options.listen = options.peers = options.join = {};
+    options.listen_devices = options.advertise_devices = {};
     options.advertise.clear();
+    options.invitation.clear();
     options.tls = {};
     options.rejoin = false;
     options.backups = {};
@@ -105,6 +107,8 @@ result<void> settle_hold(area_store& store, replica_options& options, const std:
         return fail(only_full_members(options.name, "archive"));
     if (options.is_partial() && options.backups.every_ms != 0)
         return fail(only_full_members(options.name, "make backups"));
+    if (options.is_partial() && !options.listen_devices.empty())
+        return fail(only_full_members(options.name, "serve devices"));
     if (was_partial || !options.is_partial()) return {};
     for (const std::string& name : store.names()) {
         if (name.empty()) continue;

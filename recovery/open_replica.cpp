@@ -16,6 +16,7 @@
 #include "recovery/disk/vote_file.hpp"
 #include "recovery/memory_left.hpp"
 #include "recovery/open_area.hpp"
+#include "recovery/open_device.hpp"
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
 #include "recovery/slow_strategies.hpp"
@@ -493,21 +494,26 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
 
 result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& requested) {
     env& environment = home.doors;
-    if (auto good = check_options(requested); !good) return fail(good.error());
+    replica_options options = requested;
+    options.private_schemes = home.transports.private_schemes();
+    if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
+        return fail(keyed.error());
+    if (auto settled = settle_device_options(environment.files, options); !settled)
+        return fail(settled.error());
+    if (auto good = check_options(options); !good) return fail(good.error());
+    if (!options.listen_devices.empty() && home.device_transports == nullptr)
+        return fail(errc::invalid_argument,
+                    "`listen_devices` needs replica_home::device_transports");
     if (requested.ack.what != ack_level::kind::memory && !home.writers_can_wait)
         return fail(errc::invalid_argument,
                     "`ack` needs replica_home::writers_can_wait, because a write on the loop's "
                     "thread cannot wait; use commit::when there");
-    replica_options options = requested;
     if (!options.transports.empty() || !options.proxy.empty())
         return fail(
             errc::invalid_argument,
             "`transports` and `proxy` do not apply to a replica_home: fill its registry instead");
-    if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
-        return fail(keyed.error());
     options.dir_key = {};
     options.dir_key_name = environment.files.key_name();
-    options.private_schemes = home.transports.private_schemes();
     for (const std::string& url : options.join) { // the list of members will have no better address
         if (!options.check_public(url)) options.peers.push_back(url);
     }
@@ -522,7 +528,8 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     auto opened = open_engine(home, options, {});
     if (!opened) return fail(opened.error());
     std::shared_ptr<driver> engine = std::move(*opened);
-    if (auto started = engine->ties().all->start(engine); !started) {
+    if (auto started = engine->ties().all->start(engine, {home.device_transports, home.device_pin});
+        !started) {
         (void)engine->close();
         return fail(started.error());
     }

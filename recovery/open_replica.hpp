@@ -23,6 +23,10 @@ struct replica_home {
     bool guards_memory = true;
     // The application never writes on the loop's thread, where nothing can wait. The option `ack` needs that.
     bool writers_can_wait = false;
+    // For replica_options::listen_devices: transports that hide the links of devices and prove the member to
+    // them, and the pin by which invitations name the member's key. Null if no devices are served.
+    transport_registry* device_transports = nullptr;
+    std::function<std::string()> device_pin = [] { return std::string(); };
 };
 
 // Opens the replica in a directory, or makes a new one if the directory is empty. It locks the directory,

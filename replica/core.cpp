@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "replica/bundle_facts.hpp"
+#include "replica/links/device_sessions.hpp"
 #include "replica/status_report.hpp"
 
 #include <algorithm>
@@ -25,7 +26,8 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     if (!basics.options.archive.url.empty()) data.ids.note_archived();
     bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
     basics.formats.start(name(), who.formats, kept_no_list);
-    bool may_lack = !links.peers.empty() && !basics.options.new_cluster;
+    bool may_lack =
+        !links.peers.empty() && !basics.options.new_cluster && !basics.options.is_device();
     data.initial_sync.start(is_area() ? who.awaits_state
                                       : (who.awaits_state || applied().empty()) && may_lack);
     if (!is_area() && who.awaits_state && links.peers.empty() && !basics.options.new_cluster)
@@ -50,6 +52,33 @@ bool core::knows_levels() const {
 
 // ---- a step
 
+bool core::is_of_device(session_id id) const {
+    return links.devices && links.devices->table().find(id) != nullptr;
+}
+
+sessions& core::table_of(session_id id) {
+    return is_of_device(id) ? links.devices->table() : links.sessions;
+}
+
+// Handles an event of a device's session. False for any other event.
+template <class What>
+bool core::is_for_devices(const What& what) {
+    using std::same_as;
+    if constexpr (same_as<What, link_up>) {
+        if (what.device) links.serve_devices(basics, data).on_link_up(what);
+        return what.device != nullptr;
+    } else if constexpr (requires { what.session; }) {
+        if (!is_of_device(what.session)) return false;
+        if constexpr (same_as<What, received>) links.devices->on_received(what);
+        if constexpr (same_as<What, link_down>) links.devices->forget(what.session);
+        if constexpr (same_as<What, log_read>) links.devices->on_log_read(what);
+        if constexpr (same_as<What, state_read>) links.devices->on_state_read(what);
+        return true;
+    } else {
+        return false;
+    }
+}
+
 template <class What>
 void core::dispatch(const What& what) {
     using std::same_as;
@@ -57,6 +86,7 @@ void core::dispatch(const What& what) {
         // The answer to a ping states what is sealed, and a peer that waits takes that for all that is here.
         if (std::holds_alternative<heartbeat_message>(what.what)) data.history.seal();
     }
+    if (is_for_devices(what)) return;
     // clang-format off
     if constexpr (same_as<What, link_up>) links.handshake.on_link_up(what);
     if constexpr (same_as<What, dial_failed>) links.handshake.on_dial_failed(what);
@@ -72,7 +102,7 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, log_read>) on_log_read(what);
     if constexpr (same_as<What, disk_state>) on_disk_state(what.full);
     if constexpr (same_as<What, snapshot_verified>) data.snapshots.on_verified(what);
-    if constexpr (same_as<What, state_read>) links.exchange.on_read(what);
+    if constexpr (same_as<What, state_read>) links.giver.on_read(what);
     if constexpr (same_as<What, staging_failed>) data.transfer.on_staging_failed(what);
     if constexpr (same_as<What, state_joined>) links.exchange.blame(data.transfer.on_joined(what));
     // clang-format on
@@ -98,6 +128,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);
     data.arbiter.begin_step(data.history.tail().end());
+    if (links.devices) links.devices->begin_step();
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
     links.receiver.tick();
     data.history.see_time(happened.wall_ms); // the event may have brought expiries or clock reports
@@ -138,8 +169,9 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.presence_channel.tick(); // its frames go before runs
     for (auto& [id, s] : links.sessions) {
         links.sender.pump(s);
-        links.exchange.serve(s);
+        links.giver.serve(s);
     }
+    if (links.devices) links.devices->tick();
 
     // Any part above may have asked for a sync.
     data.snapshots.tick();
@@ -176,6 +208,7 @@ instant core::deadline() const {
                      data.indexes.due(),
                      data.arbiter.due(),
                      basics.subscribers.following().due(),
+                     links.devices ? links.devices->due() : instant::never(),
                      of_members});
 }
 
@@ -198,6 +231,7 @@ std::vector<effect> core::close() {
         basics.step.ask(close_link{id});
     }
     links.sessions.clear();
+    if (links.devices) links.devices->close();
     data.ids.stop();
     return end_step({});
 }
@@ -229,11 +263,35 @@ void core::on_disk_state(bool full) {
     if (full) return data.snapshots.disk_is_full();
     if (!was_full) return;
     links.sessions.disk_has_space();
+    if (links.devices) links.devices->table().disk_has_space();
     data.snapshots.disk_has_space();
 }
 
 retention::fetchers core::fetchers() const {
-    return [this](log_index at) { return links.holders.fetchers_of(at); };
+    return [this](log_index at) {
+        std::string members = links.holders.fetchers_of(at);
+        return members.empty() && links.devices && links.devices->is_fetched(at) ? "devices"
+                                                                                 : members;
+    };
+}
+
+bool core::waits_for_room() const {
+    return links.sessions.waits_for_room() ||
+           (links.devices && links.devices->table().waits_for_room());
+}
+
+void core::on_compared(const compare_log& asked, std::vector<finding> findings,
+                       version_vector stamps) {
+    if (is_of_device(asked.session))
+        return links.devices->on_compared(asked, std::move(findings), std::move(stamps));
+    links.forks.on_compared(asked, std::move(findings), std::move(stamps));
+}
+
+void core::check_invariants() const {
+    links.sessions.check_invariants();
+    if (links.devices) links.devices->table().check_invariants();
+    for (const peer_entry& p : links.peers)
+        WEFT_CHECK(!p.session || links.sessions.at(*p.session).peer == links.peers.id_of(p));
 }
 
 // ---- calls that need several parts

@@ -82,6 +82,16 @@ public:
                        progress_watch::callback done);
     void wait_for_linked(instant now, instant until, progress_watch::callback done);
 
+    // The table that has that session: of devices, or else of members.
+    [[nodiscard]] sessions& table_of(session_id id);
+    // As in sessions, over both tables.
+    [[nodiscard]] bool waits_for_room() const;
+    // Answers compare_log, as forks::on_compared does.
+    void on_compared(const compare_log& asked, std::vector<finding> findings,
+                     version_vector stamps);
+    // Of the sessions. It holds between two steps.
+    void check_invariants() const;
+
     // In the common area: whether the format level of every member is known.
     [[nodiscard]] bool knows_levels() const;
     // In the common area: the number that start marks of this process hold (state/start_marks.hpp).
@@ -117,6 +127,9 @@ public:
 private:
     template <class What>
     void dispatch(const What& what);
+    template <class What>
+    [[nodiscard]] bool is_for_devices(const What& what);
+    [[nodiscard]] bool is_of_device(session_id id) const;
     void on_disk_state(bool full);
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;

@@ -1,5 +1,7 @@
 #include "replica/parts.hpp"
 
+#include "replica/links/device_sessions.hpp"
+
 #include <utility>
 
 namespace weft {
@@ -47,8 +49,8 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       lags(basics.options, basics.step, data.ids, data.history, membership, peers, sessions),
       acks(basics.options, basics.step, data.ids, data.durability, data.history, membership,
            sessions, interests, lags),
-      forks(basics.step, data.ids, data.durability, data.history, sessions, interests,
-            session_teardown),
+      forks(basics.options, basics.step, data.ids, data.durability, data.history, sessions,
+            interests, session_teardown),
       old_members(basics.step, basics.formats, data.history, membership, peers, sessions,
                   session_teardown),
       heartbeats(basics.options, basics.step, basics.clocks, basics.formats, data.history, sessions,
@@ -61,11 +63,12 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
                      session_teardown),
       differences_out(basics.options, basics.step, data.ids, data.durability, data.history,
                       sessions),
-      exchange(basics.options, basics.step, data.ids, data.durability, data.history, data.snapshots,
-               data.transfer, sessions, interests, digests, acks, forks, old_members, receiver,
-               session_teardown, differences_in, differences_out),
+      giver(basics.options, basics.step, data.ids, data.durability, data.history, data.snapshots,
+            sessions, forks, old_members, differences_out),
+      exchange(basics.step, data.durability, data.history, data.transfer, sessions, interests,
+               digests, acks, forks, receiver, session_teardown, differences_in, giver),
       watchdog(basics.options, basics.step, data.history, sessions, interests, session_teardown,
-               lags, heartbeats, exchange),
+               lags, heartbeats, giver),
       claims(basics.options, basics.step, data.ids, data.durability, data.history,
              data.initial_sync, data.changes, membership, peers, sessions, session_teardown),
       removals(basics.options, data.ids, membership, peers, sessions, session_teardown),
@@ -75,8 +78,19 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
                 sessions, interests, addresses, session_teardown, acks, forks, old_members, claims,
                 removals),
       inbox(basics.step, data.transfer, sessions, addresses, digests, session_teardown,
-            presence_channel, acks, forks, heartbeats, sender, receiver, exchange, removals,
+            presence_channel, acks, forks, heartbeats, sender, receiver, giver, exchange, removals,
             handshake) {}
+
+link_parts::~link_parts() = default;
+
+device_sessions& link_parts::serve_devices(basic_parts& basics, history_parts& data) {
+    if (!devices) {
+        devices = std::make_unique<device_sessions>(
+            basics.options, basics.step, basics.formats, data.ids, data.durability, data.history,
+            data.snapshots, membership, peers, forks, old_members, heartbeats, handshake);
+    }
+    return *devices;
+}
 
 common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts& links)
     : member_registration(basics.options, basics.random, basics.step, basics.formats, data.ids,

@@ -13,12 +13,15 @@
 #include "replica/primary/election_state.hpp"
 
 #include <functional>
+#include <memory>
 #include <string>
 
 // The parts of a core, lowest first. Each part owns its state, and borrows the parts that its constructor
 // names. It can name only parts that stand above it here; tests/tidy.py holds the includes to this order.
 // What a lower part has to tell a higher one is returned, or kept until the higher one asks.
 namespace weft {
+
+class device_sessions; // replica/links/device_sessions.hpp
 
 // What all other parts of a replica share.
 struct basic_parts {
@@ -56,6 +59,9 @@ struct history_parts {
 // The other members, and the links with them.
 struct link_parts {
     link_parts(basic_parts& basics, history_parts& data);
+    ~link_parts();
+    // Makes `devices`, if that is null.
+    device_sessions& serve_devices(basic_parts& basics, history_parts& data);
 
     weft::membership membership;
     weft::peers peers;
@@ -77,6 +83,7 @@ struct link_parts {
     weft::receiver receiver;
     weft::differences_in differences_in;
     weft::differences_out differences_out;
+    state_giver giver;
     state_exchange exchange;
     weft::watchdog watchdog;
     rights_claims claims;
@@ -85,6 +92,7 @@ struct link_parts {
     weft::handshake handshake;
     weft::inbox inbox;
     progress_watch progress;
+    std::unique_ptr<device_sessions> devices; // null until a device has linked with this area
 };
 
 // What only the common area has: it writes the list of members, follows the plan, and holds what the election

@@ -1,10 +1,10 @@
 #include "server/access_token_text.hpp"
 
 #include "base/bytes.hpp"
+#include "base/sha256.hpp"
 
 #include <array>
 #include <openssl/rand.h>
-#include <openssl/sha.h>
 #include <span>
 
 namespace weft {
@@ -27,10 +27,7 @@ std::string hash_of_access_token(std::string_view bearer_token) {
     if (!bearer_token.starts_with(token_mark) ||
         bearer_token.size() < token_mark.size() + token_digits)
         return {};
-    std::string_view secret = bearer_token.substr(token_mark.size(), token_digits);
-    std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
-    SHA256(reinterpret_cast<const unsigned char*>(secret.data()), secret.size(), hash.data());
-    return to_hex(std::as_bytes(std::span(hash)));
+    return sha256_hex(bearer_token.substr(token_mark.size(), token_digits));
 }
 
 std::string pin_in_access_token(std::string_view bearer_token) {

@@ -94,7 +94,10 @@ result<void> host::start() {
                       [this](const error&) { failed_ = true; },
                       archive_,
                       false};
-    auto opened = open_replica(std::move(home), options_);
+    home.device_transports = &fresh->transports;
+    replica_options checked = options_;
+    checked.checks_steps = true;
+    auto opened = open_replica(std::move(home), checked);
     if (!opened) {
         directory_->kill();
         return fail(opened.error());
@@ -105,6 +108,7 @@ result<void> host::start() {
     auto status = r.status();
     if (!status) return fail(status.error());
     runs_at_start_ = status->log_first + status->log_runs;
+    if (status->device) return {}; // it has no common area
     auto subscribed = r.subscribe_prefix("", [this](const change_event& change) {
         if (change.first.counter > 0) // an event without a dot reports keys after a state transfer
             seen_.push_back({change.first, change.stamp, change.local});

@@ -76,6 +76,20 @@ class Mistakes(unittest.TestCase):
         self.assertEqual(len(refusals), len(takers))
         self.assertIn("For a part of a text write std::string(first, last)", words.replace('" "', ""))
 
+    def test_a_new_kind_of_message_needs_a_verdict_for_devices(self):
+        with tempfile.TemporaryDirectory() as place:
+            header = pathlib.Path(place, "transport/message.hpp")
+            header.parent.mkdir()
+            text = (ROOT / "transport/message.hpp").read_text()
+            header.write_text(text.replace("using message = std::variant<",
+                                           "struct new_message {};\nusing message = std::variant<new_message, "))
+            command = [self.options[0], "-std=c++20", f"-I{place}", f"-I{ROOT}", "-fsyntax-only",
+                       ROOT / "replica/links/device_gate.cpp"]
+            outcome = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
+        self.assertNotEqual(outcome.returncode, 0)
+        for gate in ("inward_gate", "outward_gate"):
+            self.assertRegex(outcome.stderr, f"error: .*{gate}.*new_message|error: .*new_message.*{gate}")
+
     def test_a_pointer_is_not_true(self):
         for mistake in ('r.map("x").put("n", &now);', 'r.map("x").put("n", L"wide");', 'r.map("x").put("n", plain{});'):
             with self.subTest(mistake):

@@ -71,7 +71,8 @@ PARTS_FILE = "replica/parts.hpp"
 ABOVE_THE_PARTS = ["replica/parts.hpp", "replica/status_report.hpp", "replica/core.hpp"]
 # Parts whose header is not TYPE.hpp, in any folder of replica/.
 PART_HEADERS = {"replica_options": "replica/types/options.hpp", "random_generator": "base/random.hpp",
-                "member_formats": "replica/step/formats.hpp"}
+                "member_formats": "replica/step/formats.hpp",
+                "std::unique_ptr<device_sessions>": "replica/links/device_sessions.hpp"}
 
 # A class with more members than this owns more than one thing.
 ENGINE = ["replica", "election"]
@@ -112,7 +113,7 @@ FOREIGN = [
     (r"xxhash", ["replica/*.cpp", "crdt/*.cpp", "recovery/*.cpp", "resolve/*.cpp",
                  "topology/*.cpp", "transport/pieces/piece_frame.cpp"]),
     (r"openssl/", ["recovery/stores/s3_signature.cpp", "recovery/stores/encrypted_object.cpp", "transport/tls_*.cpp",
-                   "recovery/keys.cpp", "recovery/disk/encrypted_file.cpp",
+                   "recovery/keys.cpp", "recovery/disk/encrypted_file.cpp", "base/sha256.cpp", "base/base64.cpp",
                    "server/access_token_text.cpp", "node/main.cpp", "node/redis_import/redis_link.cpp",
                    "c_api/replicas.cpp"]),
     (r"fmt/", ["*.cpp"]),
@@ -124,7 +125,8 @@ FOREIGN = [
     (r"toml\+\+/", ["node/toml_reader.hpp"]),
     (r"[a-z]mmintrin|sys/auxv", ["base/frame.cpp"]),
     # What is left with a .h is POSIX.
-    (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/offer_line.cpp", "base/secret_file.cpp",
+    (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/host_name.cpp", "base/offer_line.cpp",
+                 "base/secret_file.cpp",
                  "transport/adapter/*.cpp", "transport/conformance/check.cpp",
                  "transport/sockets.cpp", "transport/lan/mdns_socket.cpp", "recovery/*.cpp", "clock/system_time.cpp",
                  "server/*.cpp", "node/*.cpp", "c_api/*.cpp"]),

@@ -74,6 +74,7 @@ struct hello_message { // the first message of both sides
     std::string region = {}; // as in its entry in the list of members
     bool observer = false;   // as in that entry, too
     std::uint32_t keep_alive_ms = 0; // if its line is metered
+    std::string token = {};          // of a device, for the listener that it dialed
 
     bool operator==(const hello_message&) const = default;
 };

@@ -2,7 +2,10 @@
 #include "transport/arrivals.hpp"
 #include "transport/asio_loop.hpp"
 #include "transport/link.hpp"
+#include "transport/maker.hpp"
 #include "transport/tls_keys.hpp"
+
+#include <array>
 
 namespace weft {
 
@@ -31,7 +34,16 @@ namespace weft {
                                                                 std::shared_ptr<arrivals> arriving,
                                                                 std::shared_ptr<tls_keys> keys,
                                                                 event_sink* events = nullptr);
-// The same for ws://, which needs no keys.
+// The schemes above. They are those of links between a member and a device.
+inline constexpr std::array tls_schemes = {"tls", "wss", "tls+ws", "tls+wss"};
+// One of them for a member's listeners for devices. The member shows the key of `keys`, and asks for none.
+[[nodiscard]] std::unique_ptr<transport> make_transport_for_devices(const transport_context& with,
+                                                                    std::string scheme,
+                                                                    std::shared_ptr<tls_keys> keys);
+// One of them for a device. It links only with a member that has the key of `pin`.
+[[nodiscard]] std::unique_ptr<transport>
+make_transport_of_device(const transport_context& with, std::string scheme, std::string pin);
+// A transport for ws://, which needs no keys.
 [[nodiscard]] std::unique_ptr<transport> make_ws_transport(asio_loop& event_loop,
                                                            std::shared_ptr<arrivals> arriving,
                                                            event_sink* events = nullptr);

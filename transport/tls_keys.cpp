@@ -524,6 +524,8 @@ result<tls_keys::context> client_context(const std::string& ca) {
     return made;
 }
 
+tls_keys::context pinned_context() { return new_context(); }
+
 bool is_by_secret(const SSL_CTX* context) { return SSL_CTX_get_app_data(context) == by_secret; }
 
 std::string pin_of(const X509* certificate) {

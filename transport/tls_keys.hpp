@@ -91,6 +91,9 @@ private:
 // empty.
 [[nodiscard]] result<tls_keys::context> client_context(const std::string& ca);
 
+// For a client that knows the server by a pin alone. It trusts no authority.
+[[nodiscard]] tls_keys::context pinned_context();
+
 // Whether links with that context know each other by a secret, which gives nobody a name.
 [[nodiscard]] bool is_by_secret(const ssl_ctx_st* context);
 

@@ -141,9 +141,10 @@ void tls_stream::name_host(const std::string& host) {
     if (!server_name.empty()) SSL_set_tlsext_host_name(session_.get(), server_name.c_str());
 }
 
-void tls_stream::expect(const std::string& host, const std::string& pin) {
+void tls_stream::expect(const std::string& host, const std::string& pin, std::string other_key) {
     SSL* session = session_.get();
     pin_ = pin;
+    other_key_ = std::move(other_key);
     name_host(host);
     SSL_set_verify(session, pin.empty() ? SSL_VERIFY_PEER : SSL_VERIFY_NONE,
                    SSL_get_verify_callback(session));
@@ -193,7 +194,7 @@ net::awaitable<result<void>> tls_stream::greet(bool is_link) {
             if (failure) failure = co_await wait_to_send(failure);
             if (failure) break;
         }
-        if (next == step::done && (greeted || !dials_ || !is_link)) co_return result<void>();
+        if (next == step::done && (greeted || !dials_ || !is_link)) co_return check_pin();
         if (next == step::failed || failure) co_return fail(errc::unreachable, refusal());
         if (next == step::done) {
             greeted = true;
@@ -218,12 +219,14 @@ result<void> tls_stream::greet_here() {
         if (next == step::done) break;
         await_socket(socket().native_handle(), false);
     }
+    return check_pin();
+}
+
+result<void> tls_stream::check_pin() const {
     if (pin_.empty()) return {};
     const X509* theirs = SSL_get0_peer_certificate(session_.get());
     if (theirs != nullptr && pin_of(theirs) == pin_) return {};
-    return fail(errc::unreachable,
-                "it has another key than the access token's cluster: take an access token that was "
-                "made there, with the secret that it has today");
+    return fail(errc::unreachable, other_key_);
 }
 
 error_code tls_stream::fail_with(int returned) {
@@ -339,7 +342,7 @@ std::string tls_stream::explain(const error_code& failure) const {
 
 std::optional<std::vector<std::string>> tls_stream::certified() const {
     const X509* theirs = SSL_get0_peer_certificate(session_.get());
-    if (theirs == nullptr || is_by_secret(context_.get())) return std::nullopt;
+    if (theirs == nullptr || is_by_secret(context_.get()) || !pin_.empty()) return std::nullopt;
     std::vector<std::string> out;
     std::array<char, 256> name{};
     int size = X509_NAME_get_text_by_NID(X509_get_subject_name(theirs), NID_commonName, name.data(),

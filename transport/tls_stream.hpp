@@ -28,9 +28,13 @@ public:
     // Tells the other side, in the greeting, by which name it was dialed: a proxy on the way may choose by
     // it. An address is not sent.
     void name_host(const std::string& host);
-    // For clients of a node's HTTP port, before the greeting. The node must have the key of `pin`. If `pin`
-    // is empty, it must have a certificate for `host` that the context trusts. Names the host, too.
-    void expect(const std::string& host, const std::string& pin);
+    // For a client that shows no key, before the greeting. The server must have the key of `pin`; else the
+    // greeting fails with the text `other_key`. If `pin` is empty, the server must have a certificate for
+    // `host` that the context trusts. Names the host, too.
+    void expect(const std::string& host, const std::string& pin,
+                std::string other_key =
+                    "it has another key than the access token's cluster: take an access token "
+                    "that was made there, with the secret that it has today");
 
     // Before the greeting. Uses the ticket up, if it has a session, and fills it with the next one.
     void resume(std::shared_ptr<tls_ticket> ticket);
@@ -62,6 +66,7 @@ private:
     [[nodiscard]] error_code fail_with(int returned);
     [[nodiscard]] std::string refusal() const;
     [[nodiscard]] bool is_still_trusted();
+    [[nodiscard]] result<void> check_pin() const;
     void keep_ticket();
     void send_out(error_code& failure);
     [[nodiscard]] boost::asio::awaitable<error_code> wait_to_send(error_code why);
@@ -71,6 +76,7 @@ private:
     tls_keys::context context_;
     bool dials_;
     std::string pin_;
+    std::string other_key_;
     std::shared_ptr<tls_ticket> ticket_; // until it is filled
     std::vector<std::byte> outgoing_;    // encrypted bytes on their way to `below_`
     std::size_t outgoing_sent_ = 0;      // how many of them have been sent

@@ -168,6 +168,10 @@ struct Hello {
   keepAliveMs @21 :UInt32;
   # If its line is metered: the time between two pings that it wants.  The lower of two holds.
 
+  token @22 :Text;
+  # Only from a device, to a listener for devices whose key it has checked: the secret of its
+  # invitation.  Then `url` is the address that it dialed.  At most name_bytes_max bytes.
+
   region @19 :Text;
   observer @20 :Bool;
   # The same of its region, and whether it never votes.

@@ -177,6 +177,7 @@ void write(wire::Message::Builder out, const hello_message& m) {
     if (!m.region.empty()) to.setRegion(text_of(m.region));
     to.setObserver(m.observer);
     to.setKeepAliveMs(m.keep_alive_ms);
+    if (!m.token.empty()) to.setToken(text_of(m.token));
 }
 
 void write(wire::Message::Builder out, const interest_message& m) {

@@ -110,8 +110,10 @@ int run(const serve_command& args) {
     if (!key) return refuse(key.error());
     options.dir_key = *key;
     options.cluster = cluster_name_or_default(options.cluster, args.dir, *key);
+    if (auto loaded = load_invitation(options); !loaded) return refuse(loaded.error());
     if (options.name.empty()) options.name = member_name_in(args.dir, *key);
-    if (options.name.empty()) options.name = default_member_name(args.dir);
+    if (options.name.empty() && options.invitation.empty())
+        options.name = default_member_name(args.dir);
     if (auto good = check_places(args); !good) return refuse(good.error());
     std::string control = args.dir + "/control.sock";
     if (auto fits = check_socket_path(control); !fits) return refuse(fits.error());
@@ -159,9 +161,13 @@ int run(const serve_command& args) {
     for (const std::string& url :
          {server->http_url(), probe.empty() ? "" : "probes on " + probe, server->redis_url()})
         places += url.empty() ? "" : ", " + url;
+    auto status = node.status();
+    if (!status) return refuse(status.error());
+    if (!status->devices.listening.empty())
+        places += ", devices on " + comma_list(status->devices.listening);
     std::string ready =
-        one_line("ready: " + options.name + " (" + to_string(node.id()) + ") of cluster " +
-                 options.cluster + ", listening on " + (listening.empty() ? "nothing" : listening) +
+        one_line("ready: " + node.name() + " (" + to_string(node.id()) + ") of cluster " +
+                 status->cluster + ", listening on " + (listening.empty() ? "nothing" : listening) +
                  ", control socket " + places);
     offer_line(STDOUT_FILENO, ready);
     start_notice.reset();

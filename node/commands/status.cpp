@@ -328,6 +328,24 @@ void add_health(const json::object& status, const json::object& checks,
     }
 }
 
+void add_devices(const json::object& status,
+                 std::vector<std::pair<std::string, std::string>>& lines) {
+    if (const json::value* own = status.if_contains("device"); own != nullptr && own->is_object()) {
+        lines.emplace_back("device", grants_text(*own));
+        for (const json::value& one : own->at("waits").as_array())
+            lines.emplace_back("WAITS",
+                               "area '" + plain(one.at("area")) + "': " + plain(one.at("why")));
+    }
+    const json::value* all = status.if_contains("devices"); // an older node has none
+    if (all == nullptr || (all->at("enrolled") == 0 && all->at("listen").as_array().empty()))
+        return;
+    lines.emplace_back("devices", plain(all->at("enrolled")) + " enrolled; " +
+                                      (all->at("listen").as_array().empty()
+                                           ? "this member serves none"
+                                           : plain(all->at("linked")) + " linked at " +
+                                                 plain_list(all->at("listen"))));
+}
+
 void print_status(const json::object& status, const json::object& checks) {
     const json::value* version = status.if_contains("version");
     std::vector<std::pair<std::string, std::string>> lines{
@@ -343,6 +361,7 @@ void print_status(const json::object& status, const json::object& checks) {
     if (const json::value* area = status.if_contains("area"); area != nullptr && *area != "")
         lines.emplace(lines.begin(), "area", plain(*area));
     add_areas(status, lines);
+    add_devices(status, lines);
     for (const std::string& line : held_of(status)) lines.emplace_back("held", line);
     add_archive(status, lines);
     add_backup(status, lines);

@@ -33,6 +33,7 @@ bool acts_only_on_its_node(const Command&) {
 bool acts_only_on_its_node(const import_command& c) { return c.file.find("://") == c.file.npos; }
 bool acts_only_on_its_node(const topology_command& c) { return c.how.svg.empty(); }
 bool acts_only_on_its_node(const token_command& c) { return c.file.empty(); }
+bool acts_only_on_its_node(const device_command& c) { return c.file.empty(); }
 bool acts_only_on_its_node(const members_command& c) { return !c.settings.url && !c.settings.http; }
 bool acts_only_on_its_node(const dr_command& c) { return c.asked == dr_command::what::status; }
 

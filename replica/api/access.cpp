@@ -126,12 +126,19 @@ result<commit> replica::revoke_token(const std::string& name) {
 }
 
 result<commit> replica::change_tokens(const std::vector<catalogue_write>& writes) {
-    if (auto common = member(); common != driver_) return view_of(common)->change_tokens(writes);
+    return change_access([&](core&) { return writes; });
+}
+
+result<commit>
+replica::change_access(const std::function<result<std::vector<catalogue_write>>(core&)>& how) {
+    if (auto common = member(); common != driver_) return view_of(common)->change_access(how);
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
         if (auto good = open.common->member_registration.check_catalogue_readable(); !good)
             return good;
-        for (const catalogue_write& one : writes) {
+        auto writes = how(open);
+        if (!writes) return fail(writes.error());
+        for (const catalogue_write& one : *writes) {
             if (auto done = open.data.changes.write_reserved(access_key, one); !done) return done;
         }
         return {};

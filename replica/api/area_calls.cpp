@@ -1,8 +1,10 @@
 // The calls of `replica` that are about areas.
 #include "base/format_level.hpp"
 #include "base/limits.hpp"
+#include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/waited_for.hpp"
 
@@ -11,26 +13,9 @@
 namespace weft {
 namespace {
 
-// Runs `work` on the member's loop, and gives its outcome.
-template <class Outcome, class Work>
-result<Outcome> on_loop_of(driver& member, Work work) {
-    auto on_loop =
-        member.with_open_core([&](core&) -> result<bool> { return member.run().in_loop_thread(); });
-    if (!on_loop) return fail(on_loop.error());
-    if (*on_loop) return work(*member.ties().all);
-    return waited_for<result<Outcome>>([&](auto answer) {
-        member.post_while_open<Outcome>(std::move(answer), [&](const auto& self, const auto& done) {
-            done(work(*self->ties().all));
-        });
-    });
-}
-
-// Whether this thread is inside a transaction or a read of any area.
-bool holds_an_area_lock(const driver& member) {
-    return member.inside() || driver::entered_area() != nullptr;
-}
-
+// A device's common area counts as an area whose state never comes.
 error not_here_yet(const driver& engine) {
+    if (engine.is_common()) return engine.ties().all->device()->check_read("").error();
     return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
                                     engine.options().name +
                                     "' yet. Try again once it is here: 'weft areas' says when"};
@@ -74,6 +59,7 @@ const std::string& replica::area_name() const { return driver_->area(); }
 
 result<void> replica::check_known(const object_path& where) const {
     if (!driver_->ties().awaits || driver_->closed()) return {};
+    if (driver_->is_common()) return check_synced();
     bool is_missing = false;
     auto done = read([&](const state_view& now) {
         is_missing = now.awaits_state && now.objects.types_at(object_path::parts(where)).empty();

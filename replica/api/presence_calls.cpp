@@ -101,6 +101,10 @@ result<void> replica::with_presence(bool sends,
             {errc::nested_transaction, "presence and messages are not logged, so no transaction "
                                        "can hold them: put or publish after the transaction"}));
     }
+    if (driver_->options().is_device())
+        return fail(
+            errc::forbidden,
+            "a device has no presence and no messages: write an object with an expiry instead");
     if (auto alone = check_alone(); !alone) return alone;
     return driver_->with_open_core(use);
 }

@@ -5,10 +5,13 @@
 #include "replica/api/link_progress.hpp"
 #include "replica/api/subscribing.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/device_door.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/elector.hpp"
 #include "replica/runtime/waited_for.hpp"
+#include "replica/state/device_list.hpp"
 
 #include <algorithm>
 #include <new>
@@ -237,6 +240,8 @@ result<void> replica::read(const std::function<void(const keyspace&)>& visitor) 
 
 result<subscription_id> replica::subscribe_key(std::string key, change_callback callback,
                                                start_with first) {
+    if (auto held = driver_->is_common() ? check_synced() : result<void>(); !held)
+        return fail(held.error());
     return subscribe(std::move(callback), [&](core& c, change_callback pass) {
         return c.subscribe({std::move(key), false}, std::move(pass), first);
     });
@@ -244,6 +249,8 @@ result<subscription_id> replica::subscribe_key(std::string key, change_callback 
 
 result<subscription_id> replica::subscribe_prefix(std::string prefix, change_callback callback,
                                                   start_with first) {
+    if (auto held = driver_->is_common() ? check_synced() : result<void>(); !held)
+        return fail(held.error());
     return subscribe(std::move(callback), [&](core& c, change_callback pass) {
         return c.subscribe({std::move(prefix), true}, std::move(pass), first);
     });
@@ -556,6 +563,12 @@ result<replica_status> replica::status() const {
             out->links = progress_of_links(*driver_);
             add_lags_in_areas(*driver_, *out);
             out->usage = driver_->links().usage();
+            const area_set& all = *driver_->ties().all;
+            out->devices.enrolled =
+                driver_->with_core([](core& c) { return count_devices(c.state()); });
+            if (const device_door* door = all.door())
+                out->devices = {door->listening(), out->devices.enrolled, door->linked()};
+            if (const own_device* own = all.device()) out->device = own->status();
         }
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {

@@ -464,6 +464,26 @@ public:
     result<commit> revoke_token(const std::string& name);
     [[nodiscard]] result<std::map<std::string, access_token>> tokens() const;
 
+    // ---- devices: docs/devices.md. A name may be given with or without device_name_prefix
+
+    // What add_device gives.
+    struct invited {
+        std::string invitation; // a secret. Only its hash is kept, so it cannot be shown again
+        std::vector<std::string> addresses; // that it names
+        commit made;
+    };
+    // Lets a device in, at all members that serve devices. This member must be one of them. Without
+    // `addresses`, the invitation names replica_options::advertise_devices, or this member's listeners.
+    result<invited> add_device(std::string_view name, device_settings allowed,
+                               std::vector<std::string> addresses = {});
+    // Edits the settings of a device. `edit` runs inside a transaction. The change acts on open links.
+    result<commit> change_device(std::string_view name,
+                                 const std::function<void(device_settings&)>& edit);
+    // Closes the device's links, and refuses its invitation for good. Its name can be added again.
+    result<commit> revoke_device(std::string_view name);
+    // The devices of the cluster, sorted by name. With `name`, only that one, or not_found.
+    [[nodiscard]] result<std::vector<device_status>> devices(std::string_view name = "") const;
+
     // Every replica takes writes. A primary is for work that may happen in one place only: docs/failover.md.
     // Call enable_primary at one member. It bootstraps a group of up to limits::voters_max members, which
     // elect the primary from then on. `again` bootstraps a new group, for when most voters are lost for good.
@@ -646,6 +666,8 @@ private:
     result<subscription_id> subscribe(std::function<void(const Event&)> callback, Begin begin);
     result<commit>
     change_members(const std::function<result<std::vector<catalogue_write>>(const core&)>& how);
+    result<commit>
+    change_access(const std::function<result<std::vector<catalogue_write>>(core&)>& how);
     result<commit> change_tokens(const std::vector<catalogue_write>& writes);
     [[nodiscard]] result<peer_id> peer_of(std::string_view name_url_or_id) const;
     result<void> command(std::string_view peer, bool pause);

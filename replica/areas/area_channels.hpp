@@ -48,6 +48,7 @@ public:
 
     // Whether that area has a channel on that link, also one that is closing.
     [[nodiscard]] bool has(session_id id, const std::string& area) const;
+    [[nodiscard]] std::size_t count(session_id id) const { return links_.at(id).channels.size(); }
     // The area must have no channel on that link.
     [[nodiscard]] std::unique_ptr<link> open(session_id id, const area_standing& of);
 

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/types/area_status.hpp"
+#include "transport/message.hpp"
 
 namespace weft {
 namespace {
@@ -37,6 +38,15 @@ void write_fields(byte_writer& out, const change_parts& what) {
     }
     if (what.unsure) out.u8(1);
 }
+void write_fields(byte_writer& out, const device_terms& what) {
+    out.text(what.settings);
+    out.varint(what.waits.size());
+    for (const device_wait& one : what.waits) {
+        out.text(one.area);
+        out.u8(static_cast<std::uint8_t>(one.why.code));
+        out.text(std::string_view(one.why.detail).substr(0, notice_bytes_max));
+    }
+}
 
 std::string read_area_name(byte_reader& in, bool may_be_common = false) {
     std::string_view name = in.text(limits::name_bytes_max);
@@ -66,6 +76,19 @@ change_parts read_change_parts(byte_reader& in) {
     return out;
 }
 
+device_terms read_device_terms(byte_reader& in) {
+    device_terms out{std::string(in.text(limits::batch_bytes_target)), {}};
+    for (std::size_t count = in.count(4); count > 0 && in.good(); --count) {
+        std::string area = read_area_name(in);
+        std::uint8_t code = in.u8();
+        bool is_known = code <= static_cast<std::uint8_t>(errc::wrong_key);
+        out.waits.push_back(
+            {std::move(area),
+             {is_known ? errc{code} : errc::incompatible, std::string(in.text(notice_bytes_max))}});
+    }
+    return out;
+}
+
 } // namespace
 
 // The first byte is the frame's place in area_frame.
@@ -91,6 +114,7 @@ result<area_frame> decode_area_frame(byte_view content) {
         case 4: out = read_offer(in); break;
         case 5: out = area_withdrawal{read_area_name(in)}; break;
         case 6: out = read_change_parts(in); break;
+        case 7: out = read_device_terms(in); break;
         default: break;
     }
     if (!in.good()) return fail(errc::bad_message, "a frame about an area: " + in.problem());

@@ -2,6 +2,7 @@
 #include "base/bytes.hpp"
 #include "base/codec.hpp"
 #include "clock/dot.hpp"
+#include "replica/types/devices.hpp"
 
 #include <string>
 #include <variant>
@@ -18,6 +19,9 @@ struct area_standing {
 
     bool operator==(const area_standing&) const = default;
 };
+
+// Stands for a hash that is not known, as of an area that cannot be opened. No area has this hash.
+inline constexpr std::uint64_t unknown_area_hash = 1;
 
 // Where one part of a change in several areas is.
 struct part_place {
@@ -71,9 +75,16 @@ struct change_parts {
     bool operator==(const change_parts&) const = default;
 };
 
+// From a member to a device: what the device may do, and what waits. It replaces the one before.
+struct device_terms {
+    std::string settings; // as text_of_settings writes them
+    std::vector<device_wait> waits;
+    bool operator==(const device_terms&) const = default;
+};
+
 // std::monostate is a frame of a later release. It is passed over, and never sent.
 using area_frame = std::variant<std::monostate, channel_open, channel_data, channel_close,
-                                area_offer, area_withdrawal, change_parts>;
+                                area_offer, area_withdrawal, change_parts, device_terms>;
 
 inline constexpr std::size_t offered_areas_max = 1'000; // in one frame
 

@@ -14,9 +14,6 @@ namespace {
 constexpr std::size_t channels_at_once = 16; // that one task of the loop opens
 constexpr std::int64_t linking_ms_max = 3'000;
 
-// Stands for a hash that is not known, as of an area that cannot be opened. No area has this hash.
-constexpr std::uint64_t unknown_hash = 1;
-
 // Whether the area has a channel, or is about to get one.
 bool is_brought(const std::string& area, area_offers& offers, const area_channels& channels) {
     return std::ranges::any_of(offers.links(), [&](const auto& e) {
@@ -47,19 +44,20 @@ area_channels::listener area_set::channel_listener() {
                 return member_ == nullptr ? SIZE_MAX : member_->links().queued_bytes(to);
             },
         .asked = [this](session_id from, const area_standing& theirs) { on_asked(from, theirs); },
-        .closing =
-            [this](const std::string& name) {
-                held_area* area = find(name);
-                bool idle = area != nullptr && area->open && area->open->closing;
-                // An open area's hash is not known here: its core may be in a step.
-                return channel_close{{name, idle ? area->summary.hash : unknown_hash}, idle};
-            },
+        .closing = [this](const std::string& name) { return closing_of(name); },
         .ended = [this](session_id over, const channel_close& ours,
                         const channel_close& theirs) { on_ended(over, ours, theirs); },
         .line =
             [this](session_id of) {
                 return member_ == nullptr ? nullptr : member_->links().line(of);
             }};
+}
+
+channel_close area_set::closing_of(const std::string& name) {
+    held_area* area = find(name);
+    bool idle = area != nullptr && area->open && area->open->closing;
+    // An open area's hash is not known here: its core may be in a step.
+    return {{name, idle ? area->summary.hash : unknown_area_hash}, idle};
 }
 
 // ---- the member's links
@@ -212,6 +210,7 @@ void area_set::on_frame(session_id over, const area_message& incoming) {
     if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
     if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
     if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);
+    if (auto* terms = std::get_if<device_terms>(&*frame)) on_terms(over, *terms);
     if (auto* parts = std::get_if<change_parts>(&*frame)) {
         joints_.on_parts_reported(*parts, now());
         if (parts->unsure && !partial_ && !from->full && joints_.knows_all(parts->number))
@@ -233,6 +232,7 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
     if (!partial_ && !peer.full) return;
     area_offer out;
     for (held_area* area : areas) {
+        if (!may_read(area->name)) continue;
         area_summary summary = summary_now(*area);
         const std::vector<std::string>& holders = summary.partial_holders;
         if (!peer.full && (!std::binary_search(holders.begin(), holders.end(), peer.name) ||
@@ -243,7 +243,7 @@ void area_set::offer(session_id to, const std::vector<held_area*>& areas, bool l
         // Two new members that offered each other an area which both await would both wait for ever.
         if (!partial_ && (summary.hash == 0 || (summary.awaits_state && discovery_.is_active())))
             continue;
-        out.areas.push_back({area->name, area->stopped ? unknown_hash : summary.hash});
+        out.areas.push_back({area->name, area->stopped ? unknown_area_hash : summary.hash});
         if (out.areas.size() == offered_areas_max) channels_->send(to, std::exchange(out, {}));
     }
     if (last && partial_) out.ends = offers_end::last;
@@ -345,8 +345,9 @@ void area_set::open_channels() {
         auto chosen = offers_.next(now());
         if (!chosen) return;
         held_area* area = find(chosen->area);
-        bool opens = area != nullptr && !channels_->has(chosen->over, chosen->area) &&
-                     open_area(*area) && offers_.find(chosen->over) != nullptr;
+        bool opens = area != nullptr && may_read(area->name) &&
+                     !channels_->has(chosen->over, chosen->area) && open_area(*area) &&
+                     offers_.find(chosen->over) != nullptr;
         if (opens) {
             open_channel(chosen->over, *area);
         } else if (area != nullptr && area->open && !area->open->last.caught_up) {
@@ -377,20 +378,27 @@ void area_set::open_channel(session_id over, held_area& area) {
         offers_.caught_up(over, area.name);
         return offers_.want_again(over, area.name, now());
     }
-    auto fresh = std::make_shared<std::unique_ptr<weft::link>>(
-        channels_->open(over, {area.name, summary_now(area).hash}));
+    auto channel = channels_->open(over, {area.name, summary_now(area).hash});
     open.catching_up = true;
-    ++open.channels_to_come;
     const area_offers::peer& peer = *offers_.find(over);
     open.engine->with_core(
         [&](core& c) { c.links.presence_channel.expect(peer.name, peer.since); });
-    auto adopt = [weak = open.engine->weak_from_this(), fresh](const result<void>& synced) {
+    adopt_channel(area.name, std::move(channel));
+}
+
+void area_set::adopt_channel(const std::string& name, std::unique_ptr<weft::link> channel,
+                             std::shared_ptr<device_account> device) {
+    held_area::in_memory& open = *find(name)->open;
+    ++open.channels_to_come;
+    auto adopt = [weak = open.engine->weak_from_this(), device = std::move(device),
+                  fresh = std::make_shared<std::unique_ptr<weft::link>>(std::move(channel))](
+                     const result<void>& synced) {
         auto engine = weak.lock();
         if (!synced || !engine || engine->closed()) return;
         held_area::in_memory& still = *engine->ties().held->open;
         still.durable = true;
         --still.channels_to_come;
-        engine->adopt(std::move(*fresh), std::nullopt);
+        engine->adopt(std::move(*fresh), std::nullopt, device);
     };
     if (open.durable) return member_->run().post([adopt] { adopt({}); });
     store_->sync_later(adopt);

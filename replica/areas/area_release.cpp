@@ -3,6 +3,7 @@
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -58,7 +59,7 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
     const auto& incoming = c.data.transfer.incoming();
     if (c.data.snapshots.in_progress() || (incoming && incoming->at != transfer_phase::receiving))
         return "a snapshot of it is being written";
-    if (c.data.history.seen().empty()) return std::nullopt;
+    if (c.data.history.seen().empty() || c.basics.options.is_device()) return std::nullopt;
     if (auto why = why_stopped(c)) return why->detail;
     auto taker = std::find_if(c.links.sessions.begin(), c.links.sessions.end(),
                               [](const auto& e) { return is_full_holder(e.second); });
@@ -104,6 +105,12 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
                  "'" + member_name_ +
                      "' is a full member, and holds all areas: only a member that was started "
                      "with --hold gives one up"));
+    }
+    if (devices_.own && std::ranges::count(devices_.own->named_areas(), name) > 0) {
+        return done(fail(errc::invalid_argument,
+                         "a grant names area '" + name +
+                             "', so this device would take it again: "
+                             "first take the grant away at a member, with 'weft device set'"));
     }
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));

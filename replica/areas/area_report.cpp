@@ -1,6 +1,7 @@
 // What an area_set says of its areas: their status, their totals, and events.
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -56,6 +57,9 @@ std::vector<area_status> area_set::status(bool with_holders) {
         } else {
             shown.disk_bytes = summary.disk_bytes;
         }
+        if (auto granted = devices_.own ? devices_.own->check_read(shown.name) : result<void>();
+            !granted)
+            shown.error = "no more changes come: " + granted.error().detail;
         // Somebody only looked into it, or removed it.
         bool is_none = summary.hash == 0 || (summary.removed && shown.void_changes == 0);
         if (!partial_ && is_none && !summary.awaits_state && shown.error.empty()) continue;

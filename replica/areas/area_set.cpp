@@ -4,6 +4,8 @@
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/deferred_directory.hpp"
+#include "replica/areas/device_door.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -33,7 +35,7 @@ area_set::~area_set() = default;
 
 instant area_set::now() const { return member_->now(); }
 
-result<void> area_set::start(const std::shared_ptr<driver>& member) {
+result<void> area_set::start(const std::shared_ptr<driver>& member, device_entrance entrance) {
     member_ = member.get();
     const replica_options& options = member->options();
     partial_ = options.is_partial();
@@ -60,6 +62,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         count_closed(area, area.summary.state_bytes);
         in_use_ = true;
     }
+    if (auto started = start_devices(std::move(entrance)); !started) return started;
     if (!partial_) discovery_.resume(*store_);
     if (discovery_.is_active()) in_use_ = true;
     if (!in_use_) return {};
@@ -75,8 +78,9 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
             unarchived_.push_back(name);
         }
     }
+    if (devices_.own) hold_granted();
     for (const std::string& name : options.hold) {
-        if (name.empty() || held_.contains(name)) continue;
+        if (name.empty() || held_.contains(name) || devices_.own) continue;
         if (auto taken = hold(name); !taken) return taken;
     }
     tick_soon();
@@ -235,6 +239,12 @@ result<void> area_set::open_area(held_area& area) {
 }
 
 error area_set::not_held(const std::string& name) const {
+    if (devices_.own) {
+        if (auto granted = devices_.own->check_read(name); !granted) return granted.error();
+        return {errc::not_held, "this device may read area '" + name +
+                                    "', and does not hold it yet: take it with 'weft hold " + name +
+                                    "'"};
+    }
     constexpr std::size_t named_max = 5;
     std::vector<std::string> own;
     for (auto at = held_.begin(); at != held_.end() && own.size() < named_max; ++at)
@@ -276,6 +286,7 @@ result<void> area_set::hold(const std::string& name) {
         return fail(errc::outdated,
                     "area '" + name + "' is being released: take it again afterwards");
     }
+    if (auto may = check_hold(name); !may) return may;
     if (view_.is_stale()) follow_member();
     auto area = add(name);
     if (!area) return fail(area.error());
@@ -308,6 +319,7 @@ void area_set::when_member_is_synced(std::int64_t timeout_ms, answer done) {
 }
 
 void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, answer done) {
+    if (name.empty() && devices_.own) return done(devices_.own->check_read(name));
     if (name.empty()) return when_member_is_synced(timeout_ms, std::move(done));
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));
@@ -319,9 +331,11 @@ void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, ans
               if (in_time) return done({});
               bool asked = std::any_of(offers_.links().begin(), offers_.links().end(),
                                        [](const auto& e) { return e.second.full; });
+              std::string why = asked ? "it is on its way" : "no full member is linked";
+              if (!asked && devices_.own && member_ != nullptr)
+                  why = member_->with_core([](core& c) { return c.links.peers.why_no_state(); });
               done(fail(errc::timed_out,
-                        "area '" + name + "' is held, and its state is not here yet: " +
-                            (asked ? "it is on its way" : "no full member is linked")));
+                        "area '" + name + "' is held, and its state is not here yet: " + why));
           }});
 }
 
@@ -334,6 +348,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
+        if (changed && devices_.door) devices_.door->on_member_changed();
         bool discovers = discovery_.is_active() || discovery_.has_news(glance);
         if (!awaiting_writes_.empty() || (changed && (in_use() || discovers || !waiters_.empty())))
             tick_soon();
@@ -348,6 +363,8 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         area->changed_ns.store(open.used.ns, std::memory_order_relaxed);
         if (!open.linked || partial_) link(*area, false);
     }
+    if (devices_.door && (glance.operations != before.operations || glance.awaits != before.awaits))
+        devices_.door->on_area_changed(area->name);
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
     if (glance.wants_links && !open.linked) link(*area, false);
     if (before.awaits && !glance.awaits) {
@@ -541,6 +558,7 @@ void area_set::before_close(driver& engine) {
     if (member_ == nullptr) return;
     if (&engine == member_) {
         finishing_ = true;
+        if (devices_.door) devices_.door->stop();
         for (const std::string& name : std::set(open_)) {
             if (auto one = engine_of(name)) (void)one->close();
         }
@@ -614,6 +632,7 @@ void area_set::end() {
 void area_set::stop() {
     auto keep = shared_from_this();
     member_ = nullptr;
+    if (devices_.door) devices_.door->stop();
     pace_.next.reset();
     channels_.reset();
     std::vector<std::unique_ptr<held_area::in_memory>> were_open;

@@ -22,6 +22,17 @@
 
 namespace weft {
 
+class device_door;
+class own_device;
+class transport_registry;
+struct device_account;
+
+// The transports of a member's listeners for devices, and the pin of their key.
+struct device_entrance {
+    transport_registry* transports = nullptr;
+    std::function<std::string()> pin = {};
+};
+
 // What is needed to open the engine of one area.
 struct area_opening {
     std::string name;
@@ -54,6 +65,7 @@ struct area_pace {
 //             steps. Those calls only note work, which `tick` does in a later task
 //
 // area_set.cpp opens and closes areas, area_links.cpp links them, and area_release.cpp gives them up.
+// area_devices.cpp has what differs on a device, and at a member that serves devices.
 class area_set : public std::enable_shared_from_this<area_set> {
 public:
     using opener = std::function<result<std::shared_ptr<driver>>(area_opening)>;
@@ -61,7 +73,8 @@ public:
     ~area_set();
 
     // The member's driver has started. Opens the areas that must not stay closed.
-    [[nodiscard]] result<void> start(const std::shared_ptr<driver>& member);
+    [[nodiscard]] result<void> start(const std::shared_ptr<driver>& member,
+                                     device_entrance entrance);
 
     // ---- for callers, from any thread
 
@@ -85,6 +98,12 @@ public:
     }
     void unsubscribe(subscription_id id) { subscribers_.remove(id); }
     [[nodiscard]] joint_changes& joints() { return joints_; }
+    // Null unless the member serves devices.
+    [[nodiscard]] device_door* door() const { return devices_.door.get(); }
+    // Null unless this replica is a device.
+    [[nodiscard]] const own_device* device() const { return devices_.own.get(); }
+    // On a device: forbidden unless it may write in that area.
+    [[nodiscard]] result<void> check_write(std::string_view area) const;
 
     // ---- for callers, on the loop
 
@@ -134,6 +153,18 @@ public:
     // The member's driver is destroyed. Callers may keep areas for longer, and so this set, but not its
     // files.
     void end();
+
+    // ---- for device_channels
+
+    // As in area_summary; 0 if the area does not exist here.
+    [[nodiscard]] std::uint64_t hash_of_area(const std::string& name);
+    // What this member says when it closes a channel of that area.
+    [[nodiscard]] channel_close closing_of(const std::string& name);
+    // Opens the area. False if it cannot be opened, or awaits its first state.
+    [[nodiscard]] bool opens_for_devices(const std::string& name);
+    // Gives the channel to the open area, once the area's files are durable. `device` is as in link_up.
+    void adopt_channel(const std::string& name, std::unique_ptr<weft::link> channel,
+                       std::shared_ptr<device_account> device = {});
 
     // ---- for joint_changes
 
@@ -193,6 +224,13 @@ private:
     void open_channels();
     void send_parts(session_id to, std::uint64_t number);
     [[nodiscard]] bool is_linked(held_area& area);
+
+    // area_devices.cpp
+    [[nodiscard]] result<void> start_devices(device_entrance entrance);
+    [[nodiscard]] bool may_read(const std::string& name) const;
+    [[nodiscard]] result<void> check_hold(const std::string& name) const;
+    void hold_granted();
+    void on_terms(session_id from, const device_terms& terms);
 
     // area_report.cpp
     void report_lags();
@@ -254,6 +292,10 @@ private:
         bool published = false; // what the open areas know
     } disk_;
     area_pace pace_;
+    struct {
+        std::shared_ptr<device_door> door;
+        std::shared_ptr<own_device> own;
+    } devices_; // set by `start`
 };
 
 } // namespace weft

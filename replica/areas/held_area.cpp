@@ -2,6 +2,7 @@
 
 #include "replica/areas/area_removal.hpp"
 #include "replica/core.hpp"
+#include "replica/links/device_sessions.hpp"
 #include "replica/state/digest_ranges.hpp"
 #include "replica/status_report.hpp"
 
@@ -105,6 +106,7 @@ bool is_in_use(const core& decisions) {
                 !decisions.applied().covers(s.their_applied) && !s.stands_still());
     };
     if (std::ranges::any_of(links.sessions, waits_for_line)) return true;
+    if (links.devices && links.devices->is_busy()) return true;
     if (links.differences_in.is_under_way() || links.differences_out.is_under_way()) return true;
     return !channels_caught_up(decisions) || decisions.basics.subscribers.following().size() > 0 ||
            decisions.basics.subscribers.of_changes() ||

@@ -65,6 +65,7 @@ void area_holders::read_partial() {
 // Waits for the first state, which may name this member already. But whoever has a write of this member must
 // know it as a holder, or might remove an expired object that it has renewed.
 void area_holders::name_self() {
+    if (options_.is_device()) return; // members never wait for a device
     bool has_written = history_.last_operation().counter > 0;
     if ((initial_sync_.awaits() && !has_written) || durability_.disk_full()) return;
     bool named = std::binary_search(partial_.begin(), partial_.end(), options_.name);

@@ -524,6 +524,9 @@ result<void> local_changes::write(operation&& op) {
 }
 
 result<void> local_changes::write_reserved(std::string_view key, const catalogue_write& what) {
+    if (options_.is_device())
+        return fail(errc::forbidden, "a device cannot change the settings of an area or of the "
+                                     "cluster: do that at a member");
     std::vector<std::string_view> path{key};
     path.insert(path.end(), what.fields.begin(), what.fields.end());
     operation op;

@@ -177,8 +177,9 @@ void differences_out::send_parts(session& s, given& one) {
     const shared_bytes& answer = one.giver->answer();
     std::uint64_t size = answer.view.size();
     while (one.asked_on == s.id && one.next < size && sessions_.room(s) > 0) {
-        for (const image_origin& o : one.giver->header().origins)
-            ids_.note_sent({o.id, o.counter}, s.name);
+        for (const image_origin& o : one.giver->header().origins) {
+            if (!s.device) ids_.note_sent({o.id, o.counter}, s.name);
+        }
         shared_bytes part = answer;
         part.view =
             answer.view.subspan(one.next, std::min(limits::transfer_chunk_bytes, size - one.next));

@@ -53,8 +53,8 @@ void digests::compare(session& s, const heartbeat_message& beat) {
     note_comparison(s, history_.objects().digest(), {beat.digest});
     // A check finds the keys that differ. It works on copies, so writes do not end the search.
     bool search = entry->digest.mismatch && entry->digest.mismatch_keys.empty();
-    if (!search || step_.now < s.next_mismatch_check) return;
-    s.next_mismatch_check = step_.now.after_ms(limits::mismatch_check_ms);
+    if (!search || step_.now < s.beats.next_mismatch_check) return;
+    s.beats.next_mismatch_check = step_.now.after_ms(limits::mismatch_check_ms);
     checks_.want_keys(s.id);
 }
 

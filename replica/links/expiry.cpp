@@ -340,7 +340,8 @@ void expiry::update_outlook(const std::vector<std::string>& awaited) {
 
 void expiry::poll() {
     outlook_ = {};
-    if (initial_sync_.awaits()) return;
+    if (initial_sync_.awaits() || options_.is_device())
+        return; // a device only hides; members remove
     find_holders();
     bool may_write = has_what_peers_have() && membership_.knows_members() && !holders_.empty();
     if (may_write) report();

@@ -7,10 +7,11 @@
 
 namespace weft {
 
-forks::forks(step_context& step, own_ids& ids, const durability& durability, history& history,
-             sessions& sessions, interests& interests, session_teardown& session_teardown)
-    : step_(step), ids_(ids), durability_(durability), history_(history), sessions_(sessions),
-      interests_(interests), teardown_(session_teardown) {}
+forks::forks(const replica_options& options, step_context& step, own_ids& ids,
+             const durability& durability, history& history, sessions& sessions,
+             interests& interests, session_teardown& session_teardown)
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
+      sessions_(sessions), interests_(interests), teardown_(session_teardown) {}
 
 void forks::take_new_id(const std::string& why, bool forked) {
     history_.take_new_id(why, forked);
@@ -81,13 +82,18 @@ bool forks::found(session& s, replica_id which, const error& why) {
     s.fork.judged = false;
     history_.drop_orphans([&](session_id from) { return from == s.id; }, instant::never());
     ask_again(s);
-    fork_message evidence{fork_message::step::found};
-    for (replica_id each : s.fork.origins)
-        evidence.verdicts.set(each, 1 + verdict_on(history_.state(), each));
+    fork_message evidence = evidence_for(s);
     bool has_verdict = evidence.verdicts.at(which) > 1;
     if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(evidence));
     step_.ask(mend{s.id});
     return has_verdict || stop_spreading(which, why);
+}
+
+fork_message forks::evidence_for(const session& s) const {
+    fork_message out{fork_message::step::found};
+    for (replica_id each : s.fork.origins)
+        out.verdicts.set(each, 1 + verdict_on(history_.state(), each));
+    return out;
 }
 
 // If the id is one of this replica, its forked changes stay here from now on.
@@ -163,37 +169,42 @@ void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
 
 // ---- what a Hello says
 
+forks::compared_heads forks::compare_heads(std::span<const origin_state> heads) const {
+    compared_heads out{find_in_tail(heads), {}, {}};
+    for (std::size_t i = 0; i < heads.size(); ++i) {
+        const origin_state& theirs = heads[i];
+        if (out.findings[i] == finding::same) continue;
+        std::ranges::copy(void_runs_of(history_.state(), theirs.origin),
+                          std::back_inserter(out.void_runs));
+        if (out.findings[i] != finding::dropped) continue;
+        if (theirs.counter >= history_.floor().at(theirs.origin)) {
+            out.on_disk.push_back(theirs);
+        } else if (ids_.was_never_sent({theirs.origin, theirs.counter})) {
+            out.findings[i] = finding::differs;
+        }
+    }
+    out.void_runs.resize(std::min(out.void_runs.size(), limits::vector_entries_max));
+    return out;
+}
+
 bool forks::check_hello(session& s, const hello_message& hello) {
     if (yields_rights(s)) return false;
-    std::vector<finding> findings = find_in_tail(hello.applied);
-    compare_log on_disk{s.id, {}};
-    fork_message void_runs{fork_message::step::void_runs};
+    auto [findings, on_disk, void_runs] = compare_heads(hello.applied);
     for (std::size_t i = 0; i < findings.size(); ++i) {
         const origin_state& theirs = hello.applied[i];
         if (theirs.origin == ids_.id() && theirs.counter >= history_.own().next_counter()) {
             lost_tail(s, theirs.counter);
             return false;
         }
-        if (findings[i] == finding::same) {
-            // A power cut can take an area's note that these have left.
-            ids_.note_sent({theirs.origin, theirs.counter}, s.name);
-            continue;
-        }
-        std::ranges::copy(void_runs_of(history_.state(), theirs.origin),
-                          std::back_inserter(void_runs.points));
-        if (findings[i] != finding::dropped) continue;
-        if (theirs.counter >= history_.floor().at(theirs.origin)) {
-            on_disk.points.push_back(theirs);
-        } else if (ids_.was_never_sent({theirs.origin, theirs.counter})) {
-            findings[i] = finding::differs;
-        }
+        // A power cut can take an area's note that these have left.
+        if (findings[i] == finding::same) ids_.note_sent({theirs.origin, theirs.counter}, s.name);
     }
-    void_runs.points.resize(std::min(void_runs.points.size(), limits::vector_entries_max));
-    if (!void_runs.points.empty() && (hello.features & feature_forks) != 0)
-        sessions_.send(s, std::move(void_runs));
-    if (!on_disk.points.empty()) {
+    if (!void_runs.empty() && (hello.features & feature_forks) != 0 && !options_.is_device())
+        sessions_.send(
+            s, fork_message{.what = fork_message::step::void_runs, .points = std::move(void_runs)});
+    if (!on_disk.empty()) {
         ++s.fork.compares;
-        step_.ask(std::move(on_disk));
+        step_.ask(compare_log{s.id, std::move(on_disk)});
     }
     s.state.below_floor = interests_.below_floor(s);
     for (std::size_t i = 0; i < findings.size(); ++i) {

@@ -27,8 +27,9 @@ namespace weft {
 //              missing runs have come here and continue the earlier id
 class forks {
 public:
-    forks(step_context& step, own_ids& ids, const durability& durability, history& history,
-          sessions& sessions, interests& interests, session_teardown& session_teardown);
+    forks(const replica_options& options, step_context& step, own_ids& ids,
+          const durability& durability, history& history, sessions& sessions, interests& interests,
+          session_teardown& session_teardown);
 
     // The next three calls return false if this replica took a new id. Then all sessions are closed, `s` too.
     [[nodiscard]] bool check_hello(session& s, const hello_message& hello);
@@ -37,6 +38,15 @@ public:
     // The peer has another history of that origin.
     [[nodiscard]] bool found(session& s, replica_id which, const error& why);
     void on_message(session& s, const fork_message& said);
+    // What the heads in a peer's Hello show.
+    struct compared_heads {
+        std::vector<finding> findings;       // one for each head
+        std::vector<origin_state> on_disk;   // heads that only a search of the log can judge
+        std::vector<origin_state> void_runs; // that the peer has to look for in its own log
+    };
+    [[nodiscard]] compared_heads compare_heads(std::span<const origin_state> heads) const;
+    // The verdicts that are known here on the forks of that session.
+    [[nodiscard]] fork_message evidence_for(const session& s) const;
     // Answers compare_log. `stamps` are as in fork_message.
     void on_compared(const compare_log& asked, std::vector<finding> findings,
                      version_vector stamps);
@@ -72,6 +82,7 @@ private:
     [[nodiscard]] bool yields_rights(const session& s);
     [[nodiscard]] std::uint64_t stated_in(const received& got, replica_id which) const;
 
+    const replica_options& options_;
     step_context& step_;
     own_ids& ids_;
     const durability& durability_;

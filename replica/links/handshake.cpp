@@ -43,6 +43,9 @@ void handshake::on_link_up(const link_up& up) {
             return;
         }
     }
+    if (options_.is_device() && options_.is_common() &&
+        !up.peer) // only members that it dials get its token
+        return step_.ask(close_link{up.session});
     if (sessions_.size() >= limits::peers_max) {
         step_.ask(close_link{up.session});
         step_.report_rate_limited(severity::warning, "session.refused", up.url,
@@ -70,7 +73,8 @@ void handshake::on_link_up(const link_up& up) {
     // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
     // leads to another member. But the other end of a cable learns only from our Hello that we are there.
     peer_entry* dialed = sessions_.entry_of(kept);
-    if (!options_.check_public(up.url) || (dialed == nullptr && !had_quiet_link_))
+    if (options_.is_device() || !options_.check_public(up.url) ||
+        (dialed == nullptr && !had_quiet_link_))
         return greet(kept);
     if (dialed == nullptr) {
         kept.greeting.greets_at = step_.now.after_ms(preface_wait_ms);
@@ -141,6 +145,10 @@ void handshake::greet(session& s) {
     s.greeting.sent_features = hello.features;
     if (s.sent(feature_state_comes)) said_state_comes_ = true;
     hello.named = sessions_.is_named_peer(s);
+    if (options_.is_device() && options_.is_common()) {
+        hello.token = options_.device_token;
+        hello.url = sessions_.entry_of(s)->url;
+    }
     sessions_.send(s, std::move(hello));
 }
 

@@ -59,8 +59,9 @@ public:
     // What later Hellos say besides: feature_offers and feature_is_new.
     void state_features(std::uint64_t features) { stated_features_ = features; }
 
-private:
     [[nodiscard]] hello_message make_hello() const;
+
+private:
     void greet(session& s);
     void refuse(session& s, const error& why);
     void refuse_duplicate_ids(session& s, const hello_message& hello);

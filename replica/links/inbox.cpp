@@ -7,12 +7,12 @@ namespace weft {
 inbox::inbox(step_context& step, state_transfer& transfer, sessions& sessions, addresses& addresses,
              digests& digests, session_teardown& session_teardown,
              presence_channel& presence_channel, acks& acks, forks& forks, heartbeats& heartbeats,
-             sender& sender, receiver& receiver, state_exchange& exchange, removals& removals,
-             handshake& handshake)
+             sender& sender, receiver& receiver, state_giver& giver, state_exchange& exchange,
+             removals& removals, handshake& handshake)
     : step_(step), transfer_(transfer), sessions_(sessions), addresses_(addresses),
       digests_(digests), teardown_(session_teardown), presence_channel_(presence_channel),
       acks_(acks), forks_(forks), heartbeats_(heartbeats), sender_(sender), receiver_(receiver),
-      exchange_(exchange), removals_(removals), handshake_(handshake) {}
+      giver_(giver), exchange_(exchange), removals_(removals), handshake_(handshake) {}
 
 void inbox::on_received(const received& got) {
     session* s = sessions_.find(got.session);
@@ -56,7 +56,7 @@ void inbox::deliver(session& s, const Message& incoming) {
     if constexpr (std::same_as<Message, notice_message>) on_notice(s, incoming);
     if constexpr (std::same_as<Message, digests_message>) digests_.on_digests(s, incoming);
     if constexpr (std::same_as<Message, check_message>) digests_.on_check(s, incoming);
-    if constexpr (std::same_as<Message, state_request>) exchange_.on_request(s, incoming);
+    if constexpr (std::same_as<Message, state_request>) giver_.on_request(s, incoming);
     if constexpr (std::same_as<Message, state_chunk>) transfer_.on_chunk(s.id, incoming);
     if constexpr (std::same_as<Message, presence_message>) presence_channel_.on_presence(s, incoming);
     if constexpr (std::same_as<Message, fork_message>) forks_.on_message(s, incoming);

@@ -23,7 +23,7 @@ public:
     inbox(step_context& step, state_transfer& transfer, sessions& sessions, addresses& addresses,
           digests& digests, session_teardown& session_teardown, presence_channel& presence_channel,
           acks& acks, forks& forks, heartbeats& heartbeats, sender& sender, receiver& receiver,
-          state_exchange& exchange, removals& removals, handshake& handshake);
+          state_giver& giver, state_exchange& exchange, removals& removals, handshake& handshake);
 
     void on_received(const received& got);
 
@@ -45,6 +45,7 @@ private:
     heartbeats& heartbeats_;
     sender& sender_;
     receiver& receiver_;
+    state_giver& giver_;
     state_exchange& exchange_;
     removals& removals_;
     handshake& handshake_;

@@ -20,6 +20,18 @@ void sender::on_interest(session& s, const interest_message& incoming) {
     s.sending.cursor = std::min(s.sending.cursor, first_lacked(s));
 }
 
+bool sender::gives(replica_id origin) const {
+    return !options_.is_device() || history_.member_of(origin) == options_.name;
+}
+
+// Whether the log has all runs that this replica would give the peer.
+bool sender::log_reaches(const session& s) const {
+    if (!options_.is_device()) return s.known.covers(history_.floor());
+    return std::ranges::all_of(history_.floor().entries(), [&](const auto& e) {
+        return s.known.at(e.replica) >= e.counter || !gives(e.replica);
+    });
+}
+
 // The first run in the log that the peer wants here and was not sent. Looks from the newest run back, so the
 // cost is what was written since the peer had everything. If the runs in memory do not reach back so far, it
 // gives the log's first run.
@@ -27,7 +39,7 @@ log_index sender::first_lacked(const session& s) const {
     std::vector<dot> lacked; // of each origin, what comes next
     for (const auto& e : history_.applied().entries()) {
         std::uint64_t has = s.known.at(e.replica);
-        if (has < e.counter && s.wants(e.replica, ids_.id()))
+        if (has < e.counter && s.wants(e.replica, ids_.id()) && gives(e.replica))
             lacked.push_back({e.replica, has + 1});
     }
     std::size_t left = lacked.size();
@@ -55,7 +67,7 @@ void sender::pump(session& s) {
         s.sending.cursor = std::min(s.sending.cursor, first_lacked(s));
     }
     if (s.caught_up && s.sending.cursor == history_.tail().end()) return;
-    if (!s.known.covers(history_.floor())) return;
+    if (!log_reaches(s)) return;
     runs_message batch;
     std::size_t batch_bytes = 0;
     std::uint64_t changes = 0;
@@ -72,8 +84,8 @@ void sender::pump(session& s) {
             is_here = !s.lacks({run.origin, run.end - 1}, ids_.id()); // its bytes are not needed
         }
         if (!is_here) {
-            bool held =
-                options_.sync == sync_policy::commit || s.sending.cursor < durability_.spent_end();
+            bool held = options_.sync == sync_policy::commit || s.device ||
+                        s.sending.cursor < durability_.spent_end();
             if (held && s.sending.cursor >= durability_.durable_end()) {
                 if (s.sending.cursor < durability_.spent_end()) durability_.ask_for_sync();
                 break;
@@ -101,6 +113,7 @@ void sender::pump(session& s) {
     if (s.their_applied.covers(s.greeting.our_start) &&
         history_.applied().covers(s.greeting.their_start)) {
         s.caught_up = true;
+        if (s.device) return;
         membership_.mark(stale::own_entry);
         step_.report(severity::info, "session.active", s.name);
     }
@@ -136,7 +149,7 @@ void sender::on_log_read(const log_read& read) {
 // Adds the run to the batch if the peer is to get it. False if the cursor has to stop before the run.
 bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batch,
                            std::size_t& batch_bytes) {
-    if (!s.lacks({run.origin, run.end - 1}, ids_.id())) return true;
+    if (!s.lacks({run.origin, run.end - 1}, ids_.id()) || !gives(run.origin)) return true;
     if (forks_.is_withheld(s, run.origin)) {
         if (!s.sending.passed_over) s.sending.passed_over = run.origin;
         return true;
@@ -148,6 +161,7 @@ bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batc
         durability_.ask_for_sync();
         return false;
     }
+    if (s.device && run.index >= durability_.durable_end()) return false;
     if (s.greeting.reads < format_level && !is_readable(run.bytes.view, s.greeting.reads)) {
         old_members_.shut_out(s);
         return false;
@@ -155,7 +169,7 @@ bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batc
     batch.runs.push_back(run.bytes);
     batch_bytes += run.bytes.view.size();
     s.known.advance(run.origin, run.end - 1);
-    ids_.note_sent({run.origin, run.end - 1}, s.name);
+    if (!s.device) ids_.note_sent({run.origin, run.end - 1}, s.name);
     s.flow.saved_bytes += run.saved_bytes;
     return true;
 }
@@ -164,7 +178,7 @@ void sender::send_runs(session& s, runs_message& batch, std::uint64_t changes) {
     if (batch.runs.empty()) return;
     // Tells first which formats members read. Otherwise a member whose changes come would seem to be of an
     // old release.
-    if (s.beats.sent_formats != formats_.revision()) heartbeats_.send(s, 0);
+    if (s.beats.sent_formats != formats_.revision() && !s.device) heartbeats_.send(s, 0);
     for (const shared_bytes& run : batch.runs) {
         sessions_.hand_to_link(s, run);
         s.flow.sent_bytes += run.view.size();

@@ -19,7 +19,7 @@ namespace weft {
 // the log.
 //
 // With sync policy `commit` own runs are sent only when they are durable. Runs that spend rights wait for
-// that under every policy.
+// that under every policy, and so does all that a device gets. A device gives only its own runs.
 class sender {
 public:
     sender(const replica_options& options, step_context& step, const member_formats& formats,
@@ -38,6 +38,8 @@ public:
     void trim_tail(log_index logged);
 
 private:
+    [[nodiscard]] bool gives(replica_id origin) const;
+    [[nodiscard]] bool log_reaches(const session& s) const;
     [[nodiscard]] log_index first_lacked(const session& s) const;
     [[nodiscard]] bool add_if_wanted(session& s, const logged_run& run, runs_message& batch,
                                      std::size_t& batch_bytes);

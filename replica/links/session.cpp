@@ -1,5 +1,7 @@
 #include "replica/links/session.hpp"
 
+#include "base/check.hpp"
+
 #include <algorithm>
 
 namespace weft {
@@ -74,6 +76,29 @@ std::optional<ack_message> session::make_ack(const version_vector& applied,
     acks.reported_durable = durable;
     acks.reported_bytes = flow.taken_bytes;
     return out;
+}
+
+void session::check_invariants() const {
+    // Who is there.
+    WEFT_CHECK(!device || (!peer && !dialed));
+    WEFT_CHECK(!tries || (dialed && !open));
+    WEFT_CHECK(!open ||
+               (greeting.greeted && !name.empty() && their_id != replica_id{} && (peer || device)));
+    // Nothing moves before both Hellos.
+    bool has_moved = caught_up || sending.wanted || sending.reading || interest.asked_once ||
+                     state.serving || flow.sent_bytes > 0 || flow.taken_bytes > 0 ||
+                     !their_durable.empty();
+    WEFT_CHECK(open || !(has_moved || forked || fork.compares > 0 || fork.doubted));
+    // What stops a session is told.
+    WEFT_CHECK(!(forked || too_old) || blocked);
+    WEFT_CHECK(fork.origins.empty() || forked);
+    // Bytes on their way.
+    WEFT_CHECK(flow.acked_bytes <= flow.sent_bytes && acks.reported_bytes <= flow.taken_bytes);
+    WEFT_CHECK(flow.owed_end <= flow.frames_bytes);
+    WEFT_CHECK(flow.shared_runs.empty() || flow.undrained_bytes > 0);
+    WEFT_CHECK(sending.wanted || (flow.sent_bytes == 0 && !sending.reading));
+    WEFT_CHECK(!state.serving || state.serve_until <= state.serving->size);
+    WEFT_CHECK(beats.keep_alive_ms >= 0);
 }
 
 } // namespace weft

@@ -5,6 +5,7 @@
 #include "transport/message.hpp"
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -12,6 +13,8 @@
 #include <vector>
 
 namespace weft {
+
+struct device_account;
 
 // The two Hellos of a session. Of `handshake`.
 struct session_greeting {
@@ -52,6 +55,7 @@ struct session_flow {
     std::uint64_t acked_bytes = 0;   // of sent runs that the peer has taken; that returns credit
     std::uint64_t taken_bytes = 0;   // of runs that came
     std::uint64_t saved_bytes = 0;   // by the compression of runs, in both directions
+    std::size_t held_bytes = 0;      // of a device's messages that wait for their turn
     std::size_t undrained_bytes = 0; // sent since the link was last drained
     std::vector<run_in_memory> shared_runs; // the large ones of these, on a link with pieces
     // When the peer last took or confirmed outstanding bytes, or had none outstanding.
@@ -167,6 +171,7 @@ struct session_beats {
     std::int64_t rtt_us = 0;
     std::uint64_t sent_applied = 0; // hash of the vector that the newest heartbeat had
     std::uint64_t sent_formats = 0; // member_formats::revision when the formats were told last
+    instant next_mismatch_check;    // where heartbeats say that the two states differ: digests
 
     std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
     // On a quiet link: since when something that was sent waits for any answer, if nothing was heard since.
@@ -193,8 +198,10 @@ struct session_lag {
 struct session {
     session_id id{};
     std::optional<peer_id> peer; // the peer table's entry
-    bool dialed = false;         // by this side
-    bool tries = false;          // it was dialed only to see where the URL leads
+    std::shared_ptr<device_account>
+        device;          // at a member, if the peer is a device; then it has no entry
+    bool dialed = false; // by this side
+    bool tries = false;  // it was dialed only to see where the URL leads
     std::string url;
     std::optional<std::vector<std::string>> certified; // as link::certified
     instant opened;
@@ -221,7 +228,6 @@ struct session {
     session_acks acks;
     session_beats beats;
     session_lag lag;
-    instant next_mismatch_check;   // where heartbeats say that the two states differ: digests
     std::size_t counted_bytes = 0; // of vectors, in the sum of `sessions`
 
     // For people: the peer's URL until its name is known.
@@ -263,6 +269,8 @@ struct session {
     // What grew since the last Ack, and whether somebody waits; nothing if nothing is worth telling.
     [[nodiscard]] std::optional<ack_message> make_ack(const version_vector& applied,
                                                       const version_vector& durable, bool waiting);
+    // Asserts the states that a session can be in between two steps.
+    void check_invariants() const;
 };
 
 } // namespace weft

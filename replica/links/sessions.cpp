@@ -1,6 +1,8 @@
 #include "replica/links/sessions.hpp"
 
+#include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/links/device_gate.hpp"
 
 #include <algorithm>
 
@@ -39,6 +41,11 @@ peers::used_by_link sessions::used_entries() const {
         return std::any_of(all_.begin(), all_.end(),
                            [which](const auto& e) { return e.second.peer == which; });
     };
+}
+
+void sessions::send_to_device(const session& s, message what) {
+    if (auto shown = shown_to_device(std::move(what)))
+        step_.ask(send_message{s.id, std::move(*shown)});
 }
 
 void sessions::block(session& s, const error& why) {
@@ -199,6 +206,25 @@ const session* sessions::over_budget() const {
         return a.second.counted_bytes < b.second.counted_bytes;
     });
     return &most->second;
+}
+
+void sessions::check_invariants() const {
+    std::size_t undrained = 0;
+    std::size_t vectors = 0;
+    std::size_t run_uses = 0;
+    for (const auto& [id, s] : all_) {
+        s.check_invariants();
+        WEFT_CHECK(s.id == id && s.sending.cursor <= history_.tail().end());
+        WEFT_CHECK(!s.open || s.device || peers_[*s.peer].name == s.name);
+        undrained += s.flow.undrained_bytes;
+        vectors += s.counted_bytes;
+        run_uses += s.flow.shared_runs.size();
+    }
+    for (const auto& [run, kept] : shared_runs_) {
+        undrained -= (kept.second - 1) * run.second;
+        run_uses -= kept.second;
+    }
+    WEFT_CHECK(undrained == sending_bytes_ && vectors == vector_bytes_ && run_uses == 0);
 }
 
 } // namespace weft

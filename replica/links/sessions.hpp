@@ -11,8 +11,8 @@
 
 namespace weft {
 
-// Owns the sessions, and counts the bytes that are on their way over each link. Decides how much may be
-// handed to a link, and when a link counts as stalled.
+// Owns the sessions with members, or those with devices (device_sessions), and counts the bytes that are on
+// their way over each link. Decides how much may be handed to a link, and when a link counts as stalled.
 class sessions {
 public:
     sessions(const replica_options& options, step_context& step, durability& durability,
@@ -45,7 +45,11 @@ public:
     // For the calls of `peers` that look for a free entry.
     [[nodiscard]] peers::used_by_link used_entries() const;
 
-    void send(const session& s, message what) { step_.ask(send_message{s.id, std::move(what)}); }
+    // A device gets only what device_gate.hpp lets out.
+    void send(const session& s, message what) {
+        if (s.device) return send_to_device(s, std::move(what));
+        step_.ask(send_message{s.id, std::move(what)});
+    }
     // Something of that peer cannot be applied: reports it, and tells the peer.
     void block(session& s, const error& why);
     // Counts what the peer said is on its disk.
@@ -88,7 +92,11 @@ public:
     [[nodiscard]] const session* over_budget() const;
     [[nodiscard]] std::size_t vector_bytes() const { return vector_bytes_; }
 
+    // Of each session, and of the sums over all.
+    void check_invariants() const;
+
 private:
+    void send_to_device(const session& s, message what);
     [[nodiscard]] bool owes(const session& s) const;
     void release_undrained(session& s);
 

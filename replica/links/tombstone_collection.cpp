@@ -93,7 +93,8 @@ instant tombstone_collection::next_poll() const {
 }
 
 void tombstone_collection::tick() {
-    if (!history_.objects().may_hold_sums() || step_.now < next_poll()) return;
+    if (!history_.objects().may_hold_sums() || step_.now < next_poll() || options_.is_device())
+        return;
     next_poll_ = step_.now.after_ms(limits::tombstone_poll_ms);
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
@@ -116,7 +117,7 @@ void tombstone_collection::tick() {
 instant tombstone_collection::due() const {
     bool waits =
         history_.objects().may_hold_sums() && (!to_check_.empty() || history_.has_taken_sums());
-    return waits ? next_poll() : instant::never();
+    return waits && !options_.is_device() ? next_poll() : instant::never();
 }
 
 } // namespace weft

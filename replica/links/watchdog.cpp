@@ -26,9 +26,9 @@ instant hello_due(const session& s) {
 
 watchdog::watchdog(const replica_options& options, step_context& step, history& history,
                    sessions& sessions, interests& interests, session_teardown& session_teardown,
-                   lags& lags, heartbeats& heartbeats, const state_exchange& exchange)
+                   lags& lags, heartbeats& heartbeats, const state_giver& giver)
     : options_(options), step_(step), history_(history), sessions_(sessions), interests_(interests),
-      teardown_(session_teardown), lags_(lags), heartbeats_(heartbeats), exchange_(exchange) {}
+      teardown_(session_teardown), lags_(lags), heartbeats_(heartbeats), giver_(giver) {}
 
 // A channel of an area may be silent, and its Hello may wait behind frames of other areas. The member's link
 // is watched.
@@ -83,7 +83,7 @@ void watchdog::tick() {
         lags_.probe(s);
         if (step_.now < s.interest.next_repair) continue;
         s.interest.next_repair = step_.now.after_ms(limits::repair_ms);
-        if (exchange_.left_behind(s)) {
+        if (giver_.left_behind(s)) {
             lost.emplace_back(id, error{errc::closed,
                                         "our log does not reach back to it any more; it comes back "
                                         "and fetches the state"});
@@ -113,7 +113,7 @@ instant watchdog::due() const {
             // Only a step learns what the areas have sent.
             if (s.is_quiet() && options_.is_common())
                 out = std::min(out, step_.now.after_ms(limits::heartbeat_ms));
-            if (interests_.may_need_repair(s) || exchange_.left_behind(s))
+            if (interests_.may_need_repair(s) || giver_.left_behind(s))
                 out = std::min(out, s.interest.next_repair);
         }
         out = std::min(out, s.doubted ? s.doubted->after_ms(doubt_ms) : doubted_from(s));

@@ -5,7 +5,7 @@
 #include "replica/links/lags.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/links/state_exchange.hpp"
+#include "replica/links/state_giver.hpp"
 #include "replica/step/step_context.hpp"
 
 #include <optional>
@@ -18,7 +18,7 @@ class watchdog {
 public:
     watchdog(const replica_options& options, step_context& step, history& history,
              sessions& sessions, interests& interests, session_teardown& session_teardown,
-             lags& lags, heartbeats& heartbeats, const state_exchange& exchange);
+             lags& lags, heartbeats& heartbeats, const state_giver& giver);
 
     void tick();
     [[nodiscard]] instant due() const;
@@ -35,7 +35,7 @@ private:
     session_teardown& teardown_;
     lags& lags_;
     heartbeats& heartbeats_;
-    const state_exchange& exchange_;
+    const state_giver& giver_;
 };
 
 } // namespace weft

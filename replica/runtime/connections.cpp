@@ -71,12 +71,22 @@ void connections::use_pieces(const env& environment, const replica_options& opti
     if (options.line == line_kind::metered) meter_->keep();
 }
 
-session_id connections::add(std::unique_ptr<link> fresh) {
+void connections::use_pieces_for_devices(const env& environment) {
+    lines_ = std::make_unique<line_context>(line_context{
+        environment.time, environment.run, piece_store(limits::buffer_share(buffer_bytes_max_))});
+}
+
+bool connections::is_of_device(session_id id) const {
+    auto found = links_.find(id);
+    return found != links_.end() && found->second.of_device;
+}
+
+session_id connections::add(std::unique_ptr<link> fresh, bool of_device) {
     session_id id{next_session_++};
     // The links of the common area may come from an application that is compiled without RTTI.
     auto* channel = area_.empty() ? nullptr : dynamic_cast<inner_link*>(fresh.get());
-    open_link& kept = links_[id] = {std::move(fresh), channel};
-    if (!meter_) return id;
+    open_link& kept = links_[id] = {std::move(fresh), channel, of_device};
+    if (!lines_) return id;
     auto packer = std::make_unique<packed_link>(std::move(kept.wire));
     kept.packer = packer.get();
     kept.wire = std::move(packer);
@@ -285,12 +295,12 @@ bool connections::remove(session_id id) {
 
 void connections::report_to(core& decisions, instant now) {
     for (const auto& [id, what] : sent_)
-        decisions.links.sessions.count_sent(id, what.bytes, what.owed, now);
+        decisions.table_of(id).count_sent(id, what.bytes, what.owed, now);
     sent_.clear();
     if (now >= next_count_) {
         next_count_ = now.after_ms(count_links_ms);
         for (const auto& [id, one] : links_) {
-            decisions.links.sessions.count_taken(id, one.wire->taken_bytes(), now);
+            decisions.table_of(id).count_taken(id, one.wire->taken_bytes(), now);
             count_usage(one);
         }
         if (lines_) lines_->store.drop_expired(now);
@@ -305,14 +315,31 @@ void connections::report_to(core& decisions, instant now) {
         next_line_poll_ = now.after_ms(line_poll_ms);
         for (const auto& [id, one] : links_) {
             if (const paced_line* line = one.line())
-                decisions.links.sessions.count_line(
-                    id, line->confirmed_at(), line->peer_backlog_at(), line->is_fast_for_peer());
+                decisions.table_of(id).count_line(id, line->confirmed_at(), line->peer_backlog_at(),
+                                                  line->is_fast_for_peer());
         }
     }
     for (const auto& [id, size] : std::exchange(heard_, {}))
-        decisions.links.sessions.count_came(id, size, now);
-    for (session_id id : std::exchange(drained_, {}))
-        decisions.links.sessions.count_drained(id, now);
+        decisions.table_of(id).count_came(id, size, now);
+    for (session_id id : std::exchange(drained_, {})) decisions.table_of(id).count_drained(id, now);
+}
+
+std::vector<session_id> connections::take_heard(instant now) {
+    sent_.clear();
+    drained_.clear();
+    lines_->store.drop_expired(now);
+    std::vector<session_id> out;
+    for (const auto& [id, size] : std::exchange(heard_, {})) out.push_back(id);
+    return out;
+}
+
+void connections::check_invariants() const {
+    if (!lines_) return;
+    std::size_t admitted_bytes = 0;
+    for (const auto& [id, one] : links_) {
+        if (one.own_line) admitted_bytes += one.own_line->check_invariants();
+    }
+    lines_->store.check_invariants(admitted_bytes);
 }
 
 } // namespace weft

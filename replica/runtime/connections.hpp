@@ -37,8 +37,11 @@ public:
 
     void set_listener(listener callback) { listener_ = std::move(callback); }
     void use_pieces(const env& environment, const replica_options& options);
+    // Instead, for the links of devices with a member: their bytes are not counted by name.
+    void use_pieces_for_devices(const env& environment);
     // Keeps a link, which delivers nothing before `start`.
-    [[nodiscard]] session_id add(std::unique_ptr<link> fresh);
+    [[nodiscard]] session_id add(std::unique_ptr<link> fresh, bool of_device = false);
+    [[nodiscard]] bool is_of_device(session_id id) const;
     void start(session_id id); // does nothing if it was closed meanwhile
     // Does nothing if the session is gone.
     void send(session_id id, const message& what);
@@ -58,11 +61,16 @@ public:
 
     // Reports to the core what was sent, taken and heard since the last report.
     void report_to(core& decisions, instant now);
+    // In its place, for an owner that has no core: the links on which a part of a frame came.
+    [[nodiscard]] std::vector<session_id> take_heard(instant now);
+    // Of the lines and their pieces.
+    void check_invariants() const;
 
 private:
     struct open_link {
         std::unique_ptr<link> wire;
         inner_link* channel = nullptr; // `wire`, in an area
+        bool of_device = false;
         std::shared_ptr<paced_line> own_line = {};
         packed_link* packer = nullptr; // `wire`, in the common area
         std::string member = {};       // as its Hello says

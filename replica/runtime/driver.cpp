@@ -43,7 +43,8 @@ driver::driver(std::unique_ptr<core> decisions, driver_parts parts, replica_opti
         // The elector draws one number. Every driver does, so that a simulation's seed keeps its meaning.
         (void)parts_.environment.random.draw();
     }
-    core_->data.history.parts().close();
+    // A device is told nothing of the other parts of a change.
+    if (!options_.is_device()) core_->data.history.parts().close();
 }
 
 driver*& driver::entered_area() {
@@ -66,7 +67,7 @@ result<void> driver::start() {
     pacer_.start(run(), weak);
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
     auto drained = [this] {
-        if (on_loop([this] { return core_->links.sessions.waits_for_room(); })) happened(woken{});
+        if (on_loop([this] { return core_->waits_for_room(); })) happened(woken{});
         if (common_) common_->areas().on_drained();
     };
     if (common_) common_->start_callbacks();
@@ -122,6 +123,9 @@ elector& driver::election() {
 
 result<void> driver::takes_writes() const {
     if (finishing() || ties().all->finishing()) return fail(why_closed());
+    if (options_.is_device()) [[unlikely]] {
+        if (auto granted = ties().all->check_write(area()); !granted) return granted;
+    }
     if (options_.read_only) {
         return fail(errc::read_only,
                     "'" + options_.name +
@@ -184,7 +188,8 @@ void driver::happened(decltype(event::what) what) {
     if (shutdown_.closed()) return;
     if (auto* got = std::get_if<received>(&what)) {
         if (common_ && common_->take(*got)) return;
-        if (std::holds_alternative<raft_message>(got->what)) // other areas elect nobody
+        if (std::holds_alternative<raft_message>(got->what) &&
+            !connections_.is_of_device(got->session)) // areas elect nobody
             return on_loop([&] { core_->links.sessions.count_heard(got->session, now()); });
     }
     core_glance glance;
@@ -200,6 +205,10 @@ void driver::happened(decltype(event::what) what) {
         if (common_) common_->note_news(core_->links.membership.news());
         drain_bytes_ = core_->basics.subscribers.waits_for_drain();
         glance = glance_at(*core_);
+        if (options_.checks_steps) [[unlikely]] {
+            core_->check_invariants();
+            connections_.check_invariants();
+        }
         return std::pair(std::move(asked), core_->deadline());
     });
     ties().all->stepped(*this, glance);
@@ -245,9 +254,10 @@ void driver::perform(effect& what) {
         what);
 }
 
-void driver::adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer) {
-    link_up up{{}, peer, fresh->peer(), fresh->certified()};
-    session_id id = up.session = connections_.add(std::move(fresh));
+void driver::adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer,
+                   std::shared_ptr<device_account> device) {
+    link_up up{{}, peer, fresh->peer(), fresh->certified(), std::move(device)};
+    session_id id = up.session = connections_.add(std::move(fresh), up.device != nullptr);
     happened(std::move(up));
     connections_.start(id);
 }
@@ -315,7 +325,8 @@ void driver::perform(mend& what) {
 }
 
 void driver::perform(send_message& what) {
-    if (const auto* runs = std::get_if<runs_message>(&what.what))
+    if (const auto* runs = std::get_if<runs_message>(&what.what);
+        runs && !connections_.is_of_device(what.session))
         ties().all->sends(*this, what.session, *runs);
     if (writes_.may_send(what)) connections_.send(what.session, what.what);
 }

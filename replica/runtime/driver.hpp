@@ -210,7 +210,9 @@ public:
     void happened(decltype(event::what) what);                                     // on the loop
     void send(session_id to, const message& what) { connections_.send(to, what); } // the same
     [[nodiscard]] const connections& links() const { return connections_; }
-    void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer);           // on the loop
+    // On the loop. `device` is as in link_up.
+    void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer,
+               std::shared_ptr<device_account> device = {});
     [[nodiscard]] bool performs() const { return performing_; }                     // the same
     [[nodiscard]] bool waits_for_drain() const { return drain_bytes_.has_value(); } // the same
     [[nodiscard]] bool has_unlogged() const {

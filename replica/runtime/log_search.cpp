@@ -56,9 +56,8 @@ private:
             }
             return later(engine);
         }
-        engine.with_core([&](core& c) {
-            c.links.forks.on_compared(asked_, std::move(findings_), std::move(stamps_));
-        });
+        engine.with_core(
+            [&](core& c) { c.on_compared(asked_, std::move(findings_), std::move(stamps_)); });
     }
 
     void take(const run_header& header, const shared_bytes& run) {

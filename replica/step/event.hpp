@@ -14,6 +14,8 @@
 
 namespace weft {
 
+struct device_account; // replica/links/device_account.hpp
+
 // All that can happen to a replica, beside calls of the application.
 
 struct link_up { // dialed, if there is a peer, or accepted
@@ -21,6 +23,7 @@ struct link_up { // dialed, if there is a peer, or accepted
     std::optional<peer_id> peer;
     std::string url;
     std::optional<std::vector<std::string>> certified = {}; // as link::certified
+    std::shared_ptr<device_account> device = {};            // the channel of a device, at a member
 };
 struct dial_failed {
     peer_id peer{};

@@ -159,7 +159,22 @@ struct replica_options {
     encryption_key dir_key = {};
     // Set by weft: see disk::key_name.
     std::string dir_key_name = {};
+    // URLs at which this member serves devices: docs/devices.md. Only a full member can.
+    std::vector<std::string> listen_devices = {};
+    // The file with the secret of these listeners. All members that serve devices have the same.
+    std::string device_key = {};
+    // The addresses that invitations name. Empty: those of `listen_devices`.
+    std::vector<std::string> advertise_devices = {};
+    // Makes this replica a device: the text that replica::add_device gave. The directory remembers it, and
+    // the name and the cluster come from it. `peers` may name other addresses than the invitation does.
+    std::string invitation = {};
+    // Set by weft in the options of a device.
+    std::string device_token = {};
+    // For tests: every step ends with a check of the invariants of sessions and links.
+    bool checks_steps = false;
 
+    // Whether this replica is a device. Meaningful only for the options of an open replica.
+    [[nodiscard]] bool is_device() const { return !device_token.empty(); }
     // Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_partial() const { return !hold.empty(); }
     // Whether these are the options of the common area, which has the member's links and clock.

@@ -4,6 +4,7 @@
 #include "clock/member_clocks.hpp"
 #include "clock/version_vector.hpp"
 #include "replica/types/area_status.hpp"
+#include "replica/types/devices.hpp"
 #include "replica/types/options.hpp"
 #include "replica/types/snapshot_info.hpp"
 #include "replica/types/state_digest.hpp"
@@ -363,6 +364,8 @@ struct replica_status {
     std::vector<link_usage> usage = {};          // by name; given where `links` is
     std::vector<std::string> metered_peers = {}; // their absence is no warning
     std::string dir_key_name = {}; // the public name of the directory's key; empty: not encrypted
+    device_totals devices = {};    // in the status of a member's common area
+    std::optional<own_device_status> device = {}; // in the status of a device itself
 };
 
 } // namespace weft

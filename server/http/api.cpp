@@ -184,6 +184,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
                           "claim, reset, void, conflicts, "
                           "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
+                          "devices, devices/NAME, "
                           "presence, presence/NAME, messages, bundle, apply, reload, stop and "
                           "link/PEER/pause or resume"}));
     }
@@ -244,6 +245,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         if (request.method == "GET") return reply(disaster_report(request.by));
         return run_runbook(request, reply);
     }
+    if (path[1] == "devices") return devices(request, reply);
     if (path[1] == "tokens") return tokens(request, reply);
     if (path[1] == "bundle") return bundle(request, reply);
     if (path[1] == "apply") return apply_bundle(request, reply);

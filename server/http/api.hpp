@@ -185,6 +185,7 @@ private:
     void bundle(const http_request& request, const reply_function& reply);
     void apply_bundle(const http_request& request, const reply_function& reply);
     void stop(const http_request& request, const reply_function& reply);
+    void devices(const http_request& request, const reply_function& reply);
     void tokens(const http_request& request, const reply_function& reply);
     [[nodiscard]] http_response disaster_report(const grant& by) const;
     void run_runbook(const http_request& request, const reply_function& reply);

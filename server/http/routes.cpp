@@ -117,6 +117,11 @@ const std::vector<route>& routes() {
         {"GET", "tokens", 2, as::operate},
         {"POST", "tokens", 2, as::operate, about::cluster, {}, true},
         {"DELETE", "tokens", 3, as::operate},
+        {"GET", "devices", 2, as::operate},
+        {"POST", "devices", 2, as::operate, about::cluster, {"ack", "timeout_ms"}, true},
+        {"GET", "devices", 3, as::operate},
+        {"POST", "devices", 3, as::operate, about::cluster, {"ack", "timeout_ms"}, true},
+        {"DELETE", "devices", 3, as::operate, about::cluster, {"ack", "timeout_ms"}},
         {"POST", "reload", 2, as::operate},
         {"POST", "stop", 2, as::operate, about::cluster, {"after_s", "when_idle"}},
     };

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
 #include "server/http/archive_json.hpp"
+#include "server/http/device_json.hpp"
 #include "server/http/or_null.hpp"
 #include "server/http/presence_api.hpp"
 #include "server/http/sql_api.hpp"
@@ -267,6 +268,8 @@ json::object json_of(const replica_status& status) {
         {"awaits_state", status.awaits_state},
         {"join_warnings", json::array(status.join_warnings.begin(), status.join_warnings.end())},
         {"dir_key", status.dir_key_name.empty() ? json::value() : json::value(status.dir_key_name)},
+        {"devices", json_of(status.devices)},
+        {"device", status.device ? json::value(json_of(*status.device)) : json::value()},
         {"disk_full", status.disk_full},
         {"clock_ahead", status.clock_ahead},
         {"clocks_ahead", std::move(clocks)},

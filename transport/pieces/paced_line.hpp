@@ -63,6 +63,12 @@ public:
     [[nodiscard]] std::optional<instant> confirmed_at() const { return confirmed_at_; }
     [[nodiscard]] std::optional<instant> peer_backlog_at() const { return peer_backlog_at_; }
     [[nodiscard]] std::shared_ptr<const line_gauge> gauge() const { return gauge_; }
+    // Returns what piece_receiver::check_invariants does.
+    [[nodiscard]] std::size_t check_invariants() const {
+        sender_.check_invariants();
+        window_.check_invariants();
+        return receiver_.check_invariants();
+    }
 
 private:
     [[nodiscard]] result<std::optional<shared_bytes>> take(const piece_frame& frame, instant now);

@@ -1,5 +1,6 @@
 #include "transport/pieces/piece_receiver.hpp"
 
+#include "base/check.hpp"
 #include "transport/limits.hpp"
 
 #include <utility>
@@ -58,6 +59,17 @@ void piece_receiver::cancel(std::uint32_t id) {
     auto gone = open_.extract(id);
     if (!gone.empty() && gone.mapped().content)
         store_.keep(gone.mapped().name, std::move(*gone.mapped().content), heard_at_);
+}
+
+std::size_t piece_receiver::check_invariants() const {
+    WEFT_CHECK(open_.size() <= limits::open_frames_max);
+    std::size_t admitted = 0;
+    for (const auto& [id, frame] : open_) {
+        WEFT_CHECK(id == frame.name.id() &&
+                   (!frame.content || frame.content->size() < frame.name.size));
+        if (frame.content) admitted += frame.name.size;
+    }
+    return admitted;
 }
 
 void piece_receiver::drop_all() {

@@ -26,6 +26,8 @@ public:
     void cancel(std::uint32_t id);
     // The peer has sent something invalid, so none of its pieces is kept.
     void drop_all();
+    // Returns the bytes that the store has reserved for this link.
+    [[nodiscard]] std::size_t check_invariants() const;
 
 private:
     struct open_frame {

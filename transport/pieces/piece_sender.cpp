@@ -1,5 +1,6 @@
 #include "transport/pieces/piece_sender.hpp"
 
+#include "base/check.hpp"
 #include "transport/limits.hpp"
 
 #include <algorithm>
@@ -151,6 +152,32 @@ result<void> piece_sender::take(const frame_grant& grant) {
     which.at = lane::phase::granted;
     advance(which, static_cast<std::size_t>(grant.offset));
     return {};
+}
+
+void piece_sender::check_invariants() const {
+    std::size_t waiting = 0;
+    std::size_t unasked = 0;
+    std::size_t begun = 0;
+    std::size_t busy = 0;
+    auto check = [&](const lane& one) {
+        waiting += one.waiting_bytes;
+        busy += one.frames.empty() ? 0 : 1;
+        WEFT_CHECK(one.frames.empty() == (one.waiting_bytes == 0));
+        if (one.at == lane::phase::unbegun) {
+            WEFT_CHECK(one.offset == 0);
+            return;
+        }
+        ++begun;
+        WEFT_CHECK(one.name && !one.frames.empty() && one.name->size == one.frames.front().size);
+        WEFT_CHECK(one.offset < one.name->size && open_.at(one.name->id()) == &one);
+        if (one.at == lane::phase::unasked) unasked += one.name->size;
+    };
+    check(control_);
+    for (const auto& [area, one] : areas_) check(one);
+    std::size_t scheduled = 0;
+    for (const tier& one : tiers_) scheduled += one.lanes.size();
+    WEFT_CHECK(waiting == waiting_bytes_ && unasked == unasked_bytes_);
+    WEFT_CHECK(begun == open_.size() && scheduled == busy);
 }
 
 void piece_sender::advance(lane& which, std::size_t size) {

@@ -44,6 +44,7 @@ public:
     [[nodiscard]] bool empty() const { return waiting_bytes_ == 0; }
     [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
     [[nodiscard]] std::size_t waiting_bytes(const std::string& area) const;
+    void check_invariants() const;
 
 private:
     enum tier_index : std::uint8_t { preferred, control, ordinary };

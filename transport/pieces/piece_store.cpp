@@ -1,5 +1,6 @@
 #include "transport/pieces/piece_store.hpp"
 
+#include "base/check.hpp"
 #include "transport/limits.hpp"
 
 #include <algorithm>
@@ -45,6 +46,16 @@ void piece_store::keep(const frame_name& name, bytes content, instant now) {
 void piece_store::drop_expired(instant now) {
     while (drop_oldest(now.after_ms(-limits::kept_pieces_ms_max))) {
     }
+}
+
+void piece_store::check_invariants(std::size_t admitted_bytes) const {
+    std::size_t kept_bytes = 0;
+    for (const auto& [name, frame] : kept_) {
+        WEFT_CHECK(!frame.content.empty() && frame.content.size() < name.size);
+        kept_bytes += name.size;
+    }
+    WEFT_CHECK(kept_.size() <= limits::kept_frames_max);
+    WEFT_CHECK(reserved_ == kept_bytes + admitted_bytes && reserved_ <= bytes_max_);
 }
 
 bool piece_store::drop_oldest(instant not_after) {

@@ -30,6 +30,8 @@ public:
     // Whether a frame on a slow line found no room since the last call.
     [[nodiscard]] bool take_was_full() { return std::exchange(was_full_, false); }
     [[nodiscard]] std::size_t reserved_bytes() const { return reserved_; }
+    // `admitted_bytes` are those of the frames that are open on all links.
+    void check_invariants(std::size_t admitted_bytes) const;
 
 private:
     struct kept_frame {

@@ -1,5 +1,7 @@
 #include "transport/pieces/send_window.hpp"
 
+#include "base/check.hpp"
+
 #include <algorithm>
 
 namespace weft {
@@ -137,6 +139,13 @@ std::size_t send_window::piece_bytes() const {
 
 double send_window::delivered_bytes_per_s() const {
     return delivering_s_ > 0 ? delivered_bytes_ / delivering_s_ : 0;
+}
+
+void send_window::check_invariants() const {
+    WEFT_CHECK(size_ > 0 && confirmed_ <= probed_ && probed_ <= sent_);
+    WEFT_CHECK(probes_.empty()
+                   ? confirmed_ == probed_
+                   : probes_.front().end >= confirmed_ && probes_.back().end == probed_);
 }
 
 bool send_window::is_fast() const {

@@ -40,6 +40,7 @@ public:
     [[nodiscard]] double delivered_bytes_per_s() const;
     // By that rate. Until it was measured for a second, a line in a local network counts as fast.
     [[nodiscard]] bool is_fast() const;
+    void check_invariants() const;
 
 private:
     struct probe {

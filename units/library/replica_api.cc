@@ -14,6 +14,7 @@
 #include "replica/api/primary.cpp"
 #include "replica/api/replica.cpp"
 #include "replica/api/commit.cpp"
+#include "replica/api/device_calls.cpp"
 #include "replica/api/replica_probe.cpp"
 #include "replica/api/reset_calls.cpp"
 #include "replica/api/scoped_subscription.cpp"

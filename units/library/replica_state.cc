@@ -6,6 +6,8 @@
 #include "replica/state/change_codec.cpp"
 #include "replica/state/change_events.cpp"
 #include "replica/state/conflicts.cpp"
+#include "replica/state/device_list.cpp"
+#include "replica/state/device_text.cpp"
 #include "replica/state/digest_ranges.cpp"
 #include "replica/state/expiry_index.cpp"
 #include "replica/state/field_index.cpp"
@@ -28,3 +30,4 @@
 #include "replica/state/state_image.cpp"
 #include "replica/state/state_join.cpp"
 #include "replica/state/state_release.cpp"
+#include "replica/types/devices.cpp"

@@ -5,6 +5,7 @@
 #include "node/cluster_commands.cpp"
 #include "node/config.cpp"
 #include "node/conflict_commands.cpp"
+#include "node/device_commands.cpp"
 #include "node/directory_commands.cpp"
 #include "node/dr_commands.cpp"
 #include "node/escaped_arguments.cpp"

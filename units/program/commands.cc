@@ -12,6 +12,7 @@
 #include "node/commands/conflicts.cpp"
 #include "node/commands/convert.cpp"
 #include "node/commands/delete.cpp"
+#include "node/commands/device.cpp"
 #include "node/commands/dr.cpp"
 #include "node/commands/edit.cpp"
 #include "node/commands/expire.cpp"

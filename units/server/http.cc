@@ -7,6 +7,8 @@
 #include "server/http/change_feed.cpp"
 #include "server/http/conflict_api.cpp"
 #include "server/http/conflict_json.cpp"
+#include "server/http/device_api.cpp"
+#include "server/http/device_json.cpp"
 #include "server/http/dr_api.cpp"
 #include "server/http/members_api.cpp"
 #include "server/http/members_json.cpp"

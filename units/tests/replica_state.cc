@@ -1,5 +1,6 @@
 #include "tests/replica/state/change_codec_test.cpp"
 #include "tests/replica/state/conflicts_test.cpp"
+#include "tests/replica/state/device_text_test.cpp"
 #include "tests/replica/state/digest_ranges_test.cpp"
 #include "tests/replica/state/keyspace_test.cpp"
 #include "tests/replica/state/state_image_test.cpp"

@@ -1,0 +1,172 @@
+// The calls of `replica` that invite, change, revoke and list devices.
+#include "base/host_name.hpp"
+#include "base/sha256.hpp"
+#include "replica/api/member_loop.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/areas/device_door.hpp"
+#include "replica/links/own_address.hpp"
+#include "replica/state/device_list.hpp"
+#include "replica/state/device_text.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+using access_writes = result<std::vector<catalogue_write>>;
+
+result<void> check_not_device(const driver& member) {
+    if (!member.options().is_device()) return {};
+    return fail(errc::forbidden,
+                "a device knows no other devices, and cannot change any: do that at a member");
+}
+
+result<std::vector<listed_device>> existing_devices(const keyspace& state, std::string_view given) {
+    auto name = plain_device_name(given);
+    if (!name) return fail(name.error());
+    std::vector<listed_device> out = devices_named(state, *name);
+    if (!out.empty()) return out;
+    return fail(errc::not_found, "no device '" + *name + "'; 'weft devices' lists them");
+}
+
+std::string new_device_token(random_source& random) {
+    constexpr int words = 4;
+    byte_writer out;
+    for (int i = 0; i < words; ++i) out.u64(random.draw());
+    return to_hex(out.view());
+}
+
+// A listener at all addresses of the machine is named by the host at which members reach this one, or else by
+// the machine's name.
+std::vector<std::string> addresses_of_listeners(const device_door& door, const own_address& own) {
+    std::vector<std::string> out;
+    for (const std::string& url : door.listening()) {
+        std::string reached = own.beside(url);
+        bool is_local = reached != url && (reached.find("//127.") != reached.npos ||
+                                           reached.find("//[::1]") != reached.npos);
+        out.push_back(reached.empty() || is_local ? with_host_of(url, "tls://" + host_name())
+                                                  : reached);
+    }
+    return out;
+}
+
+result<void> check_addresses(const device_door& door, const std::vector<std::string>& addresses) {
+    if (addresses.size() > limits::invitation_addresses_max)
+        return fail(errc::over_limit, "an invitation has at most " +
+                                          std::to_string(limits::invitation_addresses_max) +
+                                          " addresses");
+    for (const std::string& url : addresses) {
+        if (url.size() > limits::url_bytes_max)
+            return fail(errc::over_limit, "an address of the invitation is too long");
+        if (auto good = door.check_address(url); !good) return good;
+    }
+    return {};
+}
+
+// Changes of such a member would count as a device's.
+result<void> check_member_names(const core& c) {
+    std::vector<std::string> names = c.links.peers.other_members();
+    names.push_back(c.name());
+    auto found =
+        std::ranges::find_if(names, [](const std::string& name) { return is_device_name(name); });
+    if (found == names.end()) return {};
+    return fail(errc::invalid_argument, "the member '" + *found +
+                                            "' has a name that is reserved for devices: no "
+                                            "device can be added until it is renamed or removed");
+}
+
+} // namespace
+
+result<replica::invited> replica::add_device(std::string_view name, device_settings allowed,
+                                             std::vector<std::string> addresses) {
+    std::shared_ptr<driver> common = member();
+    if (common->closed()) return fail(common->why_closed());
+    if (auto may = check_not_device(*common); !may) return fail(may.error());
+    const device_door* door = common->ties().all->door();
+    if (door == nullptr) {
+        return fail(errc::invalid_argument,
+                    "'" + common->options().name +
+                        "' serves no devices. Add the device at a member "
+                        "that was started with --listen-devices URL and --device-key FILE");
+    }
+    auto plain = plain_device_name(name);
+    if (!plain) return fail(plain.error());
+    auto settings = checked_settings(std::move(allowed));
+    if (!settings) return fail(settings.error());
+    if (addresses.empty()) addresses = common->options().advertise_devices;
+    invitation out{*plain,   common->options().cluster, std::move(addresses), door->pin(), {},
+                   *settings};
+    auto made = change_access([&](core& c) -> access_writes {
+        if (c.data.initial_sync.awaits())
+            return fail(errc::not_here_yet, why_awaited(c.basics.options));
+        if (auto good = check_member_names(c); !good) return fail(good.error());
+        if (!devices_named(c.state(), out.name).empty()) {
+            return fail(errc::invalid_argument,
+                        "there is a device '" + out.name +
+                            "' already. Choose another name; or "
+                            "revoke it and add it again, to give it a new invitation");
+        }
+        if (out.addresses.empty())
+            out.addresses = addresses_of_listeners(*door, c.links.addresses.own());
+        if (auto good = check_addresses(*door, out.addresses); !good) return fail(good.error());
+        out.token = new_device_token(common->environment().random);
+        return std::vector{write_of_device(
+            {out.name, sha256_hex(out.token), out.settings, common->wall_ms(), c.name()})};
+    });
+    if (!made) return fail(made.error());
+    return invited{text_of_invitation(out), out.addresses, *made};
+}
+
+result<commit> replica::change_device(std::string_view name,
+                                      const std::function<void(device_settings&)>& edit) {
+    if (auto may = check_not_device(*driver_); !may) return fail(may.error());
+    return change_access([&](core& c) -> access_writes {
+        auto found = existing_devices(c.state(), name);
+        if (!found) return fail(found.error());
+        std::vector<catalogue_write> out;
+        for (listed_device& one : *found) {
+            edit(one.settings);
+            auto settings = checked_settings(one.settings);
+            if (!settings) return fail(settings.error());
+            one.settings = std::move(*settings);
+            out.push_back(write_of_device(one));
+        }
+        return out;
+    });
+}
+
+result<commit> replica::revoke_device(std::string_view name) {
+    if (auto may = check_not_device(*driver_); !may) return fail(may.error());
+    return change_access([&](core& c) -> access_writes {
+        auto found = existing_devices(c.state(), name);
+        if (!found) return fail(found.error());
+        std::vector<catalogue_write> out;
+        for (const listed_device& one : *found)
+            std::ranges::move(writes_of_revocation(one), std::back_inserter(out));
+        return out;
+    });
+}
+
+result<std::vector<device_status>> replica::devices(std::string_view name) const {
+    std::shared_ptr<driver> common = member();
+    if (auto may = check_not_device(*common); !may) return fail(may.error());
+    if (holds_an_area_lock(*common))
+        return fail(errc::nested_transaction,
+                    "devices cannot be listed inside a transaction: list them outside of it");
+    auto listed = common->with_open_core([&](core& c) -> result<std::vector<listed_device>> {
+        return name.empty() ? all_devices(c.state()) : existing_devices(c.state(), name);
+    });
+    if (!listed) return fail(listed.error());
+    std::vector<device_status> out;
+    for (listed_device& one : *listed)
+        out.push_back(
+            {std::move(one.name), std::move(one.settings), one.made_ms, std::move(one.made_at)});
+    auto described = on_loop_of<void>(*common, [&](area_set& all) {
+        if (device_door* door = all.door()) door->describe(out);
+        return result<void>();
+    });
+    if (!described) return fail(described.error());
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,369 @@
+#include "replica/areas/device_door.hpp"
+
+#include "base/limits.hpp"
+#include "base/one_line.hpp"
+#include "base/sha256.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
+#include "replica/links/device_gate.hpp"
+#include "replica/links/device_sessions.hpp"
+#include "replica/runtime/driver.hpp"
+#include "replica/state/device_list.hpp"
+#include "transport/pieces/packed_link.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t door_watch_ms = 1'000;
+constexpr std::int64_t door_ping_ms = 1'500;      // so about every second watch
+constexpr std::int64_t offence_pause_ms = 10'000; // for which the device is then refused
+constexpr std::int64_t frames_saved_ms = 5'000;   // as limits::device_frames_per_s says
+constexpr std::int64_t device_keep_alive_ms_max = 3'600'000;
+constexpr std::int64_t device_silence_ms = 3 * std::int64_t{limits::silence_ms_max};
+
+} // namespace
+
+device_door::device_door(area_set& areas, driver& member, transport_registry& transports,
+                         std::function<std::string()> pin)
+    : areas_(areas), member_(member), transports_(transports), pin_(std::move(pin)),
+      links_(member.options().buffer_bytes_max),
+      channels_(areas, links_, member.run(), [this] { tick_soon(); }),
+      nonce_(member.environment().random.draw()) {}
+
+result<void> device_door::start() {
+    timer_ = member_.run().make_timer([this] { tick(); });
+    links_.use_pieces_for_devices(member_.environment());
+    links_.set_listener({.owner = weak_from_this(),
+                         .happened =
+                             [this](decltype(event::what) what) {
+                                 if (const auto* got = std::get_if<received>(&what))
+                                     on_received(*got);
+                                 if (const auto* down = std::get_if<link_down>(&what))
+                                     forget(down->session, down->why);
+                             },
+                         .drained = [this] { channels_.on_drained(); }});
+    for (const std::string& url : member_.options().listen_devices) {
+        auto made = transports_.listen(url, [weak = weak_from_this()](std::unique_ptr<link> fresh) {
+            if (auto self = weak.lock(); self && !self->is_stopped_)
+                self->on_link(std::move(fresh));
+        });
+        if (!made) return fail(made.error().code, "--listen-devices: " + made.error().detail);
+        listening_.push_back((*made)->url());
+        listeners_.push_back(std::move(*made));
+    }
+    return {};
+}
+
+void device_door::stop() {
+    is_stopped_ = true;
+    timer_.reset();
+    listeners_.clear();
+    links_.close_all();
+    for (const auto& [id, one] : std::exchange(guests_, {})) channels_.remove_link(id);
+    linked_ = 0;
+}
+
+void device_door::report(severity level, std::string what, const std::string& where,
+                         const std::string& text) {
+    member_.with_core(
+        [&](core& c) { c.basics.step.report_rate_limited(level, std::move(what), where, text); });
+}
+
+// ---- links
+
+void device_door::on_link(std::unique_ptr<link> fresh) {
+    std::string url = fresh->peer();
+    session_id id = links_.add(std::move(fresh));
+    guests_[id] = {std::move(url), member_.now()};
+    links_.start(id);
+    tick_soon();
+}
+
+void device_door::close(session_id id, const error& why, bool tells) {
+    links_.close(id,
+                 tells ? std::optional(notice_message{why.code, why.detail, true}) : std::nullopt);
+    forget(id, why);
+}
+
+void device_door::forget(session_id id, const error& why) {
+    auto gone = guests_.extract(id);
+    if (gone.empty() || gone.mapped().device == nullptr) return;
+    known_device& device = *gone.mapped().device;
+    device.link.reset();
+    device.heard = gone.mapped().heard;
+    --linked_;
+    member_.environment().events.on(
+        {severity::info, "device.unlinked",
+         device.account->name + " (" + device.url + "): " + why.detail});
+    channels_.remove_link(id);
+}
+
+// ---- what a device says
+
+void device_door::on_received(const received& got) {
+    auto found = guests_.find(got.session);
+    if (found == guests_.end()) return;
+    known_device* device = found->second.device;
+    std::string url = found->second.url;
+    if (device != nullptr) found->second.heard = member_.now();
+    auto allowed = let_in_from_device(got.what, gate_place::door);
+    result<void> done = allowed ? result<void>() : fail(allowed.error());
+    if (device != nullptr &&
+        !device->frames.take(1, limits::device_frames_per_s, frames_saved_ms, member_.now()))
+        done = fail(errc::over_limit, "it sends more than " +
+                                          std::to_string(limits::device_frames_per_s) +
+                                          " frames a second");
+    if (done && device == nullptr &&
+        !(*allowed && std::holds_alternative<hello_message>(**allowed)))
+        done = fail(errc::bad_message, "a message before Hello");
+    if (done && *allowed) done = deliver(got.session, **allowed);
+    if (is_stopped_) return;
+    if (device == nullptr) {
+        if (done) return;
+        report(severity::warning, "device.refused", url, done.error().detail);
+        return close(got.session, done.error(), true);
+    }
+    if (!done) device->account->offence = done.error();
+    if (guests_.contains(got.session)) watch(got.session, member_.now(), false);
+}
+
+result<void> device_door::deliver(session_id id, const message& what) {
+    if (const auto* hello = std::get_if<hello_message>(&what)) return let_in(id, *hello);
+    if (const auto* beat = std::get_if<heartbeat_message>(&what);
+        beat != nullptr && beat->ping != 0)
+        send_heartbeat(id, beat->ping);
+    const auto* carried = std::get_if<area_message>(&what);
+    if (carried == nullptr) return {};
+    auto frame = decode_area_frame(carried->content.view);
+    if (!frame) return fail(frame.error());
+    if (const auto* offer = std::get_if<area_offer>(&*frame)) // each area in it counts as a frame
+        (void)guests_.at(id).device->frames.take(offer->areas.size(), limits::device_frames_per_s,
+                                                 frames_saved_ms, member_.now());
+    return channels_.take(id, std::move(*frame), member_.now());
+}
+
+// The texts go to somebody who may be a stranger, so they name nothing of the cluster.
+result<device_settings> device_door::find_settings(std::string_view name,
+                                                   const std::string& token_hash) const {
+    name.remove_prefix(device_name_prefix.size());
+    std::uint64_t wall_ms = member_.wall_ms();
+    return member_.with_core([&](core& c) -> result<device_settings> {
+        if (c.data.initial_sync.awaits() || c.links.membership.knows_removal())
+            return fail(
+                errc::not_here_yet,
+                "this member does not have the state of its cluster, and serves no device now");
+        if (is_revoked_device(c.state(), token_hash))
+            return fail(
+                errc::forbidden,
+                "this device was revoked. Its data stays; it needs a new invitation to link again");
+        auto found = find_device(c.state(), name, token_hash);
+        if (!found) {
+            return fail(errc::unauthenticated,
+                        "the invitation is not known here: it was made at another cluster, or "
+                        "this member has not heard of it yet");
+        }
+        const device_settings& settings = found->settings;
+        std::string set = "'weft device set " + found->name;
+        if (settings.until_ms != 0 && wall_ms >= settings.until_ms)
+            return fail(errc::forbidden, "the time of this device is over. At a member, " + set +
+                                             " --for TIME' extends it");
+        if (!settings.shut_out.empty())
+            return fail(errc::forbidden, "this device is shut out: " + settings.shut_out +
+                                             ". At a member, " + set +
+                                             " --allow' lets it in again");
+        return settings;
+    });
+}
+
+result<void> device_door::let_in(session_id id, const hello_message& hello) {
+    if (guests_.at(id).device != nullptr) return fail(errc::bad_message, "a second Hello");
+    if (hello.protocol_min > protocol_version || hello.protocol_max < protocol_version)
+        return fail(errc::incompatible,
+                    "the releases of the device and the member have no protocol in common");
+    if (hello.token.empty() || !is_device_name(hello.name))
+        return fail(errc::unauthenticated,
+                    "this listener is for devices, which need an invitation");
+    std::string token_hash = sha256_hex(hello.token);
+    auto settings = find_settings(hello.name, token_hash);
+    if (!settings) return fail(settings.error());
+    instant now = member_.now();
+    known_device& device = known_[hello.name];
+    if (!device.account)
+        device.account = std::make_shared<device_account>(device_account{hello.name, *settings});
+    if (now < device.refused_until || !device.account->may_ask(now))
+        return fail(
+            errc::over_limit,
+            "this device has asked for too much, or sent what it may not; it is served again soon");
+    if (device.link) {
+        const guest& older = guests_.at(*device.link);
+        bool lives = now.ms_since(older.heard) < older.keep_alive_ms + limits::silence_ms_max;
+        if (lives && older.nonce == hello.process_nonce && older.dialed != hello.url)
+            return fail(errc::invalid_argument,
+                        "the device is linked with this member at another address already");
+        if (lives && older.nonce != hello.process_nonce && older.keep_alive_ms == 0) {
+            report(severity::warning, "device.twice", hello.name,
+                   "a second process shows its token, and replaces the link of the first. Unless "
+                   "the device was "
+                   "restarted, its invitation was copied: give each device its own");
+        }
+        close(*device.link, {errc::closed, "replaced by a newer link"}, false);
+    }
+    if (std::exchange(device.account->settings, *settings) != *settings)
+        device.account->waits.clear();
+    device.account->offence.reset();
+    guest& one = guests_.at(id);
+    device.link = id;
+    device.url = one.url;
+    one.device = &device;
+    one.token_hash = std::move(token_hash);
+    one.dialed = hello.url;
+    one.nonce = hello.process_nonce;
+    one.heard = now;
+    ++linked_;
+    channels_.add_link(id, one.url, device.account);
+    member_.environment().events.on(
+        {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
+    greet(id, hello);
+    return {};
+}
+
+// ---- what the door says
+
+void device_door::greet(session_id id, const hello_message& hello) {
+    if ((hello.features & feature_metered) != 0) {
+        guests_.at(id).keep_alive_ms = std::clamp<std::int64_t>(
+            hello.keep_alive_ms, limits::heartbeat_ms, device_keep_alive_ms_max);
+        links_.packer(id)->begin_packing(0);
+    }
+    hello_message ours;
+    ours.protocol_min = ours.protocol_max = protocol_version;
+    ours.cluster = member_.options().cluster;
+    ours.name = member_.options().name;
+    ours.id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(ours.name))) | 1U};
+    ours.process_nonce = nonce_;
+    ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet;
+    ours.formats = {{ours.name, format_level, 1}};
+    links_.send(id, *shown_to_device(std::move(ours)));
+    links_.send(id, interest_message{});
+    send_terms(id);
+}
+
+void device_door::send_terms(session_id id) {
+    auto found = guests_.find(id);
+    if (found == guests_.end()) return;
+    const device_account& account = *found->second.device->account;
+    found->second.told_waits = account.waits;
+    device_terms terms{text_of_settings(account.settings), {}};
+    for (const auto& [area, why] : account.waits) terms.waits.push_back({area, why});
+    channels_.send(id, terms);
+}
+
+void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
+    heartbeat_message beat;
+    beat.ping = pong == 0 ? static_cast<std::uint64_t>(member_.now().ns) : 0;
+    beat.pong = pong;
+    beat.clocks.wall_ms = member_.wall_ms();
+    links_.send(id, beat);
+}
+
+// ---- turns
+
+void device_door::on_member_changed() {
+    is_list_stale_ = true;
+    if (linked_ > 0) tick_soon();
+}
+
+// Closes the link if it has to end, and else says what is due. `rereads`: the device's entry is read again.
+void device_door::watch(session_id id, instant now, bool rereads) {
+    guest& one = guests_.at(id);
+    std::int64_t silent_ms = now.ms_since(one.heard);
+    if (one.device == nullptr) {
+        if (silent_ms >= limits::handshake_ms_max) close(id, {errc::link_lost, "no Hello"}, false);
+        return;
+    }
+    device_account& account = *one.device->account;
+    if (auto offence = std::exchange(account.offence, std::nullopt)) {
+        one.device->refused_until = now.after_ms(offence_pause_ms);
+        report(severity::warning, "device.misbehaved", account.name,
+               one_line(offence->detail) +
+                   ". Its link is closed. If that repeats, revoke the device");
+        return close(
+            id, {offence->code, "the device sent what a member does not take from devices"}, true);
+    }
+    if (silent_ms >= one.keep_alive_ms + device_silence_ms)
+        return close(
+            id, {errc::link_lost, "it was silent for " + std::to_string(silent_ms) + " ms"}, false);
+    if (rereads ||
+        (account.settings.until_ms != 0 && member_.wall_ms() >= account.settings.until_ms)) {
+        auto settings = find_settings(account.name, one.token_hash);
+        if (!settings) return close(id, settings.error(), true);
+        if (*settings != account.settings)
+            return close(id, {errc::closed, "its settings have changed"}, false);
+    }
+    bool pings = one.keep_alive_ms == 0 && now.ms_since(one.pinged) >= door_ping_ms;
+    if (pings) one.pinged = now;
+    if (one.told_waits != account.waits) send_terms(id);
+    if (pings) send_heartbeat(id, 0);
+}
+
+void device_door::tick_soon() {
+    if (is_stopped_ || std::exchange(is_posted_, true)) return;
+    member_.run().post([weak = weak_from_this()] {
+        auto self = weak.lock();
+        if (!self) return;
+        self->is_posted_ = false;
+        self->tick();
+    });
+}
+
+// Whatever is called here may close links, or the member.
+void device_door::tick() {
+    auto keep = shared_from_this();
+    if (is_stopped_) return;
+    instant now = member_.now();
+    if (now >= next_watch_ || is_list_stale_) {
+        next_watch_ = now.after_ms(door_watch_ms);
+        for (session_id id : links_.take_heard(now)) {
+            auto found = guests_.find(id);
+            if (found != guests_.end() && found->second.device != nullptr)
+                found->second.heard = now;
+        }
+        bool rereads = std::exchange(is_list_stale_, false);
+        std::vector<session_id> all;
+        for (const auto& [id, one] : guests_) all.push_back(id);
+        for (session_id id : all) {
+            if (guests_.contains(id)) watch(id, now, rereads);
+        }
+    }
+    channels_.tick(now);
+    if (is_stopped_) return;
+    if (member_.options().checks_steps) links_.check_invariants();
+    if (!guests_.empty()) timer_->set(std::min(next_watch_, channels_.due()));
+}
+
+void device_door::describe(std::vector<device_status>& all) {
+    std::map<std::string, std::uint64_t> lacked;
+    for (const auto& engine : areas_.open_engines()) {
+        engine->with_core([&](core& c) {
+            if (!c.links.devices) return;
+            for (const auto& [id, s] : c.links.devices->table())
+                lacked[s.name] += s.open ? c.applied().operations_beyond(s.their_applied) : 0;
+        });
+    }
+    for (device_status& one : all) {
+        auto found = known_.find(std::string(device_name_prefix) + one.name);
+        if (found == known_.end() || found->second.url.empty()) continue;
+        const known_device& device = found->second;
+        one.linked = device.link.has_value();
+        one.url = device.url;
+        one.heard_ms =
+            member_.now().ms_since(device.link ? guests_.at(*device.link).heard : device.heard);
+        one.areas = device.link ? channels_.held_on(*device.link).size() : 0;
+        one.lacked_operations = lacked[found->first];
+        for (const auto& [area, why] : device.account->waits) one.waits.push_back({area, why});
+    }
+}
+
+} // namespace weft

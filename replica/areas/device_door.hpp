@@ -1,0 +1,104 @@
+#pragma once
+#include "replica/areas/device_channels.hpp"
+#include "replica/runtime/connections.hpp"
+#include "transport/registry.hpp"
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+class driver;
+
+// Owns a member's listeners for devices, and their links. Decides which device is let in, and for how long.
+//
+// These links never reach the core of the common area. The door answers in its place, as a member with an
+// empty common area would. It says nothing before it has seen a valid token. When the settings of a device
+// change, the door closes its link, and the next one begins with the new settings. Loop thread only, except
+// where a comment says otherwise.
+class device_door : public std::enable_shared_from_this<device_door> {
+public:
+    // `pin` gives the pin of the listeners' key.
+    device_door(area_set& areas, driver& member, transport_registry& transports,
+                std::function<std::string()> pin);
+
+    [[nodiscard]] result<void> start();
+    void stop();
+
+    // The list of devices may have changed.
+    void on_member_changed();
+    void on_area_changed(const std::string& area) { channels_.on_changed(area); }
+    // Fills in what this member knows of these devices.
+    void describe(std::vector<device_status>& all);
+
+    // From any thread.
+    [[nodiscard]] const std::vector<std::string>& listening() const { return listening_; }
+    [[nodiscard]] std::uint64_t linked() const { return linked_; }
+    [[nodiscard]] std::string pin() const { return pin_(); }
+    [[nodiscard]] result<void> check_address(std::string_view url) const {
+        return transports_.check(url);
+    }
+
+private:
+    // A device that has shown a valid token since the start.
+    struct known_device {
+        std::shared_ptr<device_account> account;
+        std::optional<session_id> link = {};
+        std::string url = {};
+        instant heard = {};
+        allowance frames = {};
+        instant refused_until = {}; // after an offence
+    };
+    struct guest {
+        std::string url;
+        instant heard;
+        // The rest is set when the token was accepted.
+        known_device* device = nullptr;
+        std::string token_hash = {};
+        std::string dialed = {};
+        std::uint64_t nonce = 0;
+        std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
+        instant pinged = {};
+        std::map<std::string, error> told_waits = {};
+    };
+
+    void on_link(std::unique_ptr<link> fresh);
+    void on_received(const received& got);
+    [[nodiscard]] result<void> deliver(session_id id, const message& what);
+    [[nodiscard]] result<device_settings> find_settings(std::string_view name,
+                                                        const std::string& token_hash) const;
+    [[nodiscard]] result<void> let_in(session_id id, const hello_message& hello);
+    void greet(session_id id, const hello_message& hello);
+    void send_terms(session_id id);
+    void send_heartbeat(session_id id, std::uint64_t pong);
+    void watch(session_id id, instant now, bool rereads);
+    void close(session_id id, const error& why, bool tells);
+    void forget(session_id id, const error& why);
+    void report(severity level, std::string what, const std::string& where,
+                const std::string& text);
+    void tick_soon();
+    void tick();
+
+    area_set& areas_;
+    driver& member_;
+    transport_registry& transports_;
+    std::function<std::string()> pin_;
+    std::vector<std::unique_ptr<listener>> listeners_;
+    std::vector<std::string> listening_;
+    connections links_;
+    device_channels channels_;
+    std::map<session_id, guest> guests_;
+    std::map<std::string, known_device, std::less<>> known_; // by the name of its replica
+    std::atomic<std::uint64_t> linked_ = 0;
+    std::uint64_t nonce_;
+    std::unique_ptr<timer> timer_;
+    instant next_watch_;
+    bool is_list_stale_ = false;
+    bool is_posted_ = false;
+    bool is_stopped_ = false;
+};
+
+} // namespace weft

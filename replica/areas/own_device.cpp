@@ -1,0 +1,97 @@
+#include "replica/areas/own_device.hpp"
+
+#include "replica/areas/area_summary.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view invitation_file = "device.weft";
+constexpr std::string_view fresh_invitation_file = "device.weft.new";
+
+} // namespace
+
+error own_device::forbidden(std::string_view area, std::string_view verb) const {
+    std::string name(area);
+    if (area.empty()) {
+        const device_grants& grants = invitation_.settings.grants;
+        const std::vector<std::string>& some = grants.write.empty() ? grants.read : grants.write;
+        return {errc::forbidden, "a device does not hold the common area: name one of its areas" +
+                                     (some.empty() ? "" : ", such as --area " + some.front())};
+    }
+    return {errc::forbidden, "the device '" + invitation_.name + "' may not " + std::string(verb) +
+                                 " area '" + name + "'. At a member, 'weft device set " +
+                                 invitation_.name + " --" + std::string(verb) + " " + name +
+                                 "' allows it"};
+}
+
+result<void> own_device::check_read(std::string_view area) const {
+    std::lock_guard hold(mutex_);
+    return invitation_.settings.grants.may_read(area) ? result<void>()
+                                                      : fail(forbidden(area, "read"));
+}
+
+result<void> own_device::check_write(std::string_view area) const {
+    std::lock_guard hold(mutex_);
+    if (!invitation_.settings.grants.may_write(area)) return fail(forbidden(area, "write"));
+    return fail(errc::forbidden,
+                "this release takes no writes on a device, also with a grant: write at a member");
+}
+
+std::vector<std::string> own_device::named_areas() const {
+    std::lock_guard hold(mutex_);
+    std::vector<std::string> out;
+    for (const auto* list : {&invitation_.settings.grants.read, &invitation_.settings.grants.write})
+        std::ranges::copy_if(*list, std::back_inserter(out),
+                             [](const std::string& entry) { return !entry.ends_with('*'); });
+    return out;
+}
+
+own_device_status own_device::status() const {
+    std::lock_guard hold(mutex_);
+    own_device_status out{invitation_.settings};
+    for (const auto& [member, waits] : waits_) {
+        for (const device_wait& one : waits) {
+            if (std::ranges::count(out.waits, one.area, &device_wait::area) == 0)
+                out.waits.push_back(one);
+        }
+    }
+    return out;
+}
+
+bool own_device::take(const std::string& member, const device_terms& terms) {
+    std::lock_guard hold(mutex_);
+    waits_[member] = terms.waits;
+    device_settings told = read_settings(terms.settings);
+    return std::exchange(invitation_.settings, told) != told;
+}
+
+result<void> own_device::store(disk& files) const {
+    std::unique_lock hold(mutex_);
+    invitation now = invitation_;
+    hold.unlock();
+    if (auto there = stored_invitation(files); there && *there == now) return {};
+    if (auto made =
+            write_whole(files, fresh_invitation_file, as_bytes(text_of_invitation(now) + "\n"));
+        !made)
+        return made;
+    auto fresh = files.open(fresh_invitation_file);
+    if (!fresh) return fail(fresh.error());
+    if (auto synced = (*fresh)->sync(); !synced) return synced;
+    if (auto renamed = files.rename(fresh_invitation_file, invitation_file); !renamed)
+        return renamed;
+    return files.sync_directory();
+}
+
+result<std::optional<invitation>> stored_invitation(disk& files) {
+    auto content = read_file(files, invitation_file);
+    if (!content && content.error().code == errc::not_found) return std::nullopt;
+    if (!content) return fail(content.error());
+    auto read = read_invitation(as_text(*content));
+    if (read) return std::move(*read);
+    return fail(errc::log_damaged, files.place() + "/" + std::string(invitation_file) +
+                                       " is damaged: start the device with its --invitation again");
+}
+
+} // namespace weft

@@ -1,0 +1,52 @@
+#pragma once
+#include "base/env.hpp"
+#include "replica/state/limits.hpp"
+#include "replica/types/devices.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+
+namespace weft {
+
+// Lets so much pass each second, and what was saved up in a given time at once.
+class allowance {
+public:
+    // False if the amount must wait; then nothing is taken. An amount may overdraw what is saved up, so that
+    // one of any size passes in the end.
+    [[nodiscard]] bool take(std::uint64_t amount, std::uint64_t per_s, std::int64_t saved_ms,
+                            instant now) {
+        if (now < free_from_) return false;
+        double ms = std::min(1e3 * static_cast<double>(amount) / static_cast<double>(per_s), 1e9);
+        free_from_ = {std::max(free_from_, now.after_ms(-saved_ms)).ns +
+                      static_cast<std::int64_t>(ms * 1e6)};
+        return true;
+    }
+    // When `take` succeeds again.
+    [[nodiscard]] instant free_from() const { return free_from_; }
+
+private:
+    instant free_from_{INT64_MIN};
+};
+
+// What a member knows of one device, over all its areas. It outlives the device's links, so that a new link
+// gains nothing. The door owns it, and the device's sessions share it. Only the loop, and its steps, use it.
+struct device_account {
+    std::string name; // of its replica: with device_name_prefix
+    device_settings settings;
+    allowance requests = {};
+    std::map<std::string, error> waits = {}; // by area
+    std::optional<error> offence = {}; // a session found it, and the door closes the link for it
+
+    // Whether a request that costs much may be served now: see limits::device_requests_per_s.
+    [[nodiscard]] bool may_ask(instant now) {
+        // Enough to open all its areas at once, and to ask for a few things in each.
+        auto saved_ms = static_cast<std::int64_t>(
+            4'000 * std::min(settings.quota.areas, limits::device_areas_max) /
+            limits::device_requests_per_s);
+        return requests.take(1, limits::device_requests_per_s, saved_ms, now);
+    }
+};
+
+} // namespace weft

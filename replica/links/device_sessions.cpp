@@ -1,0 +1,349 @@
+#include "replica/links/device_sessions.hpp"
+
+#include "base/limits.hpp"
+#include "replica/links/device_gate.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t device_look_ms = 100;       // while something is on its way, or waits
+constexpr std::int64_t device_snapshot_ms = 1'000; // between two snapshots that devices cause
+constexpr std::size_t forked_origins_max = 64;     // that one session keeps
+
+// Whether serving it may take a search of the log, a snapshot or a frozen state.
+bool is_costly(const message& what) {
+    if (const auto* step = std::get_if<difference_message>(&what))
+        return step->what == difference_message::step::ask;
+    return std::holds_alternative<fork_message>(what) ||
+           std::holds_alternative<interest_message>(what);
+}
+
+} // namespace
+
+device_sessions::device_sessions(const replica_options& options, step_context& step,
+                                 const member_formats& formats, own_ids& ids,
+                                 durability& durability, history& history, snapshots& snapshots,
+                                 membership& membership, peers& peers, const forks& forks,
+                                 old_members& old_members, heartbeats& heartbeats,
+                                 const handshake& handshake)
+    : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
+      snapshots_(snapshots), forks_(forks), heartbeats_(heartbeats), handshake_(handshake),
+      table_(options, step, durability, history, peers),
+      sender_(options, step, formats, ids, durability, history, snapshots, membership, table_,
+              forks, old_members, heartbeats),
+      differences_(options, step, ids, durability, history, table_),
+      giver_(options, step, ids, durability, history, snapshots, table_, forks, old_members,
+             differences_),
+      greeted_as_(ids.id()) {}
+
+// ---- beginning and ending
+
+void device_sessions::begin_step() {
+    only_.reset();
+    if (std::exchange(greeted_as_, ids_.id()) != ids_.id()) close();
+}
+
+void device_sessions::on_link_up(const link_up& up) {
+    session fresh;
+    fresh.id = up.session;
+    fresh.device = up.device;
+    fresh.name = up.device->name;
+    fresh.url = up.url;
+    // Differences are kept by this id, so a device must not choose it.
+    fresh.their_id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(fresh.name))) | 1U};
+    fresh.opened = fresh.last_heard = step_.now;
+    session& s = table_.add(std::move(fresh));
+    hello_message hello = handshake_.make_hello();
+    s.greeting.greeted = true;
+    s.greeting.sent_floor = hello.floor;
+    table_.send(s, std::move(hello));
+    only_ = s.id;
+}
+
+void device_sessions::forget(session_id id) {
+    held_.erase(id);
+    (void)table_.remove(id);
+    only_ = id;
+}
+
+void device_sessions::drop(session_id id) {
+    step_.ask(close_link{id});
+    forget(id);
+    only_.reset();
+}
+
+void device_sessions::refuse(session& s, const error& why) {
+    s.device->offence = error{why.code, "area '" + options_.area + "': " + why.detail};
+    drop(s.id);
+}
+
+void device_sessions::close() {
+    while (table_.size() > 0) drop(table_.begin()->first);
+}
+
+// ---- what devices say
+
+void device_sessions::on_received(const received& got) {
+    session& s = table_.at(got.session);
+    only_ = s.id;
+    s.last_heard = step_.now;
+    auto allowed = let_in_from_device(got.what, gate_place::area);
+    if (!allowed) return refuse(s, allowed.error());
+    if (!*allowed) return;
+    if (s.open == std::holds_alternative<hello_message>(**allowed) &&
+        !std::holds_alternative<notice_message>(**allowed))
+        return refuse(s, {errc::bad_message, s.open ? "a second Hello" : "a message before Hello"});
+    // Acks and pings may pass what waits. Other messages rely on those before them.
+    bool passes = std::holds_alternative<ack_message>(**allowed) ||
+                  std::holds_alternative<heartbeat_message>(**allowed);
+    if (!passes && (held_.contains(s.id) || must_wait(s, **allowed))) {
+        std::deque<message>& held = held_[s.id];
+        held.push_back(std::move(**allowed));
+        s.flow.held_bytes += got.frame_bytes;
+        if (held.size() > limits::device_messages_held_max ||
+            s.flow.held_bytes > limits::frame_bytes_max)
+            refuse(s, {errc::over_limit, "it goes on asking while its requests wait"});
+        return;
+    }
+    if (auto done = deliver(s, **allowed); !done) return refuse(s, done.error());
+    table_.count_vectors(s);
+    while (const session* large = table_.over_budget())
+        refuse(table_.at(large->id),
+               {errc::over_limit, "its version vectors are over the budget for buffers"});
+}
+
+// One costly request at a time, and at the device's pace.
+bool device_sessions::must_wait(session& s, const message& what) {
+    return is_costly(what) && (s.fork.compares > 0 || !s.device->may_ask(step_.now));
+}
+
+result<void> device_sessions::deliver(session& s, const message& what) {
+    if (const auto* hello = std::get_if<hello_message>(&what)) return on_hello(s, *hello);
+    if (const auto* fork = std::get_if<fork_message>(&what)) return on_fork(s, *fork);
+    if (const auto* step = std::get_if<difference_message>(&what))
+        return giver_.on_difference(s, *step);
+    if (const auto* interest = std::get_if<interest_message>(&what))
+        sender_.on_interest(s, *interest);
+    if (const auto* beat = std::get_if<heartbeat_message>(&what)) on_heartbeat(s, *beat);
+    if (const auto* asked = std::get_if<state_request>(&what)) on_state_request(s, *asked);
+    if (const auto* ack = std::get_if<ack_message>(&what)) {
+        if (ack->taken_bytes > s.flow.acked_bytes) s.flow.moved = step_.now;
+        s.take_ack(*ack);
+    }
+    if (const auto* notice = std::get_if<notice_message>(&what)) {
+        step_.report_rate_limited(severity::warning, "device.notice", s.name,
+                                  "it reports " + std::string(to_string(notice->code)) +
+                                      "; its own status says more");
+    }
+    return {};
+}
+
+result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
+    if (hello.cluster != options_.cluster)
+        return fail(errc::wrong_cluster, "its Hello is of another area");
+    if (hello.formats.empty() || hello.formats.front().level < moments_level)
+        return fail(errc::incompatible, "its Hello names no format level that a device can have");
+    s.open = true;
+    s.greeting.features = hello.features;
+    s.greeting.reads = hello.formats.front().level;
+    s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
+    s.greeting.our_start = history_.applied();
+    s.sending.cursor = s.greeting.our_end =
+        history_.tail().end(); // its Interest will rewind the cursor
+    if (s.has(feature_metered))
+        s.beats.keep_alive_ms = std::max(hello.keep_alive_ms, limits::heartbeat_ms);
+
+    forks::compared_heads compared = forks_.compare_heads(hello.applied);
+    if (!compared.void_runs.empty())
+        table_.send(s, fork_message{.what = fork_message::step::void_runs,
+                                    .points = std::move(compared.void_runs)});
+    if (!compared.on_disk.empty()) {
+        ++s.fork.compares;
+        step_.ask(compare_log{s.id, std::move(compared.on_disk)});
+    }
+    std::vector<replica_id> forked;
+    for (std::size_t i = 0; i < hello.applied.size(); ++i) {
+        if (compared.findings[i] == finding::differs) forked.push_back(hello.applied[i].origin);
+    }
+    tell_of_forks(s, forked);
+    table_.send(s, interest_message{false, {}, history_.applied()});
+    next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
+    return {};
+}
+
+// The member sends no ping of its own accord. One follows the answer, so that the device compares digests.
+void device_sessions::on_heartbeat(session& s, const heartbeat_message& beat) {
+    s.their_applied.join(beat.applied);
+    if (beat.ping == 0) return;
+    heartbeats_.send(s, beat.ping);
+    if (!s.is_quiet() && s.beats.sent_applied != hash_of_vector(history_.applied()))
+        heartbeats_.send(s, 0);
+}
+
+// A device gets a snapshot that has all that was here at its Hello, unless devices would cause too many. Then
+// it gets an older one, and the log behind it.
+void device_sessions::on_state_request(session& s, const state_request& asked) {
+    const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
+    if (!s.fork.gives_state && (kept.empty() || kept.back().at < s.greeting.our_end)) {
+        if (kept.size() >= limits::device_snapshots_max) {
+            s.greeting.our_end = kept.back().at;
+        } else if (forced_ &&
+                   (snapshots_.in_progress() ||
+                    (!kept.empty() && step_.now.ms_since(forced_->first) < device_snapshot_ms))) {
+            s.greeting.our_end = std::min(s.greeting.our_end, forced_->second);
+        } else {
+            forced_ = {step_.now, history_.tail().end()};
+        }
+    }
+    giver_.on_request(s, asked);
+}
+
+// ---- forks
+
+// Only this session stops. Whatever a device has, the member's own history stays as it is.
+void device_sessions::tell_of_forks(session& s, const std::vector<replica_id>& origins) {
+    std::size_t known = s.fork.origins.size();
+    for (replica_id origin : origins) {
+        if (s.fork.origins.size() < forked_origins_max) s.fork.origins.insert(origin);
+    }
+    if (s.fork.origins.size() == known) return;
+    s.forked = true;
+    s.blocked = error{errc::dot_reused,
+                      "the device has another history of this area than the member. Unless it "
+                      "starts afresh by itself, run 'weft reset' on the device"};
+    s.device->waits[options_.area] = *s.blocked;
+    step_.report_rate_limited(severity::warning, "device.forked", s.name, s.blocked->detail);
+    table_.send(s, forks_.evidence_for(s));
+}
+
+result<void> device_sessions::on_fork(session& s, const fork_message& said) {
+    if (said.what == fork_message::step::ask) {
+        ++s.fork.compares;
+        step_.ask(compare_log{s.id, said.points, compare_log::kind::question, said.number});
+    } else if (said.what == fork_message::step::wants_state) {
+        history_.seal();
+        s.fork.gives_state = ids_.forked() == replica_id{};
+        s.greeting.our_end = history_.tail().end();
+    } else {
+        std::vector<replica_id> origins;
+        for (const auto& e : said.verdicts.entries()) origins.push_back(e.replica);
+        tell_of_forks(s, origins);
+    }
+    return {};
+}
+
+void device_sessions::on_compared(const compare_log& asked, std::vector<finding> findings,
+                                  version_vector stamps) {
+    session& s = table_.at(asked.session);
+    --s.fork.compares;
+    step_.again();
+    if (asked.of == compare_log::kind::question) {
+        return table_.send(s, fork_message{fork_message::step::answer,
+                                           {},
+                                           history_.heads(),
+                                           std::move(findings),
+                                           std::move(stamps),
+                                           asked.number});
+    }
+    std::vector<replica_id> forked;
+    for (std::size_t i = 0; i < findings.size(); ++i) {
+        if (findings[i] == finding::differs) forked.push_back(asked.points[i].origin);
+    }
+    tell_of_forks(s, forked);
+}
+
+// ---- sending
+
+void device_sessions::on_log_read(const log_read& read) {
+    only_ = read.session;
+    sender_.on_log_read(read);
+}
+
+void device_sessions::on_state_read(const state_read& read) {
+    only_ = read.session;
+    first_served_.try_emplace(read.snapshot.at, history_.logged_bytes());
+    giver_.on_read(read);
+}
+
+// It may end the session.
+void device_sessions::look_at(session& s, bool acknowledges) {
+    for (auto held = held_.find(s.id); held != held_.end() && !must_wait(s, held->second.front());
+         held = held_.find(s.id)) {
+        message next = std::move(held->second.front());
+        held->second.pop_front();
+        if (held->second.empty()) {
+            held_.erase(held);
+            s.flow.held_bytes = 0;
+        }
+        if (auto done = deliver(s, next); !done) return refuse(s, done.error());
+    }
+    if (!s.open) return;
+    // The device opens another channel, and finds our floor in its Hello.
+    if (table_.stalled(s) || giver_.left_behind(s)) return drop(s.id);
+    giver_.serve_difference(s);
+    sender_.pump(s);
+    giver_.serve(s);
+    if (acknowledges) {
+        if (auto ack = s.make_ack(history_.applied(), durability_.durable(), false))
+            table_.send(s, std::move(*ack));
+    }
+    if (is_busy(s)) next_look_ = std::min(next_look_, step_.now.after_ms(device_look_ms));
+}
+
+void device_sessions::tick() {
+    std::optional<session_id> only = only_;
+    begin_step();
+    standing now{history_.tail().end(), durability_.durable_end(),
+                 snapshots_.kept().snapshots().size()};
+    bool has_grown = std::exchange(looked_at_, now) != now;
+    if (has_grown && table_.size() > 0)
+        next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
+    bool acknowledges = step_.now >= next_acks_;
+    if (only && !has_grown && !acknowledges && step_.now < next_look_) {
+        if (session* s = table_.find(*only)) look_at(*s, false);
+        return;
+    }
+    if (acknowledges) next_acks_ = instant::never();
+    next_look_ = instant::never();
+    giver_.drop_old_differences();
+    std::erase_if(first_served_, [this](const auto& e) {
+        return std::ranges::count(snapshots_.kept().snapshots(), e.first, &snapshot_info::at) == 0;
+    });
+    for (auto next = table_.begin(); next != table_.end();) look_at((next++)->second, acknowledges);
+}
+
+instant device_sessions::due() const {
+    return std::min({next_look_, next_acks_, differences_.due()});
+}
+
+bool device_sessions::is_busy(const session& s) const {
+    bool fetches =
+        s.state.serving && step_.now.ms_since(s.state.last_served_at) < limits::transfer_stall_ms;
+    bool lacks_runs =
+        s.sending.wanted && !s.stands_still() && s.sending.cursor < history_.tail().end();
+    return fetches || lacks_runs || s.state.asked || s.state.difference.is_given ||
+           s.fork.compares > 0 || s.flow.undrained_bytes > 0 ||
+           s.flow.sent_bytes > s.flow.acked_bytes || held_.contains(s.id);
+}
+
+bool device_sessions::is_busy() const {
+    return std::ranges::any_of(table_, [this](const auto& e) { return is_busy(e.second); });
+}
+
+// The log behind a snapshot is kept with it. So a slow device must not keep a snapshot for ever.
+bool device_sessions::is_fetched(log_index snapshot) const {
+    auto since = first_served_.find(snapshot);
+    if (since != first_served_.end() &&
+        history_.logged_bytes() - since->second > options_.log_bytes_max)
+        return false;
+    return std::ranges::any_of(table_, [&](const auto& e) {
+        const session& s = e.second;
+        if (!s.state.serving || s.state.serving->at != snapshot) return false;
+        return s.flow.undrained_bytes > 0 ||
+               step_.now.ms_since(s.state.last_served_at) < limits::transfer_stall_ms;
+    });
+}
+
+} // namespace weft

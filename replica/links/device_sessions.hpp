@@ -1,0 +1,96 @@
+#pragma once
+#include "replica/links/device_account.hpp"
+#include "replica/links/handshake.hpp"
+#include "replica/links/sender.hpp"
+#include "replica/links/state_giver.hpp"
+
+#include <deque>
+#include <map>
+#include <set>
+
+namespace weft {
+
+// Owns the sessions that a member has with devices in one area.
+//
+// They lie in a table of their own, with budgets of their own, and have no entry in the peer table. So no
+// other part of the core sees them: nothing that a device says counts for acknowledgements, for the log that
+// is kept, for forks of this replica, or for whom it asks. Every message passes device_gate.hpp first.
+class device_sessions {
+public:
+    device_sessions(const replica_options& options, step_context& step,
+                    const member_formats& formats, own_ids& ids, durability& durability,
+                    history& history, snapshots& snapshots, membership& membership, peers& peers,
+                    const forks& forks, old_members& old_members, heartbeats& heartbeats,
+                    const handshake& handshake);
+
+    [[nodiscard]] sessions& table() { return table_; }
+    [[nodiscard]] const sessions& table() const { return table_; }
+
+    // Before the event of each step: ends all sessions if this replica has taken a new id.
+    void begin_step();
+    void on_link_up(const link_up& up);
+    // These are for sessions of `table`.
+    void on_received(const received& got);
+    void on_log_read(const log_read& read);
+    void on_state_read(const state_read& read);
+    void on_compared(const compare_log& asked, std::vector<finding> findings,
+                     version_vector stamps);
+    void forget(session_id id);
+    // Sends what devices lack. After a message of one device, it looks at that session alone.
+    void tick();
+    [[nodiscard]] instant due() const;
+    void close();
+
+    // Whether a device is fetching that snapshot, which is then kept for a while.
+    [[nodiscard]] bool is_fetched(log_index snapshot) const;
+    // Whether something is on its way to a device.
+    [[nodiscard]] bool is_busy() const;
+
+private:
+    // How far the area has come, as devices may know it.
+    struct standing {
+        log_index end{};
+        log_index durable_end{};
+        std::size_t snapshots = 0;
+        bool operator==(const standing&) const = default;
+    };
+
+    [[nodiscard]] bool must_wait(session& s, const message& what);
+    [[nodiscard]] result<void> deliver(session& s, const message& what);
+    [[nodiscard]] result<void> on_hello(session& s, const hello_message& hello);
+    void on_heartbeat(session& s, const heartbeat_message& beat);
+    [[nodiscard]] result<void> on_fork(session& s, const fork_message& said);
+    void on_state_request(session& s, const state_request& asked);
+    void tell_of_forks(session& s, const std::vector<replica_id>& origins);
+    void look_at(session& s, bool acknowledges);
+    [[nodiscard]] bool is_busy(const session& s) const;
+    void drop(session_id id);
+    void refuse(session& s, const error& why);
+
+    const replica_options& options_;
+    step_context& step_;
+    const own_ids& ids_;
+    durability& durability_;
+    history& history_;
+    const snapshots& snapshots_;
+    const forks& forks_;
+    heartbeats& heartbeats_;
+    const handshake& handshake_;
+
+    sessions table_;
+    sender sender_;
+    differences_out differences_;
+    state_giver giver_;
+
+    replica_id greeted_as_;
+    std::map<session_id, std::deque<message>> held_; // behind a request that has to wait
+    std::optional<session_id> only_; // the event of this step concerns that session alone
+    standing looked_at_;
+    instant next_look_ = instant::never();
+    instant next_acks_ = instant::never();
+    // When a snapshot was last taken for a device, and where the log ended then.
+    std::optional<std::pair<instant, log_index>> forced_;
+    std::map<log_index, std::uint64_t> first_served_; // snapshots, with history::logged_bytes then
+};
+
+} // namespace weft

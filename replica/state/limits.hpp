@@ -1,0 +1,22 @@
+#pragma once
+#include <cstddef>
+#include <cstdint>
+
+namespace weft::limits {
+
+// Devices.
+inline constexpr std::size_t device_grants_max = 200; // of one device
+// The addresses in one invitation.
+inline constexpr std::size_t invitation_addresses_max = 16;
+// The highest quota of areas that a device can be given.
+inline constexpr std::uint64_t device_areas_max = 1'000;
+// A member closes the link of a device that sends more frames a second, after a burst of five seconds' worth.
+inline constexpr std::uint64_t device_frames_per_s = 2'000;
+// Requests of a device that cost a member much: opening an area, a search of the log, a difference.
+inline constexpr std::uint64_t device_requests_per_s = 10;
+// A device's messages in one area that wait behind such a request. One more closes the link.
+inline constexpr std::size_t device_messages_held_max = 256;
+// While an area keeps so many snapshots, devices get the newest, and no other is taken for them.
+inline constexpr std::size_t device_snapshots_max = 4;
+
+} // namespace weft::limits

@@ -1,0 +1,91 @@
+#pragma once
+#include "base/result.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// What applications see of devices: replicas that are no members, and are not trusted. docs/devices.md.
+namespace weft {
+
+// A device's replica has this in front of the device's name, so its changes are known as a device's.
+inline constexpr std::string_view device_name_prefix = "device/";
+// Whether that is the name of a device's replica.
+[[nodiscard]] constexpr bool is_device_name(std::string_view replica_name) {
+    return replica_name.starts_with(device_name_prefix);
+}
+
+// The areas that a device may use. Each entry is an area's name, or a prefix followed by `*`.
+struct device_grants {
+    std::vector<std::string> read = {};
+    std::vector<std::string> write = {}; // these may be read, too
+
+    // Whether an entry of either list covers the area. None covers the common area.
+    [[nodiscard]] bool may_read(std::string_view area) const;
+    // Whether an entry of `write` covers the area.
+    [[nodiscard]] bool may_write(std::string_view area) const;
+    bool operator==(const device_grants&) const = default;
+};
+
+// How much one device may ask of a member.
+struct device_quota {
+    std::uint64_t area_bytes = 16'000'000; // it adds nothing to an area whose state is larger
+    std::uint64_t areas = 100;             // that it holds
+    std::uint64_t ids = 1'000;             // replica ids under which it writes in one area
+    std::uint64_t bytes_per_s = 1'000'000; // of its changes, at one member
+
+    bool operator==(const device_quota&) const = default;
+};
+
+// What an operator allows a device.
+struct device_settings {
+    device_grants grants = {};
+    device_quota quota = {};
+    std::uint64_t until_ms = 0; // it is not served after this Unix time; 0 for no end
+    // If not empty, the device is not served, and this is the reason. A member sets it when the device has
+    // held it up.
+    std::string shut_out = {};
+
+    bool operator==(const device_settings&) const = default;
+};
+
+// Why a member does not take a device's changes in an area now, or does not serve the area.
+struct device_wait {
+    std::string area;
+    error why;
+
+    bool operator==(const device_wait&) const = default;
+};
+
+// A device, as one member knows it.
+struct device_status {
+    std::string name; // without device_name_prefix
+    device_settings settings;
+    std::uint64_t made_ms = 0;
+    std::string made_at; // the member that made the invitation
+
+    // The rest is about this member alone, and about the time since its start.
+    bool linked = false;
+    std::string url = {};                // from which it linked last
+    std::int64_t heard_ms = -1;          // how long ago; -1 for never
+    std::uint64_t areas = 0;             // that it holds, while it is linked
+    std::uint64_t lacked_operations = 0; // in these areas
+    std::vector<device_wait> waits = {};
+};
+
+// What a member says of all its devices.
+struct device_totals {
+    std::vector<std::string> listening = {}; // URLs with the ports really bound
+    std::uint64_t enrolled = 0;              // in the cluster
+    std::uint64_t linked = 0;                // with this member
+};
+
+// What a device says of itself.
+struct own_device_status {
+    device_settings settings; // as a member told them last
+    std::vector<device_wait> waits = {};
+};
+
+} // namespace weft

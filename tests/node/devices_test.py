@@ -1,0 +1,180 @@
+#!/usr/bin/env python3
+"""Devices as real processes, over TLS: invitations, grants, revocations, and what a wrong server gets.
+
+usage: tests/node/devices_test.py PATH_TO_WEFT [unittest arguments]"""
+import json
+import re
+import socket
+import ssl
+import subprocess
+import urllib.parse
+
+from program import DATA, PATIENCE_S, USAGE, Case, Node, eventually, main, run
+
+
+class DeviceCase(Case):
+    def setUp(self):
+        super().setUp()
+        self.key = self.new_secret("devices.key")
+        self.hub = self.member("hub")
+
+    def new_secret(self, name):
+        self.assertEqual(run("secret", "new", self.place / name).returncode, 0)
+        return self.place / name
+
+    def member(self, name, *options, door="tls://127.0.0.1:0", key=None):
+        node = Node(self, name, "--listen-devices", door, "--device-key", key or self.key, *options)
+        node.door = re.search(r"devices on (\S+)", node.ready).group(1)
+        return node
+
+    def invite(self, name, *options):
+        file = self.place / f"{name}.invite"
+        self.hub.do("device add", name, "--file", file, *options)
+        return file
+
+    def device(self, name, *grants, options=()):
+        return Node(self, name, "--invitation", self.invite(name, *grants), *options, listen=None)
+
+    def reads(self, node, area, key, value):
+        def has_it():
+            got = node.weft("get", key, "--area", area, "--json")
+            return got.returncode == 0 and json.loads(got.out)["value"] == value
+        eventually(f"{key} is {value} in {area}", has_it)
+
+    def listed(self, name):
+        return json.loads(self.hub.do("devices", name, "--json"))
+
+
+class Readers(DeviceCase):
+    def test_a_device_follows_its_area_and_nothing_else(self):
+        self.hub.do("set", "milk", "1.2", "--area", "prices")
+        self.hub.do("set", "offer", "1", "--area", "prices")
+        self.hub.do("set", "boss", "9", "--area", "wages")
+        tab = self.device("tab7", "--read", "prices")
+        self.reads(tab, "prices", "milk", 1.2)  # by the state
+        self.hub.do("set", "milk", "1.3", "--area", "prices")
+        self.reads(tab, "prices", "milk", 1.3)  # by the log
+        for words in (("get", "boss", "--area", "wages"), ("get", "boss"), ("keys",), ("hold", "wages"),
+                      ("set", "milk", "0", "--area", "prices"), ("delete", "milk", "--area", "prices"),
+                      ("set", "x", "1"), ("index add", "p:", "f", "--area", "prices"), ("devices",)):
+            with self.subTest(words):
+                self.refused(tab.weft(*words), DATA, "forbidden")
+        self.assertRegex(tab.do("status"), r"(?m)^device +read prices$")
+        self.assertRegex(self.hub.do("devices"), r"tab7 +read prices +- +linked +1 +0")
+        self.assertEqual(self.hub.status()["peers"], [])
+        for node in (self.hub, tab):
+            self.assertEqual(node.weft("health").returncode, 0)
+
+        tab.kill()
+        tab.words = [word for word in tab.words if "invit" not in str(word)]  # the directory remembers it
+        tab.start()
+        self.hub.do("expire", "offer", "100ms", "--area", "prices")
+
+        def status_in_prices(node):
+            return json.loads(node.do("status", "--area", "prices", "--json"))
+        eventually("the hub has removed the expired object, and the device knows",
+                   lambda: all((one["objects"], one["expired_objects"]) == (1, 0)
+                               for one in map(status_in_prices, (self.hub, tab))))
+        self.assertEqual(list(status_in_prices(tab)["version_vector"]), [status_in_prices(self.hub)["replica_id"]])
+
+    def test_grants_change_and_a_revocation_closes_the_link(self):
+        for area in ("prices", "manuals", "site:north:1"):
+            self.hub.do("set", "k", "1", "--area", area)
+        tab = self.device("tab7", "--read", "prices", "--write", "tab:7")
+        self.reads(tab, "prices", "k", 1)
+        self.assertEqual(self.hub.do("device set", "tab7", "--read", "manuals"),
+                         "tab7: read manuals (before: read prices; write tab:7)")
+        self.reads(tab, "manuals", "k", 1)
+        self.assertIn("no more changes come", tab.do("areas"))
+        self.hub.do("device set", "tab7", "--add-read", "site:north:*")
+        eventually("it may take the area", lambda: tab.weft("hold", "site:north:1").returncode == 0)
+        self.reads(tab, "site:north:1", "k", 1)
+        self.refused(self.hub.weft("device set", "tab7", "--remove", "prices"), DATA, "no grant 'prices'")
+
+        self.hub.do("device revoke", "tab7")
+        eventually("the device says why it has no link", lambda: "was revoked" in tab.do("status"))
+        self.assertEqual(self.hub.status()["devices"]["linked"], 0)
+        self.assertEqual(tab.value("k", "--area", "manuals"), 1)
+
+    def test_a_server_with_another_key_gets_no_token(self):
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=weft", "-keyout", "other.key", "-out", "other.pem"], cwd=self.place, check=True,
+                       capture_output=True)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.place / "other.pem", self.place / "other.key")
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            listener.settimeout(PATIENCE_S)
+            tab = self.device("tab7", "--read", "prices", "--address", f"tls://127.0.0.1:{listener.getsockname()[1]}")
+            accepted, _ = listener.accept()
+            accepted.settimeout(PATIENCE_S)
+            try:
+                with context.wrap_socket(accepted, server_side=True) as secured:
+                    got = secured.recv(4096)
+            except (ssl.SSLError, ConnectionError):  # the device has left already
+                got = b""
+            self.assertEqual(got, b"")
+            eventually("the device says why", lambda: "another key than the invitation" in tab.events())
+
+    def test_one_invitation_fits_every_member_with_the_key(self):
+        self.hub.do("set", "k", "1", "--area", "prices")
+        file = self.invite("tab7", "--read", "prices")
+        for scheme in ("wss", "tls+ws"):
+            with self.subTest(scheme):
+                second = self.member(f"second-{scheme}", "--join", self.hub.url, door=f"{scheme}://127.0.0.1:0")
+                self.reads(second, "prices", "k", 1)
+                tab = Node(self, "tab7", "--invitation", file, "--peer", second.door, listen=None)
+                self.hub.do("set", "by", scheme, "--area", "prices")
+                self.reads(tab, "prices", "by", scheme)
+                tab.kill()
+                second.kill()
+        self.assertIsNone(self.listed("tab7")["heard_ms"])
+
+    def test_a_member_is_no_device_and_a_device_no_member(self):
+        secret = self.new_secret("cluster.secret")
+        guarded = Node(self, "guarded", "--secret", secret, listen="tls://127.0.0.1:0")
+        tab = self.device("tab7", "--read", "prices", "--address", guarded.url)
+        eventually("the device is refused", lambda: "another key" in tab.events())
+        stray = Node(self, "stray", "--secret", self.key, "--peer", self.hub.door, listen=None)
+        eventually("the member gets no link",
+                   lambda: "peer.unreachable" in stray.events() or "no Hello" in stray.do("status"))
+        self.assertEqual((guarded.status()["peers"], self.hub.status()["peers"]), ([], []))
+
+    def test_a_login_server_makes_invitations_over_http(self):
+        self.hub.kill()
+        self.hub.start("--http", "127.0.0.1:0")
+        wanted = {"name": "user:7", "read": ["a"], "for_ms": 10**8}
+        status, made = self.hub.http("POST", "/v1/devices", json.dumps(wanted))
+        self.assertEqual((status, made["read"]), (200, ["a"]))
+        self.assertGreater(made["until_ms"], made["made_ms"])
+        self.hub.do("set", "k", "1", "--area", "a")
+        config = self.place / "device.toml"
+        config.write_text(f'invitation = "{made["invitation"]}"\n')
+        self.reads(Node(self, "user:7", "--config", config, listen=None), "a", "k", 1)
+        target = "/v1/devices/" + urllib.parse.quote("user:7", safe="")
+        self.assertNotIn("invitation", self.hub.http("GET", target)[1])
+        for role, prefix, status in (("write", "", 403), ("operate", "user:", 403), ("operate", "", 200)):
+            token = self.hub.do("token create", role + prefix, "--role", role, "--prefix", prefix)
+            self.assertEqual(self.hub.http("DELETE", target, headers={"Authorization": f"Bearer {token}"})[0], status)
+
+    def test_what_is_wrong_is_said(self):
+        def serve(*words):
+            return run("serve", "--dir", self.place / "x", *words)
+        file = self.invite("tab7", "--read", "prices")
+        self.assertEqual(file.stat().st_mode & 0o077, 0)
+        self.refused(serve("--listen-devices", "tls://127.0.0.1:0"), USAGE, "--device-key")
+        self.refused(serve("--listen-devices", "tcp://127.0.0.1:0", "--device-key", self.key), USAGE, "need TLS")
+        self.refused(serve("--listen-devices", "tls://127.0.0.1:0", "--device-key", self.key, "--secret", self.key),
+                     USAGE, "is the cluster's secret")
+        self.refused(serve("--invitation", self.key), USAGE, "devices.key", "weft device add")
+        self.refused(serve("--invitation", file, "--listen", "tcp://127.0.0.1:0"), USAGE, "only a member")
+        self.refused(serve("--invitation", file, "--name", "other"), USAGE, "leave the name out")
+        self.refused(self.hub.weft("device add", "tab7"), DATA, "already")
+        self.refused(self.hub.weft("device add", "tab8", "--file", file), DATA, "exists")
+        self.refused(self.hub.weft("device add", "tab8", "--read", "a*b"), DATA, "the grant 'a*b'")
+        self.refused(self.hub.weft("device add", "tab8", "--address", "exec:program"), DATA, "no transport")
+        self.refused(self.hub.weft("device revoke", "tab8"), DATA, "no device 'tab8'")
+        self.refused(Node(self, "plain").weft("device add", "tab8"), DATA, "--listen-devices")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,3 @@
+// The stories about devices.
+#include "tests/sim/devices_test.cpp"
+#include "tests/sim/lying_devices_test.cpp"
