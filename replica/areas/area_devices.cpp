@@ -24,7 +24,7 @@ result<void> area_set::start_devices(device_entrance entrance) {
 
 // ---- at a member
 
-std::uint64_t area_set::hash_of_area(const std::string& name) {
+std::uint64_t area_set::state_hash_of(const std::string& name) {
     held_area* area = find(name);
     if (area == nullptr) return 0;
     if (area->stopped) return unknown_area_hash;

@@ -157,7 +157,7 @@ public:
     // ---- for device_channels
 
     // As in area_summary; 0 if the area does not exist here.
-    [[nodiscard]] std::uint64_t hash_of_area(const std::string& name);
+    [[nodiscard]] std::uint64_t state_hash_of(const std::string& name);
     // What this member says when it closes a channel of that area.
     [[nodiscard]] channel_close closing_of(const std::string& name);
     // Opens the area. False if it cannot be opened, or awaits its first state.

@@ -67,7 +67,7 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
         channels->take(from, *closes);
     } else if (const auto* offered = std::get_if<area_offer>(&frame)) {
         for (const auto& [area, hash] : offered->areas) {
-            if (hold(from, area) && areas_.hash_of_area(area) != hash) want(from, area);
+            if (hold(from, area) && areas_.state_hash_of(area) != hash) want(from, area);
         }
     } else if (const auto* gone = std::get_if<area_withdrawal>(&frame)) {
         withdraw(from, gone->area);
@@ -114,7 +114,7 @@ bool device_channels::open(session_id id, const std::string& area) {
     if (!account->may_ask(now_) || !areas_.opens_for_devices(area) || !accounts_.contains(id))
         return false;
     account->waits.erase(area); // the new session finds what still holds
-    areas_.adopt_channel(area, channels_->open(id, {area, areas_.hash_of_area(area)}),
+    areas_.adopt_channel(area, channels_->open(id, {area, areas_.state_hash_of(area)}),
                          std::move(account));
     return true;
 }
@@ -140,7 +140,7 @@ void device_channels::on_ended(session_id over, const channel_close& ours,
     if (!ours.idle && !theirs.idle) {
         offers_.want_again(over, area, now_);
         has_work_();
-    } else if (areas_.hash_of_area(area) != (theirs.idle ? theirs.of.hash : ours.of.hash)) {
+    } else if (areas_.state_hash_of(area) != (theirs.idle ? theirs.of.hash : ours.of.hash)) {
         want(over, area);
     }
 }
