@@ -45,6 +45,8 @@ public:
     virtual ~time_source() = default;
     [[nodiscard]] virtual instant now() = 0;           // monotonic; it counts the machine's sleep
     [[nodiscard]] virtual std::uint64_t wall_ms() = 0; // Unix milliseconds; may jump
+    // How long the calling thread has computed so far. Always 0 where that is not known.
+    [[nodiscard]] virtual std::int64_t processor_ns() { return 0; }
 };
 
 // Random numbers. clock/system_time.hpp has the operating system's.

@@ -30,6 +30,8 @@ std::uint64_t system_time::wall_ms() {
     return static_cast<std::uint64_t>(read_ns(CLOCK_REALTIME) / 1'000'000);
 }
 
+std::int64_t system_time::processor_ns() { return read_ns(CLOCK_THREAD_CPUTIME_ID); }
+
 std::uint64_t system_random::draw() {
     std::uint64_t number = 0;
     WEFT_CHECK(getentropy(&number, sizeof number) == 0);

@@ -7,6 +7,7 @@ class system_time final : public time_source { // the machine's clocks; any thre
 public:
     [[nodiscard]] instant now() override;
     [[nodiscard]] std::uint64_t wall_ms() override;
+    [[nodiscard]] std::int64_t processor_ns() override;
 };
 
 class system_random final : public random_source { // the operating system's generator; any thread

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace weft {
 namespace {
@@ -24,7 +25,8 @@ void join_row(counter_store::row& mine, const counter_store::row& theirs) {
         mine.last_op = theirs.last_op;
         mine.sum = theirs.sum;
     }
-    if (theirs.reset_op > mine.reset_op) {
+    // Honest resets of one increment state one sum. Others must not make the join depend on the order.
+    if (std::pair(theirs.reset_op, theirs.reset_sum) > std::pair(mine.reset_op, mine.reset_sum)) {
         mine.reset_op = theirs.reset_op;
         mine.reset_sum = theirs.reset_sum;
     }

@@ -210,6 +210,9 @@ void describe_revert(CLI::App& app, const chosen_command& chosen) {
         ->excludes("--before");
     revert.add_flag("--deleted", r.deleted,
                     "only bring back the objects that were deleted since; what is there stays");
+    revert.add_flag("--skip", r.skip,
+                    "leave out the objects that cannot go back, such as counters that only grow, "
+                    "and name them");
     yes_option(revert, to.yes);
     revert
         .add_option("--archive", r.archive,

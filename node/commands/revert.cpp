@@ -68,6 +68,20 @@ void print_plan(const json::object& plan, const revert_request& asked, std::size
     }
 }
 
+void print_skipped(const json::object& done, bool is_dry_run) {
+    std::uint64_t skipped = number_in(done, "skipped");
+    if (skipped == 0) return;
+    print_line(counted(skipped, "object") + " cannot go back, and " +
+               (is_dry_run     ? "would be"
+                : skipped == 1 ? "was"
+                               : "were") +
+               " left out:");
+    const json::array& names = done.at("skipped_objects").as_array();
+    for (const json::value& one : names) print_line("  " + plain(one));
+    if (skipped > names.size())
+        print_line("  … and " + std::to_string(skipped - names.size()) + " more");
+}
+
 void print_end(const json::object& done, const revert_request& asked) {
     auto keys = number_in(done, "keys");
     std::string to = !done.at("moment").is_null() ? " as of " + plain(done.at("moment"))
@@ -79,6 +93,8 @@ void print_end(const json::object& done, const revert_request& asked) {
                     counted(number_in(done, "other_areas"), "more area") +
                     ", where it stays; 'weft revert --area AREA' undoes it there");
     }
+    print_skipped(done, asked.dry_run);
+    if (keys == 0 && number_in(done, "skipped") > 0) return print_line("nothing else to do");
     if (keys == 0 && asked.deleted) return print_line("nothing to do: nothing was deleted since");
     if (keys == 0) return print_line("nothing to do: all keys look" + to);
     std::string operations = counted(number_in(done, "operations"), "operation");

@@ -6,6 +6,7 @@
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/timeline.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 
@@ -206,20 +207,25 @@ result<moment> archive_reader::at_time(std::uint64_t wall_ms) {
 }
 
 result<void> moment::add_late(const run_header& header, const shared_bytes& run,
-                              const stamp_trust& trust) {
+                              const stamp_trust& trust,
+                              const std::function<bool(dot)>& is_of_device) {
     std::uint64_t done = upto.at(header.origin);
-    if (header.oldest.ms() > wall_ms || header.first > done + 1 || header.end <= done + 1)
+    if (header.oldest.ms() > wall_ms || header.first > done + 1 || header.end <= done + 1 ||
+        trust.last <= done)
         return {};
+    auto is_there = [&](const version_vector::entry& e) {
+        dot cause{e.replica, e.counter};
+        return upto.covers(cause) || (is_of_device && is_of_device(cause));
+    };
     auto decoded = decode_run(header, run.view);
     if (!decoded) return fail(decoded.error());
     for (const change_view& one : (*decoded)->changes) {
         if (one.end <= done + 1) continue;
         std::uint64_t made_ms = one.stamp.ms() + trust.behind_ms;
-        bool belongs =
-            trust.earliest_ms <= made_ms && made_ms <= wall_ms && one.end - 1 <= trust.last &&
-            std::all_of(one.dependencies.begin(), one.dependencies.end(),
-                        [this](const auto& e) { return upto.covers({e.replica, e.counter}); });
+        bool belongs = trust.earliest_ms <= made_ms && made_ms <= wall_ms &&
+                       one.end - 1 <= trust.last && std::ranges::all_of(one.dependencies, is_there);
         if (!belongs) break;
+        for (const auto& e : one.dependencies) upto.advance(e.replica, e.counter);
         upto.advance(header.origin, one.end - 1);
     }
     return {};
@@ -237,9 +243,8 @@ result<moment> archive_reader::at_exactly(std::uint64_t wall_ms) {
 
 result<stamp_trust> archive_reader::trust_at(replica_id origin, std::uint64_t wall_ms,
                                              std::span<const contact> known) {
-    if (known.empty()) return stamp_trust{};
     auto member = member_of(origin);
-    if (!member) return fail(member.error());
+    if (!member) return known.empty() ? result<stamp_trust>() : fail(member.error());
     stamp_trust out = trust_in(known, *member, wall_ms);
     if (!out.was_linked) return out;
     auto soon = marked(wall_ms + contact_slack_ms);
@@ -255,6 +260,11 @@ result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wa
     auto run_at = run_source();
     std::map<replica_id, std::string> unread; // of damaged packs, and why
     std::map<replica_id, stamp_trust> trusts;
+    auto is_of_device = [this](dot cause) {
+        auto packs = runs_.all().find(cause.replica);
+        return packs != runs_.all().end() && packs->second.back().end > cause.counter &&
+               is_device_name(member_of(cause.replica).value_or(""));
+    };
     version_vector before;
     do { // again, as one change may be the cause of another member's
         before = out->upto;
@@ -273,7 +283,8 @@ result<moment> archive_reader::with_late_changes(moment marked, std::uint64_t wa
                     if (!trust) return fail(trust.error());
                     trusts[origin] = *trust;
                 }
-                if (auto added = out->add_late(*header, **run, trusts[origin]); !added)
+                if (auto added = out->add_late(*header, **run, trusts[origin], is_of_device);
+                    !added)
                     return fail(added.error());
             }
         }

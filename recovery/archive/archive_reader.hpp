@@ -37,8 +37,10 @@ struct moment {
     std::shared_ptr<const named_change> change = {}; // set if the moment is just before that change
 
     // Adds the changes of a run that are stamped up to `wall_ms` and whose causes belong to the moment.
+    // Causes for which `is_of_device` holds come along, because the writer had them by then.
     [[nodiscard]] result<void> add_late(const run_header& header, const shared_bytes& run,
-                                        const stamp_trust& trust = {});
+                                        const stamp_trust& trust = {},
+                                        const std::function<bool(dot)>& is_of_device = {});
 
     // The mark that covers most, if there is one.
     [[nodiscard]] const time_mark* widest() const;

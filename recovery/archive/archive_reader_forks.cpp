@@ -2,6 +2,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/timeline.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 
@@ -285,7 +286,7 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
             auto run = run_at({head.origin, head.counter});
             hlc stamp = run && *run ? read_run_header((**run).view)->oldest : hlc{};
             if (from.state->newest < stamp && from.made_ms < stamp.ms() &&
-                stamp.ms() <= mark.wall_ms + clocks_differ_ms)
+                stamp.ms() <= mark.wall_ms + clocks_differ_ms && !is_device_name(saved->who.member))
                 too_new = head;
         }
     }

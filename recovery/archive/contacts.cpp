@@ -134,6 +134,7 @@ result<std::vector<contact>> decode_contacts(byte_view content) {
 // The next contact tells best what the member's clock said while it was away.
 stamp_trust trust_in(std::span<const contact> all, const std::string& member,
                      std::uint64_t wall_ms) {
+    if (is_device_name(member)) return {.last = 0};
     const contact* before = nullptr;
     const contact* next = nullptr;
     for (const contact& one : all) {

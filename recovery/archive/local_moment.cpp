@@ -4,6 +4,8 @@
 #include "recovery/archive/contacts.hpp"
 #include "replica/runtime/engine_port.hpp"
 
+#include <set>
+
 namespace weft {
 namespace {
 
@@ -126,13 +128,20 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
     for (contact& one : known) one.until_ms = one.lasts ? UINT64_MAX : one.until_ms;
     std::map<replica_id, stamp_trust> trusts;
     version_vector came_soon = *soon ? (*soon)->vector() : found_.upto;
+    std::set<replica_id> of_devices;
     for (const auto& [id, writer] : engine.origins()) {
+        if (is_device_name(writer.name)) of_devices.insert(id);
         stamp_trust& trust = trusts[id] = trust_in(known, writer.name, wall_ms);
         if (trust.was_linked) trust.last = came_soon.at(id);
     }
     scan(
-        [this, trusts](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
-            if (auto added = found_.add_late(header, run, trusts[header.origin]); !added)
+        [this, trusts, of_devices](const run_header& header,
+                                   const shared_bytes& run) mutable -> result<bool> {
+            if (header.who && is_device_name(header.who->member))
+                trusts[header.origin].last = 0; // it may be new
+            auto is_of_device = [&](dot cause) { return of_devices.contains(cause.replica); };
+            if (auto added = found_.add_late(header, run, trusts[header.origin], is_of_device);
+                !added)
                 return fail(added.error());
             return false;
         },

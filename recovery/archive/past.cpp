@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "recovery/archive/void_check.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -101,7 +102,7 @@ void past::apply(reader& from, const change_view& change) {
     }
     apply_change(image_, origin, change, wanted_);
     applied_.advance(origin, change.end - 1);
-    newest_ = std::max(newest_, change.stamp);
+    if (!is_device_name(origin_of(origin).who.member)) newest_ = std::max(newest_, change.stamp);
     ++changes_;
     ++from.next;
 }

@@ -27,6 +27,7 @@ namespace {
 
 constexpr std::size_t compared_at_once = 1'000; // keys, in one task of the loop
 constexpr std::size_t steps_at_once = 200;      // in one change
+constexpr std::uint64_t operations_at_once = 2'000;
 constexpr std::size_t step_bytes_at_once = 64U << 10U;
 constexpr std::size_t log_read_bytes = 1U << 20U;
 constexpr std::int64_t pause_ms = 1;          // between two changes
@@ -37,6 +38,14 @@ struct earlier_reverts {
     revert_history history;
     version_vector noted;    // `history` has these changes without the log
     bool is_complete = true; // no change since the moment is missing in `history`
+};
+
+// How far a revert had come when a change began.
+struct revert_progress {
+    version_vector to; // as in revert_record
+    std::string completed;
+    std::uint64_t keys_begun = 0;
+    std::uint64_t kept = 0;
 };
 
 class revert_job : public std::enable_shared_from_this<revert_job> {
@@ -76,6 +85,7 @@ public:
         request_.keys = record.keys;
         request_.prefixes = record.prefixes;
         request_.all = record.all;
+        request_.skip = record.skips;
         resumes_ = true;
         build_locally(moment{record.to, {}});
     }
@@ -92,6 +102,7 @@ private:
             begun_ = locked.objects();
             record_.begun = locked.seen();
             record_.deleted = request_.deleted;
+            record_.skips = request_.skip;
             for (const std::string* name : {&request_.change, &request_.to.before}) {
                 auto named = parse_dot(*name);
                 if (!named || !was_used_twice(locked.objects(), *named)) continue;
@@ -414,7 +425,8 @@ private:
             auto decoded = decode_run(*header, run.view);
             if (!decoded) return finish(fail(decoded.error()));
             std::string member = engine->member_of(header->origin);
-            for (const change_view& change : (*decoded)->changes) {
+            for (change_view& change : (*decoded)->changes) {
+                if (is_device_name(member)) change.stamp = arrivals_.of_run_before(at, *engine);
                 if (change.end - 1 > to_.upto.at(header->origin))
                     (this->*take)(member, header->origin, change);
             }
@@ -446,13 +458,30 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (!engine->wait_for_room()) return later(log_room_wait_ms, [this] { write_some(); });
+        const revert_progress before{record_.to, steps_.is_done() ? record_.done : completed_,
+                                     keys_begun_, report_.kept};
+        has_left_out_ = false;
         auto written = engine->with_state([&](locked_state& locked) {
             return change(locked, [&] { return write_change(locked); });
         });
-        if (!written) return finish(fail(written.error()));
+        if (has_left_out_) {
+            go_back_to(before);
+        } else if (!written) {
+            return finish(fail(written.error()));
+        }
         if (next_ != keys_.end() || !steps_.is_done())
             return later(pause_ms, [this] { write_some(); }); // callers come between
         clean_up();
+    }
+
+    // A change with a step that failed was rolled back. Its keys are done again, as after an interruption.
+    void go_back_to(const revert_progress& before) {
+        record_.to = before.to;
+        record_.done = completed_ = before.completed;
+        keys_begun_ = before.keys_begun;
+        report_.kept = before.kept;
+        next_ = keys_.upper_bound(completed_);
+        steps_ = {};
     }
 
     result<void> write_change(locked_state& locked) {
@@ -472,7 +501,10 @@ private:
         }
         std::size_t written = 0;
         std::size_t bytes = 0;
-        while (written < steps_at_once && bytes < step_bytes_at_once) {
+        std::optional<back_step> last;
+        // A step that removes a map takes an operation for each counter and text in it.
+        while (written < steps_at_once && bytes < step_bytes_at_once &&
+               locked.change_operations() < operations_at_once) {
             if (steps_.is_done()) {
                 steps_ = {};
 
@@ -482,20 +514,37 @@ private:
                 ++keys_begun_;
                 undo_plan plan;
                 plan_key(record_.done, locked.objects(), plan);
+                obstacles_.drop_left_out(plan);
                 report_.kept += plan.kept;
                 steps_ = key_steps(std::move(plan));
                 continue;
             }
-            for (const back_step& step : steps_.take()) {
-                if (auto done = apply(locked, step); !done) return done;
+            std::span<const back_step> some = steps_.take();
+            for (const back_step& step : some) {
+                if (auto done = unless_skipped(step, apply(locked, step)); !done) return done;
                 ++written;
                 bytes += step.argument.content_bytes();
             }
+            if (request_.skip) last = some.back();
         }
-        report_.operations += written;
         if (steps_.is_done()) completed_ = record_.done;
         // A key that is begun is done again after an interruption, and none before it.
-        return completed_.empty() ? result<void>{} : write_revert_progress(locked, completed_);
+        auto noted_progress =
+            completed_.empty() ? result<void>{} : write_revert_progress(locked, completed_);
+        if (last && !has_left_out_)
+            noted_progress = unless_skipped(*last, noted_progress); // it left no room
+        if (has_left_out_) return fail(errc::aborted, "a step is left out");
+        report_.operations += written;
+        return noted_progress;
+    }
+
+    result<void> unless_skipped(const back_step& step, result<void> done) {
+        if (done || !revert_obstacles::is_of_one_object(done.error())) return done;
+        if (!request_.skip)
+            return fail(done.error().code, done.error().detail + "; --skip leaves that object out");
+        obstacles_.leave_out(step, done.error());
+        has_left_out_ = true;
+        return {};
     }
 
     static result<void> apply(locked_state& locked, const back_step& step) {
@@ -536,6 +585,7 @@ private:
         if (!outcome) (void)forget(*engine);
         if (is_alone_) engine->set_opens_at_start(false);
         if (outcome) {
+            obstacles_.name_skipped(*outcome);
             outcome->took_ms = engine->now().ms_since(started_at_);
             const time_mark* mark = to_.widest();
             outcome->moment_ms = mark == nullptr ? 0 : mark->wall_ms;
@@ -580,6 +630,7 @@ private:
     std::set<std::string, std::less<>> keys_; // that looked otherwise
     std::set<std::string, std::less<>>::iterator next_;
     deed_list deeds_; // that led to it
+    arrival_times arrivals_;
     earlier_reverts earlier_;
     std::string counted_key_; // the first one whose steps add up
     revert_obstacles obstacles_;
@@ -592,6 +643,7 @@ private:
     key_steps steps_;              // of the key that was planned last
     std::uint64_t keys_begun_ = 0; // keys that are done, or begun
     std::string completed_;        // the last key of which nothing is left
+    bool has_left_out_ = false;    // a step of the open change
     std::optional<written_change> last_change_;
 };
 

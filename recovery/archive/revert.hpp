@@ -34,6 +34,9 @@ struct revert_request {
     // Changes after this version vector stay. By default, changes made after the revert began stay. Pass the
     // `since` of a dry run, so that nothing is undone that the dry run did not show.
     std::string since = {};
+    // Objects that cannot go back stay as they are, and the report names them. Without this, the revert is
+    // refused.
+    bool skip = false;
 };
 
 // A key that was different at the moment, and the members that changed it since, according to the log.
@@ -43,7 +46,7 @@ struct reverted_key {
     std::string key;
     std::vector<std::string> members = {};
     dot last = {};             // the newest change of the key
-    std::uint64_t last_ms = 0; // when that change was made
+    std::uint64_t last_ms = 0; // when that change was made; for a device, when it arrived
     way what = way::changes;
 };
 
@@ -75,6 +78,9 @@ struct revert_report {
     std::string to = {};
     std::string since = {};
     std::uint64_t other_areas = 0; // in which the undone change has parts, too; those stay
+    // With `skip`: how many objects were left out, and the first limits::reverted_keys_listed_max, for people.
+    std::uint64_t skipped = 0;
+    std::vector<std::string> skipped_objects = {};
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

@@ -1,6 +1,7 @@
 #include "recovery/archive/revert_deeds.hpp"
 
 #include "recovery/archive/revert_history.hpp"
+#include "replica/runtime/engine_port.hpp"
 
 #include <algorithm>
 
@@ -41,6 +42,15 @@ void deed_list::add(const std::string& member, bool deleted, std::uint64_t keys,
     one.keys += keys;
     ++one.changes;
     one.last_ms = std::max(one.last_ms, at_ms);
+}
+
+hlc arrival_times::of_run_before(log_index end, engine_port& engine) {
+    if (from_ < end && end <= until_) return had_;
+    std::vector<time_mark> marked = engine.marks().read(end, 1).value_or(std::vector<time_mark>());
+    from_ = previous(end);
+    until_ = marked.empty() ? engine.log().end() : marked.front().at;
+    had_ = hlc::at_ms(marked.empty() ? engine.wall_ms() : marked.front().wall_ms);
+    return had_;
 }
 
 } // namespace weft

@@ -26,4 +26,16 @@ private:
     std::map<std::pair<std::string, bool>, std::size_t> newest_; // of each member, and kind
 };
 
+// Dates the runs of devices, whose stamps are not believed, by the marks of this replica.
+class arrival_times {
+public:
+    // When the run before that index was here. It may have come up to a mark's interval earlier.
+    [[nodiscard]] hlc of_run_before(log_index end, engine_port& engine);
+
+private:
+    log_index from_{}; // the runs before `until_`, from this one on, were here at `had_`
+    log_index until_{};
+    hlc had_;
+};
+
 } // namespace weft

@@ -1,14 +1,17 @@
 #pragma once
 #include "base/result.hpp"
 #include "recovery/archive/revert.hpp"
+#include "replica/history/undo_plan.hpp"
 
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace weft {
 
 // Collects the reasons for which a revert must be refused while its keys are compared, and chooses the error.
+// For a revert that skips, it knows which objects are left out.
 class revert_obstacles {
 public:
     // A key that the request names exists, now or at the moment.
@@ -27,6 +30,13 @@ public:
     check(const revert_request& request,
           const std::function<bool(const std::string&)>& is_removed) const;
 
+    // Whether a step that fails in this way would fail again, while other steps may succeed.
+    [[nodiscard]] static bool is_of_one_object(const error& why);
+    // The object of that step stays as it is.
+    void leave_out(const back_step& step, const error& why);
+    void drop_left_out(undo_plan& from) const;
+    void name_skipped(revert_report& in) const;
+
 private:
     [[nodiscard]] result<void> refuse_impossible() const;
 
@@ -34,6 +44,7 @@ private:
     std::vector<std::string> impossible_;
     std::string expired_key_;
     std::string doubted_key_;
+    std::set<std::pair<std::vector<std::string>, type_id>> left_out_;
 };
 
 } // namespace weft

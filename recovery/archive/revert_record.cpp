@@ -49,6 +49,7 @@ std::optional<revert_record> decode_revert_record(byte_view content) {
         out.to = decode_vector(in);
         out.undone.replica = replica_id{in.u64()};
         out.undone.counter = in.varint();
+        out.skips = in.good() && !in.at_end() && in.u8() != 0;
     }
     if (!in.good()) return std::nullopt;
     return out;
@@ -65,7 +66,7 @@ std::optional<revert_record> read_revert_record(const keyspace& state) {
 result<void> write_revert_record(locked_state& locked, const revert_record& what) {
     byte_writer out;
     out.text(what.member);
-    bool is_plain = !what.deleted && what.since.empty();
+    bool is_plain = !what.deleted && what.since.empty() && !what.skips;
     encode_vector(out, is_plain ? what.to : version_vector());
     encode_vector(out, what.begun);
     out.u8(what.all ? 1 : 0);
@@ -79,6 +80,7 @@ result<void> write_revert_record(locked_state& locked, const revert_record& what
         encode_vector(out, what.to);
         out.u64(static_cast<std::uint64_t>(what.undone.replica));
         out.varint(what.undone.counter);
+        if (what.skips) out.u8(1);
     }
     return locked.write_reserved(archive_key, record_field, value::of_bytes(out.view()));
 }

@@ -12,7 +12,7 @@ namespace weft {
 
 // What the cluster knows of a revert in progress. The record is replicated under a reserved key, so only one
 // revert runs at a time. Each change of the revert updates it, so an interrupted revert goes on where it
-// stopped. Release 0.1.0 does not know `deleted`, `since` and `undone`. If they are set, it reads an empty
+// stopped. Release 0.1.0 does not know `deleted`, `since`, `undone` and `skips`. If they are set, it reads an empty
 // `to`, and so does not resume the revert.
 struct revert_record {
     std::string member; // that does it
@@ -24,6 +24,7 @@ struct revert_record {
     bool deleted = false; // only what was deleted comes back
     version_vector since; // changes after it stay; empty: those after `begun`
     dot undone = {};      // the last operation of the one change that is undone; else none
+    bool skips = false;   // what cannot go back
     std::string done;     // the last key that was handled; empty: none yet
 };
 

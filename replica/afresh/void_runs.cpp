@@ -5,6 +5,7 @@
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 
@@ -33,7 +34,8 @@ void encode_aside_dot(byte_writer& out, dot at) {
 } // namespace
 
 std::string void_branch::name() const {
-    return to_string(origin) + "-" + to_hex(static_cast<std::uint64_t>(hash));
+    std::string out = to_string(origin) + "-" + to_hex(static_cast<std::uint64_t>(hash));
+    return is_device_name(member) ? branch_of_device(member, out) : out;
 }
 
 const void_branch* set_aside::branch_of(replica_id origin) const {

@@ -319,7 +319,29 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
         }
     }
     if (!replaying && !parts_.passes(step_, header)) return taken_run{run_outcome::missing_causes};
+    return taken_run{run_outcome::applied, {}, apply_decoded(whole, run, replaying)};
+}
 
+admission history::judge(const run_header& header, const shared_bytes& run, std::string_view device,
+                         std::uint64_t ids_max) {
+    const version_vector none;
+    auto known = origins_.find(header.origin);
+    bool is_of_device = known != origins_.end() && known->second.who.member == device;
+    return admit(header, run.view,
+                 {device, ids_max, state(), applied_,
+                  [this](replica_id id) { return member_of(id); },
+                  known == origins_.end() ? run_hash{} : known->second.last,
+                  is_of_device ? dependencies_.open(header.origin) : none});
+}
+
+void history::take_admitted(admission judged, const shared_bytes& run) {
+    WEFT_CHECK(judged.is_admitted());
+    (void)apply_decoded(*judged.run, run, false);
+}
+
+// Gives taken_run::ahead.
+bool history::apply_decoded(decoded_run& whole, const shared_bytes& run, bool replaying) {
+    const run_header& header = whole.header;
     if (!replaying) seal();
     known_origin& from = origins_[header.origin];
     if (const auto& who = header.who) {
@@ -329,14 +351,18 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
     apply_changes(whole, from, replaying);
     hlc newest = whole.changes.back().stamp;
     from.newest = {{header.origin, header.end - 1}, newest};
-    if (replaying) clocks_.replay({header.origin, header.end - 1}, newest);
-    bool ahead = !replaying && !clocks_.observe(newest) && report_ahead(header.origin, newest);
+    // All areas share one clock, and a device must not move that of any replica but itself.
+    bool is_dated = !is_device_name(from.who.member) || from.who.member == options_.name;
+    if (replaying && is_dated) clocks_.replay({header.origin, header.end - 1}, newest);
+    bool ahead =
+        !replaying && is_dated && !clocks_.observe(newest) && report_ahead(header.origin, newest);
     if (!replaying && ids_.rights().spends(header.origin))
         ids_.lose_rights(state_, "changes of replica id " + to_string(header.origin) +
                                      " came back from peers");
     run_hash hash = hash_of(run.view);
     if (replaying) {
-        if (!oldest_replayed_ || newest < *oldest_replayed_) oldest_replayed_ = newest;
+        if (is_dated && (!oldest_replayed_ || newest < *oldest_replayed_))
+            oldest_replayed_ = newest;
         from.last = hash;
         logged_bytes_ += run.view.size();
         applied_.advance(header.origin, header.end - 1);
@@ -344,7 +370,7 @@ result<taken_run> history::take_run(const run_header& header, const shared_bytes
     } else {
         log_run(header, run, hash);
     }
-    return taken_run{run_outcome::applied, {}, ahead};
+    return ahead;
 }
 
 // A rule may show or hide the whole map when any of its fields changes.

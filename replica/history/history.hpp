@@ -8,6 +8,7 @@
 #include "replica/history/open_change.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/part_gate.hpp"
+#include "replica/state/admission.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/read_gate.hpp"
 #include "replica/state/state_image.hpp"
@@ -127,6 +128,10 @@ public:
     [[nodiscard]] result<taken_run> take(const run_header& header, const shared_bytes& run) {
         return take_run(header, run, false);
     }
+    // Judges a run of that device. `take_admitted` applies it, if nothing was applied in between.
+    [[nodiscard]] admission judge(const run_header& header, const shared_bytes& run,
+                                  std::string_view device, std::uint64_t ids_max);
+    void take_admitted(admission judged, const shared_bytes& run);
     // Keeps a run whose causes are missing. False if it does not fit.
     [[nodiscard]] bool hold_back(const run_header& header, held_back::waiting one) {
         return held_back_.add(header, std::move(one));
@@ -248,6 +253,7 @@ private:
     void log_run(const run_header& header, const shared_bytes& in, run_hash hash);
     [[nodiscard]] result<taken_run> take_run(const run_header& header, const shared_bytes& run,
                                              bool replaying);
+    [[nodiscard]] bool apply_decoded(decoded_run& whole, const shared_bytes& run, bool replaying);
     void apply_changes(decoded_run& run, const known_origin& from, bool replaying);
     [[nodiscard]] bool report_ahead(replica_id which, hlc stamp);
 

@@ -4,38 +4,13 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/operation_checks.hpp"
 #include "replica/state/start_marks.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace weft {
 namespace {
-
-// The largest value of an operation that a caller may give, and text that is text.
-result<void> check_value(const operation& op) {
-    const value& v = op.argument;
-    if (v.is_absent() && op.what != action::resolve)
-        return fail(errc::invalid_argument, "an absent value cannot be written; remove it instead");
-    if (op.what == action::resolve && (op.extra == nullptr || !is_utf8(op.extra->who) ||
-                                       op.extra->who.size() > limits::who_bytes_max)) {
-        return fail(errc::invalid_argument, "the resolver's name ('who') must be at most " +
-                                                std::to_string(limits::who_bytes_max) +
-                                                " bytes of UTF-8");
-    }
-    if (v.content_bytes() > limits::value_bytes_max) {
-        return fail(errc::over_limit, "value of " + std::to_string(v.content_bytes()) +
-                                          " bytes, limit " +
-                                          std::to_string(limits::value_bytes_max));
-    }
-    if (auto text = v.as_text(); text && !is_utf8(*text)) {
-        return fail(errc::invalid_argument, "text that is not UTF-8; store it as bytes");
-    }
-    if (v.as_object())
-        return fail(errc::invalid_argument,
-                    "a reference to an object in a list cannot be written as a value");
-    return {};
-}
 
 result<void> check_path(std::span<const std::string_view> path) {
     if (path.size() > 1 + limits::map_depth_max) {
@@ -66,15 +41,6 @@ result<void> check_edit(const operation& op, author_id author) {
     }
     if (in.good() && in.at_end()) return {};
     return fail(errc::invalid_argument, "an edit that does not decode: " + in.problem());
-}
-
-result<void> check_below_key(const operation& op) {
-    if (!may_lie_at(op.type.kind, op.path)) [[unlikely]]
-        return check_place(op.type.kind, op.path);
-    if (op.what != action::write || !is_member_name(op.path[1])) return {};
-    auto score = value_traits<double>::unwrap(op.argument);
-    if (score && !std::isnan(*score)) return {};
-    return fail(errc::invalid_argument, shown(op.path) + ": a score must be a number");
 }
 
 // A write of a register in a map, at any depth.

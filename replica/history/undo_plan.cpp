@@ -12,6 +12,24 @@
 namespace weft {
 namespace {
 
+constexpr std::size_t removed_at_once = 1'000; // operations, by one step
+
+// About how many operations the removal of a map takes: one for each counter, text and list in it. Those of a
+// document are removed field by field.
+std::size_t operations_to_remove(const object& one, bool is_document = false) {
+    const auto* map = std::get_if<map_store>(&one.data());
+    if (map == nullptr) {
+        return one.live() && (std::holds_alternative<counter_store>(one.data()) ||
+                              one.summed() != nullptr ||
+                              std::holds_alternative<sequence_store>(one.data()))
+                   ? 1
+                   : 0;
+    }
+    std::size_t out = is_document ? map->children().size() : 0;
+    for (const auto& child : map->children()) out += operations_to_remove(child.value);
+    return out;
+}
+
 class undo_planner {
 public:
     undo_planner(std::vector<std::string> path, const version_vector& begun_at,
@@ -121,7 +139,12 @@ private:
     void remove(type_id type, const object_times& of) {
         // The remove of a document would also take edits that are still on their way.
         bool is_document = shown_type(type, *of.now).kind == type_kind::remove_wins_map;
-        if (!is_newer(*of.now)) return add(type, is_document ? action::retract : action::remove);
+        if (!is_newer(*of.now)) {
+            // One change may not hold all that the removal takes.
+            if (operations_to_remove(*of.now, is_document) > removed_at_once)
+                each_child({nullptr, of.begun, of.now});
+            return add(type, is_document ? action::retract : action::remove);
+        }
         if (is_container(type.kind)) return each_child({nullptr, of.begun, of.now});
         if (is_set(type.kind) && type.kind != type_kind::grow_set) return change_set(type, of);
         if (type.kind == type_kind::counter) return change_counter(type, of);

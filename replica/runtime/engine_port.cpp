@@ -34,6 +34,11 @@ result<written_change> locked_state::change(const std::function<result<void>()>&
 
 result<void> locked_state::apply(operation&& what) { return core_.apply(std::move(what)); }
 
+std::uint64_t locked_state::change_operations() const {
+    core::committed made = core_.data.history.own().so_far();
+    return made.end - made.first.counter;
+}
+
 result<void> locked_state::write_reserved(std::string_view key, std::string_view field,
                                           std::optional<value> content) {
     return core_.data.changes.write_reserved(key, {{std::string(field)}, std::move(content)});

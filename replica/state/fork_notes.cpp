@@ -46,6 +46,17 @@ std::optional<void_span> read_void_span(std::string_view branch, const value& co
 
 } // namespace
 
+std::string branch_of_device(std::string_view device, std::string_view branch) {
+    return std::string(device) + " " + std::string(branch);
+}
+
+bool is_note_of_device(const operation& op, std::string_view device) {
+    if (op.what != action::write || op.path.size() != 4 || op.path[0] != forks_key) return false;
+    bool is_known =
+        op.path[1] == written_field || op.path[1] == spans_field || op.path[1] == items_field;
+    return is_known && op.path[2].starts_with(branch_of_device(device, ""));
+}
+
 bool has_fork_notes(const keyspace& state) {
     return state.find_record({&forks_key, 1}, {type_kind::map}) != nullptr;
 }

@@ -13,6 +13,12 @@
 // docs/internals/formats.md, "Notes on forks". A *branch* names the void runs of one replica id.
 namespace weft {
 
+// The notes of a device say only to that device what it has written again. So the names of its branches begin
+// with its own name, and nobody else takes them for branches of a replica id.
+[[nodiscard]] std::string branch_of_device(std::string_view device, std::string_view branch);
+// Whether the operation writes a note about such a branch. A verdict is none.
+[[nodiscard]] bool is_note_of_device(const operation& op, std::string_view device);
+
 [[nodiscard]] bool has_fork_notes(const keyspace& state);
 // The replica ids that have void runs.
 [[nodiscard]] std::set<replica_id> forked_origins(const keyspace& state);

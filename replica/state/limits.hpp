@@ -16,6 +16,12 @@ inline constexpr std::uint64_t device_frames_per_s = 2'000;
 inline constexpr std::uint64_t device_requests_per_s = 10;
 // A device's messages in one area that wait behind such a request. One more closes the link.
 inline constexpr std::size_t device_messages_held_max = 256;
+// In one run of a device: operations, and bytes before compression.
+inline constexpr std::uint64_t device_run_operations_max = 11'100;
+inline constexpr std::size_t device_run_bytes_max = 4U << 20U;
+// How often one run of a device may remove the same map, set, text or list. Each time costs a member a pass
+// over that object.
+inline constexpr unsigned device_removes_max = 4;
 // While an area keeps so many snapshots, devices get the newest, and no other is taken for them.
 inline constexpr std::size_t device_snapshots_max = 4;
 

@@ -1,6 +1,7 @@
 #include "replica/state/stamp_check.hpp"
 
 #include "replica/state/start_marks.hpp"
+#include "replica/types/devices.hpp"
 
 namespace weft {
 
@@ -8,6 +9,7 @@ stamp_check::stamp_check(const state_image& mine, const state_image& theirs)
     : sides_{&mine.objects, &theirs.objects}, next_(mine.objects.root().children().begin()) {
     version_vector seen = theirs.header.vector();
     for (const image_origin& one : mine.header.origins) {
+        if (is_device_name(one.who.member)) continue; // its stamps prove nothing
         if (seen.at(one.id) > 0 && seen.at(one.id) != one.counter) newest_[one.id] = {};
     }
     if (newest_.empty()) pass_ = passes;

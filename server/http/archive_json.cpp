@@ -126,6 +126,7 @@ json::object json_of(const revert_request& asked) {
     if (!asked.change.empty()) out["change"] = asked.change;
     if (asked.deleted) out["deleted"] = true;
     if (!asked.since.empty()) out["since"] = asked.since;
+    if (asked.skip) out["skip"] = true;
     return out;
 }
 
@@ -140,6 +141,7 @@ result<revert_request> read_revert_request(std::string_view body) {
                                    {"change", text("change", out.change)},
                                    {"deleted", flag("deleted", out.deleted)},
                                    {"since", text("since", out.since)},
+                                   {"skip", flag("skip", out.skip)},
                                    {"archive", text("archive", out.archive)},
                                    {"store", store},
                                    {"dry_run", flag("dry_run", out.dry_run)}});
@@ -170,18 +172,21 @@ json::object json_of(const revert_report& done) {
     }
     json::array deeds;
     for (const revert_deed& one : done.deeds) deeds.push_back(json_of(one));
-    return {{"moment", time_or_null(done.moment_ms)},
-            {"keys", done.keys},
-            {"returning", done.returning},
-            {"going", done.going},
-            {"other_areas", done.other_areas},
-            {"list", std::move(list)},
-            {"who", std::move(deeds)},
-            {"to", done.to},
-            {"since", done.since},
-            {"operations", done.operations},
-            {"kept", done.kept},
-            {"took_ms", done.took_ms}};
+    return {
+        {"moment", time_or_null(done.moment_ms)},
+        {"keys", done.keys},
+        {"returning", done.returning},
+        {"going", done.going},
+        {"other_areas", done.other_areas},
+        {"list", std::move(list)},
+        {"who", std::move(deeds)},
+        {"to", done.to},
+        {"since", done.since},
+        {"operations", done.operations},
+        {"kept", done.kept},
+        {"skipped", done.skipped},
+        {"skipped_objects", json::array(done.skipped_objects.begin(), done.skipped_objects.end())},
+        {"took_ms", done.took_ms}};
 }
 
 } // namespace weft

@@ -24,6 +24,7 @@ public:
 
     [[nodiscard]] bool converged() const { return problems_.empty(); }
     [[nodiscard]] const problems& found() const { return problems_; }
+    [[nodiscard]] const hosts& members() const { return world_.all(); }
     [[nodiscard]] std::string summary() const;
     [[nodiscard]] std::uint64_t trace_hash() const { return world_.trace_hash(); }
     [[nodiscard]] std::int64_t virtual_ms() const { return world_.now_ms(); }

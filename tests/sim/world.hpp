@@ -34,6 +34,7 @@ public:
     [[nodiscard]] const problems& found() const { return problems_; }
     [[nodiscard]] const scenario& drawn() const { return drawn_; }
     [[nodiscard]] std::uint64_t trace_hash() const { return cluster_.trace_hash(); }
+    [[nodiscard]] const hosts& members() const { return cluster_.all(); }
     [[nodiscard]] std::string summary() const;
     [[nodiscard]] std::int64_t virtual_ms() const { return cluster_.now_ms(); }
 

@@ -2,6 +2,7 @@
 #include "replica/difference/giver.cpp"
 #include "replica/difference/lookup_table.cpp"
 #include "replica/difference/taker.cpp"
+#include "replica/state/admission.cpp"
 #include "replica/state/catalogue.cpp"
 #include "replica/state/change_codec.cpp"
 #include "replica/state/change_events.cpp"

@@ -1,3 +1,4 @@
+#include "tests/replica/state/admission_test.cpp"
 #include "tests/replica/state/change_codec_test.cpp"
 #include "tests/replica/state/conflicts_test.cpp"
 #include "tests/replica/state/device_text_test.cpp"
