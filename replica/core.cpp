@@ -131,6 +131,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     if (links.devices) links.devices->begin_step();
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
     links.receiver.tick();
+    if (links.devices) links.devices->take_runs();
     data.history.see_time(happened.wall_ms); // the event may have brought expiries or clock reports
 
     // The parts that write changes of their own come before the run is sealed.
@@ -242,6 +243,7 @@ std::vector<effect> core::end_step(std::vector<effect> spare) {
     if (!is_area())
         data.changes.write_moments(basics.formats.all_read(moments_level) && knows_levels());
     data.changes.count_memory();
+    data.changes.note_log(data.snapshots.is_log_full());
     if (links.membership.remembers_removal() &&
         std::ranges::any_of(links.sessions, [](const auto& e) { return e.second.open; })) {
         links.membership.remember_removal(false); // a member has let this one in
@@ -289,7 +291,7 @@ void core::on_compared(const compare_log& asked, std::vector<finding> findings,
 
 void core::check_invariants() const {
     links.sessions.check_invariants();
-    if (links.devices) links.devices->table().check_invariants();
+    if (links.devices) links.devices->check_invariants();
     for (const peer_entry& p : links.peers)
         WEFT_CHECK(!p.session || links.sessions.at(*p.session).peer == links.peers.id_of(p));
 }

@@ -256,6 +256,9 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         if (written.empty()) written.push_back(&parts.front());
         core& first = *written.front()->locked;
         bool is_joint = written.size() > 1;
+        if (is_joint && driver_->options().is_device())
+            return fail(errc::forbidden, "a device cannot write in several areas in one "
+                                         "transaction: make one for each area");
         if (is_joint && written.front()->of->area_name().empty()) {
             auto readable = first.data.changes.check_readable(
                 areas_level, "a change in the common area and another one");

@@ -75,6 +75,16 @@ result<void> check_member_names(const core& c) {
                                             "device can be added until it is renamed or removed");
 }
 
+// An older member would believe a device's stamps.
+result<void> check_new_writes(const core& c, const device_grants& before,
+                              const device_grants& wanted) {
+    auto is_new = [&](const std::string& entry) {
+        return std::ranges::count(before.write, entry) == 0;
+    };
+    if (std::ranges::none_of(wanted.write, is_new)) return {};
+    return c.data.changes.check_readable(devices_level, "a grant to write");
+}
+
 } // namespace
 
 result<replica::invited> replica::add_device(std::string_view name, device_settings allowed,
@@ -100,6 +110,8 @@ result<replica::invited> replica::add_device(std::string_view name, device_setti
         if (c.data.initial_sync.awaits())
             return fail(errc::not_here_yet, why_awaited(c.basics.options));
         if (auto good = check_member_names(c); !good) return fail(good.error());
+        if (auto good = check_new_writes(c, {}, out.settings.grants); !good)
+            return fail(good.error());
         if (!devices_named(c.state(), out.name).empty()) {
             return fail(errc::invalid_argument,
                         "there is a device '" + out.name +
@@ -125,9 +137,12 @@ result<commit> replica::change_device(std::string_view name,
         if (!found) return fail(found.error());
         std::vector<catalogue_write> out;
         for (listed_device& one : *found) {
+            const device_grants before = one.settings.grants;
             edit(one.settings);
             auto settings = checked_settings(one.settings);
             if (!settings) return fail(settings.error());
+            if (auto good = check_new_writes(c, before, settings->grants); !good)
+                return fail(good.error());
             one.settings = std::move(*settings);
             out.push_back(write_of_device(one));
         }

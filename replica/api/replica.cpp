@@ -568,7 +568,7 @@ result<replica_status> replica::status() const {
                 driver_->with_core([](core& c) { return count_devices(c.state()); });
             if (const device_door* door = all.door())
                 out->devices = {door->listening(), out->devices.enrolled, door->linked()};
-            if (const own_device* own = all.device()) out->device = own->status();
+            if (all.device() != nullptr) out->device = driver_->ties().all->status_of_device();
         }
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {

@@ -1,4 +1,5 @@
 // What an area_set does on a device, and for the door of a member that serves devices.
+#include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
@@ -38,7 +39,32 @@ bool area_set::opens_for_devices(const std::string& name) {
     return area && !(*area)->open->closing && !(*area)->open->last.awaits;
 }
 
+void area_set::shut_out(const std::string& device, const std::string& why) {
+    auto written = replica::view_of(engine_of(""))->change_device(device, [&](device_settings& of) {
+        of.shut_out = why;
+    });
+    member_->environment().events.on(
+        {severity::error, "device.shut_out",
+         device + ": " + why +
+             (written ? ". 'weft device set' with --allow lets it in again"
+                      : ". This member cannot note that: " + written.error().detail)});
+}
+
 // ---- on a device
+
+own_device_status area_set::status_of_device() {
+    own_device_status out = devices_.own->status();
+    const std::vector<device_wait> told = std::exchange(out.waits, {});
+    for (const area_status& one : status(false)) {
+        auto why = std::ranges::find(told, one.name, &device_wait::area);
+        if (auto granted = check_write(one.name); !granted && one.only_here > 0) {
+            out.waits.push_back({one.name, granted.error()});
+        } else if (why != told.end() && (one.only_here > 0 || why->why.code == errc::dot_reused)) {
+            out.waits.push_back(*why);
+        }
+    }
+    return out;
+}
 
 bool area_set::may_read(const std::string& name) const {
     return !devices_.own || devices_.own->check_read(name);
@@ -73,8 +99,17 @@ void area_set::hold_granted() {
 }
 
 void area_set::on_terms(session_id from, const device_terms& terms) {
-    if (!devices_.own || !devices_.own->take(offers_.find(from)->name, terms)) return;
+    if (!devices_.own) return;
+    const std::string& member = offers_.find(from)->name;
     event_sink& events = member_->environment().events;
+    for (const std::vector<device_wait> known = devices_.own->status().waits;
+         const device_wait& one : terms.waits) {
+        if (std::ranges::count(known, one.area, &device_wait::area) == 0)
+            events.on({severity::warning, "device.waits",
+                       "'" + member + "' does not take the changes in area '" + one.area +
+                           "' now: " + one.why.detail});
+    }
+    if (!devices_.own->take(member, terms)) return;
     if (auto stored = devices_.own->store(member_->files()); !stored)
         events.on({severity::warning, "device.not_stored",
                    "the new grants hold until a restart: " + stored.error().detail});
@@ -85,7 +120,12 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
     }
     events.on({severity::info, "device.grants",
                "this device may now " + (grants.empty() ? "use no area" : grants.substr(2))});
-    hold_granted();
+    for (const std::string& name : std::set(open_)) {
+        if (held_area* area = member_ == nullptr ? nullptr : find(name);
+            area != nullptr && area->open)
+            publish_circle(*area); // with the quota
+    }
+    if (member_ != nullptr) hold_granted();
     if (member_ == nullptr) return;
     for (const auto& [id, peer] : offers_.links()) offer(id, all_held(), true);
 }

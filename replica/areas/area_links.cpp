@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -180,7 +181,11 @@ void area_set::publish_circle(held_area& area) {
     if (!partial_ && area.open->last.awaits && is_brought(area.name, offers_, *channels_))
         set_expected(area, true);
     std::shared_ptr<driver> engine = area.open->engine;
-    engine->with_core([&](core& c) { c.area->area_holders.follow(circle_, expects_state(area)); });
+    engine->with_core([&](core& c) {
+        c.area->area_holders.follow(circle_, expects_state(area));
+        if (devices_.own)
+            c.data.changes.follow_quota(devices_.own->status().settings.quota.area_bytes);
+    });
     engine->happened(woken{});
 }
 

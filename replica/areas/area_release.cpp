@@ -135,6 +135,8 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         link_now(name);
         so_far->waits_for = engine->with_core(
             [&](core& c) { return release_waits_for(c, so_far->target, engine->wall_ms()); });
+        if (devices_.own && summary_now(*find(name)).only_here > 0)
+            so_far->waits_for = "no member has confirmed all of this device's changes there";
         return !so_far->waits_for;
     };
     auto end = [this, name, engine, so_far, done = std::move(done)](bool handed_over) {

@@ -88,6 +88,11 @@ public:
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
+    // On a device. It names only waits that hold up some change, and forks.
+    [[nodiscard]] own_device_status status_of_device();
+    // At a member: that device is not served until an operator allows it.
+    void shut_out(const std::string& device, const std::string& why);
+    [[nodiscard]] std::size_t held_count() const { return held_.size(); }
     [[nodiscard]] area_totals totals(bool reaches_only_partial = false);
     [[nodiscard]] std::vector<std::shared_ptr<driver>> open_engines();
     // For each of these members, how many of its areas have changed after that time.

@@ -30,6 +30,9 @@ device_door::device_door(area_set& areas, driver& member, transport_registry& tr
     : areas_(areas), member_(member), transports_(transports), pin_(std::move(pin)),
       links_(member.options().buffer_bytes_max),
       channels_(areas, links_, member.run(), [this] { tick_soon(); }),
+      commons_(std::make_shared<device_commons>(
+          device_commons{[&time = member.environment().time] { return time.processor_ns(); },
+                         limits::buffer_share(member.options().buffer_bytes_max)})),
       nonce_(member.environment().random.draw()) {}
 
 result<void> device_door::start() {
@@ -98,6 +101,8 @@ void device_door::forget(session_id id, const error& why) {
         {severity::info, "device.unlinked",
          device.account->name + " (" + device.url + "): " + why.detail});
     channels_.remove_link(id);
+    if (!device.account->held_up.empty())
+        areas_.shut_out(device.account->name, std::exchange(device.account->held_up, {}));
 }
 
 // ---- what a device says
@@ -110,8 +115,8 @@ void device_door::on_received(const received& got) {
     if (device != nullptr) found->second.heard = member_.now();
     auto allowed = let_in_from_device(got.what, gate_place::door);
     result<void> done = allowed ? result<void>() : fail(allowed.error());
-    if (device != nullptr &&
-        !device->frames.take(1, limits::device_frames_per_s, frames_saved_ms, member_.now()))
+    if (device != nullptr && !device->account->frames.take(1, limits::device_frames_per_s,
+                                                           frames_saved_ms, member_.now()))
         done = fail(errc::over_limit, "it sends more than " +
                                           std::to_string(limits::device_frames_per_s) +
                                           " frames a second");
@@ -139,8 +144,8 @@ result<void> device_door::deliver(session_id id, const message& what) {
     auto frame = decode_area_frame(carried->content.view);
     if (!frame) return fail(frame.error());
     if (const auto* offer = std::get_if<area_offer>(&*frame)) // each area in it counts as a frame
-        (void)guests_.at(id).device->frames.take(offer->areas.size(), limits::device_frames_per_s,
-                                                 frames_saved_ms, member_.now());
+        (void)guests_.at(id).device->account->frames.take(
+            offer->areas.size(), limits::device_frames_per_s, frames_saved_ms, member_.now());
     return channels_.take(id, std::move(*frame), member_.now());
 }
 
@@ -191,7 +196,8 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     instant now = member_.now();
     known_device& device = known_[hello.name];
     if (!device.account)
-        device.account = std::make_shared<device_account>(device_account{hello.name, *settings});
+        device.account =
+            std::make_shared<device_account>(device_account{hello.name, *settings, commons_});
     if (now < device.refused_until || !device.account->may_ask(now))
         return fail(
             errc::over_limit,
@@ -222,6 +228,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     one.nonce = hello.process_nonce;
     one.heard = now;
     ++linked_;
+    look_at_member();
     channels_.add_link(id, one.url, device.account);
     member_.environment().events.on(
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
@@ -284,6 +291,10 @@ void device_door::watch(session_id id, instant now, bool rereads) {
         return;
     }
     device_account& account = *one.device->account;
+    if (!account.held_up.empty()) {
+        one.device->refused_until = now.after_ms(offence_pause_ms);
+        return close(id, {errc::forbidden, "this device is shut out: " + account.held_up}, true);
+    }
     if (auto offence = std::exchange(account.offence, std::nullopt)) {
         one.device->refused_until = now.after_ms(offence_pause_ms);
         report(severity::warning, "device.misbehaved", account.name,
@@ -308,6 +319,21 @@ void device_door::watch(session_id id, instant now, bool rereads) {
     if (pings) send_heartbeat(id, 0);
 }
 
+// The texts go to devices, so they name no member.
+void device_door::look_at_member() {
+    disk_space disk = member_.files().space();
+    commons_->why_all_wait.reset();
+    if (!member_.with_core([](core& c) { return c.basics.formats.all_read(devices_level); })) {
+        commons_->why_all_wait = {
+            errc::incompatible,
+            "a member of the cluster runs a release that knows no devices. Upgrade it"};
+    } else if (disk.free < std::min(disk.size / 4, limits::device_disk_reserve_bytes)) {
+        commons_->why_all_wait = {errc::disk_full,
+                                  "the member's disk has too little space for changes of devices"};
+    }
+    commons_->has_room_for_areas = areas_.held_count() < limits::areas_max / 4 * 3;
+}
+
 void device_door::tick_soon() {
     if (is_stopped_ || std::exchange(is_posted_, true)) return;
     member_.run().post([weak = weak_from_this()] {
@@ -330,6 +356,7 @@ void device_door::tick() {
             if (found != guests_.end() && found->second.device != nullptr)
                 found->second.heard = now;
         }
+        look_at_member();
         bool rereads = std::exchange(is_list_stale_, false);
         std::vector<session_id> all;
         for (const auto& [id, one] : guests_) all.push_back(id);

@@ -49,7 +49,6 @@ private:
         std::optional<session_id> link = {};
         std::string url = {};
         instant heard = {};
-        allowance frames = {};
         instant refused_until = {}; // after an offence
     };
     struct guest {
@@ -79,6 +78,7 @@ private:
     void forget(session_id id, const error& why);
     void report(severity level, std::string what, const std::string& where,
                 const std::string& text);
+    void look_at_member();
     void tick_soon();
     void tick();
 
@@ -92,6 +92,7 @@ private:
     device_channels channels_;
     std::map<session_id, guest> guests_;
     std::map<std::string, known_device, std::less<>> known_; // by the name of its replica
+    std::shared_ptr<device_commons> commons_;
     std::atomic<std::uint64_t> linked_ = 0;
     std::uint64_t nonce_;
     std::unique_ptr<timer> timer_;

@@ -22,7 +22,7 @@ error own_device::forbidden(std::string_view area, std::string_view verb) const 
     }
     return {errc::forbidden, "the device '" + invitation_.name + "' may not " + std::string(verb) +
                                  " area '" + name + "'. At a member, 'weft device set " +
-                                 invitation_.name + " --" + std::string(verb) + " " + name +
+                                 invitation_.name + " --add-" + std::string(verb) + " " + name +
                                  "' allows it"};
 }
 
@@ -34,9 +34,8 @@ result<void> own_device::check_read(std::string_view area) const {
 
 result<void> own_device::check_write(std::string_view area) const {
     std::lock_guard hold(mutex_);
-    if (!invitation_.settings.grants.may_write(area)) return fail(forbidden(area, "write"));
-    return fail(errc::forbidden,
-                "this release takes no writes on a device, also with a grant: write at a member");
+    return invitation_.settings.grants.may_write(area) ? result<void>()
+                                                       : fail(forbidden(area, "write"));
 }
 
 std::vector<std::string> own_device::named_areas() const {

@@ -79,7 +79,8 @@ void area_holders::name_self() {
 // Acknowledgements count the holders, and the log is kept for those that should be linked.
 void area_holders::count_holders() {
     std::set<std::string> holders = circle_->full;
-    holders.insert(partial_.begin(), partial_.end());
+    if (!options_.is_device())
+        holders.insert(partial_.begin(), partial_.end()); // it hears of none of them
     std::erase_if(holders,
                   [this](const std::string& name) { return circle_->gone.contains(name); });
     holders.insert(options_.name);

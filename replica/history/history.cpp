@@ -25,7 +25,8 @@ history::history(const replica_options& options, random_generator& random, step_
                  subscribers& subscribers, own_ids& ids, durability& durability, arbiter& arbiter)
     : options_(options), random_(random), step_(step), readers_(readers), clocks_(clocks),
       formats_(formats), subscribers_(subscribers), ids_(ids), durability_(durability),
-      arbiter_(arbiter), held_back_(limits::buffer_share(options_.buffer_bytes_max)) {}
+      arbiter_(arbiter), own_(options.is_device()),
+      held_back_(limits::buffer_share(options_.buffer_bytes_max)) {}
 
 // ---- the start
 
@@ -163,7 +164,7 @@ void history::note_sums(const operation& op) {
 
 result<void> history::apply_own(const operation& op) {
     if (own_.has_pending()) apply_pending();
-    if (auto room = own_.has_room(); !room) return room;
+    if (auto room = own_.make_room_for(op); !room) return room;
     dot at{ids_.id(), own_.next_counter()};
     readers_.close(); // until the change ends or is rolled back
     note_sums(op);

@@ -117,6 +117,7 @@ public:
     [[nodiscard]] open_change::made end_part(joint_part of);
     // What the open change holds so far does not count against the limit of its operations.
     void exempt_operations() { own_.exempt_operations(); }
+    void end_run_with_change() { own_.end_run_with_change(); }
     void roll_back_change();
     // Closes the open run, and asks to append it to the log.
     void seal();

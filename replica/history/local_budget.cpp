@@ -1,5 +1,6 @@
 // How local changes keep within the budgets for memory.
 #include "replica/history/local_changes.hpp"
+#include "replica/state/operation_checks.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -28,6 +29,15 @@ bool local_changes::make_room() {
         if (freed >= freed_max || !free_one_ || !free_one_()) return false;
     }
     return true;
+}
+
+result<void> local_changes::check_on_device(const operation& op) const {
+    if (op.type.kind == type_kind::bounded_counter)
+        return fail(errc::forbidden,
+                    "a device cannot change a bounded counter: that needs a member");
+    if (device_.is_over_quota && needs_quota(op))
+        return fail(over_quota(begun_bytes_, device_.quota_bytes));
+    return {};
 }
 
 error local_changes::note_refusal(std::uint64_t held_bytes) {

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/operation_checks.hpp"
 #include "replica/state/start_marks.hpp"
@@ -48,12 +49,6 @@ bool is_field_write(const operation& op) {
     return op.what == action::write && op.path.size() > 1 &&
            op.type.kind == type_kind::lww_register &&
            container_of(op.path[1]).kind == type_kind::map;
-}
-
-bool adds_state(action what) {
-    return what != action::remove && what != action::remove_element && what != action::reset &&
-           what != action::transfer && what != action::retract && what != action::resolve &&
-           what != action::erase;
 }
 
 std::string joined_path(std::span<const std::string_view> path) {
@@ -127,7 +122,8 @@ local_changes::local_changes(const replica_options& options, member_formats& for
                              const initial_sync& initial_sync,
                              std::function<std::string()> unmet_peer)
     : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
-      history_(history), initial_sync_(initial_sync), unmet_peer_(std::move(unmet_peer)) {}
+      history_(history), initial_sync_(initial_sync), unmet_peer_(std::move(unmet_peer)),
+      device_{options.is_device()} {}
 
 local_changes::~local_changes() {
     if (options_.memory) options_.memory->count(counted_bytes_, 0);
@@ -138,6 +134,12 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         return fail(errc::nested_transaction, "a transaction is already open");
     if (durability_.disk_full()) {
         return fail(errc::disk_full, "no space for the log; free some, then writes work again");
+    }
+    if (device_.is_log_full) {
+        return fail(errc::over_budget,
+                    "the log of this area is full of changes that no member has confirmed. Writes "
+                    "work again when a "
+                    "member has taken them; 'weft status' says what they wait for");
     }
     if (history_.own().next_counter() == 1 && history_.id_table_full()) {
         return fail(errc::over_limit, "nothing can be written under the new id " +
@@ -158,6 +160,9 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     if (marking_id_ != replica_id{}) [[unlikely]]
         unmarked_id_ = std::exchange(marking_id_, {});
     history_.begin_change(wall_ms, stamp_max);
+    // A member judges a run by the state before it. So a removal that makes room goes in a run of its own.
+    device_.is_over_quota = begun_bytes_ > device_.quota_bytes;
+    if (device_.is_over_quota) history_.end_run_with_change();
     return {};
 }
 
@@ -196,6 +201,10 @@ result<void> local_changes::apply(operation&& op) {
     if (is_reserved(op.path.front()) && !writes_reserved_)
         return fail(errc::invalid_argument,
                     "keys with this prefix are weft's own: choose another key");
+    if (device_.is_one) [[unlikely]] {
+        if (auto good = check_on_device(op); !good)
+            return fail(good.error().code, where() + good.error().detail);
+    }
     if (auto good = check_value(op); !good)
         return fail(good.error().code, where() + good.error().detail);
     if (std::uint32_t level = level_of(op.argument.kind()); level > 1) {
@@ -490,9 +499,6 @@ result<void> local_changes::write(operation&& op) {
 }
 
 result<void> local_changes::write_reserved(std::string_view key, const catalogue_write& what) {
-    if (options_.is_device())
-        return fail(errc::forbidden, "a device cannot change the settings of an area or of the "
-                                     "cluster: do that at a member");
     std::vector<std::string_view> path{key};
     path.insert(path.end(), what.fields.begin(), what.fields.end());
     operation op;
@@ -500,6 +506,9 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     op.type = {type_kind::lww_register};
     op.what = what.content ? action::write : action::remove;
     if (what.content) op.argument = *what.content;
+    if (device_.is_one && key != starts_key && !is_note_of_device(op, options_.name))
+        return fail(errc::forbidden, "a device cannot change the settings of an area or of the "
+                                     "cluster: do that at a member");
     bool outer = std::exchange(writes_reserved_, true);
     result<void> done = apply(std::move(op));
     writes_reserved_ = outer;
@@ -531,7 +540,8 @@ result<void> local_changes::write_start_mark() {
 // Who never answered may be of an older release, too.
 result<void> local_changes::check_readable(std::uint32_t level, const std::string& what) const {
     if (auto good = formats_.check_readable(level, what); !good) return good;
-    std::string unmet = unmet_peer_();
+    std::string unmet =
+        device_.is_one ? "" : unmet_peer_(); // members decide what they take of a device
     if (unmet.empty()) return {};
     return fail(
         errc::unreachable,

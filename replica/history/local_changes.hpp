@@ -44,7 +44,13 @@ public:
                                     const std::function<result<void>()>& write,
                                     open_change::made* made = nullptr, hlc stamp_max = any_stamp);
     // The open change was acknowledged before. Like a peer's change, it is taken also over the budgets.
-    void lift_budgets() { allowed_bytes_ = UINT64_MAX; }
+    void lift_budgets() {
+        allowed_bytes_ = UINT64_MAX;
+        device_.is_over_quota = false;
+    }
+    // On a device: it adds nothing to a larger state, and writes nothing while its log is full.
+    void follow_quota(std::uint64_t area_bytes) { device_.quota_bytes = area_bytes; }
+    void note_log(bool is_full) { device_.is_log_full = is_full; }
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
     // In the open change, whether the objects are hidden or not.
@@ -83,6 +89,7 @@ private:
     // False if the state is over its budget, and nothing expired can make room.
     [[nodiscard]] bool make_room();
     [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
+    [[nodiscard]] result<void> check_on_device(const operation& op) const;
     [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
 
     // local_values.cpp
@@ -146,6 +153,12 @@ private:
         std::int64_t moment = 0;
     };
     field_write last_field_;
+    struct {
+        bool is_one = false;
+        std::uint64_t quota_bytes = UINT64_MAX;
+        bool is_over_quota = false; // when the open change began
+        bool is_log_full = false;
+    } device_;
     byte_writer increment_; // of a register, while it is applied
 };
 

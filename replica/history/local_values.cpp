@@ -155,7 +155,10 @@ result<void> local_changes::remove_seen(std::string_view key) {
     const map_store fields = state.find({&key, 1}, {type_kind::map})->as<map_store>();
     for (const auto& field : fields.children()) {
         const std::array path{key, field.key.name()};
-        if (!field.value.live()) continue;
+        // Objects that no list shows any more are not live, and would keep the document.
+        if (!field.value.live() &&
+            (!is_container(field.key.type().kind) || dots_of(field.value).empty()))
+            continue;
         operation removal = operation_at(path, {}, action::remove);
         removal.type = field.key.type();
         if (auto done = apply(std::move(removal)); !done) return done;

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/state/limits.hpp"
 
 namespace weft {
 namespace {
@@ -10,7 +11,23 @@ namespace {
 // the state for longer than a few microseconds.
 constexpr std::size_t pending_max = 64;
 
+static_assert(limits::device_run_operations_target + limits::device_change_operations_max + 2 <=
+                  limits::device_run_operations_max,
+              "a start mark takes two");
+static_assert(limits::run_bytes_target + limits::device_change_bytes_max +
+                  limits::value_bytes_max * 3 / 2 <
+              limits::device_run_bytes_max);
+
 } // namespace
+
+open_change::open_change(bool of_device)
+    : of_device_(of_device),
+      most_(of_device
+                ? size_limits{limits::device_change_operations_max, limits::device_change_bytes_max,
+                              limits::device_run_operations_target}
+                : size_limits{limits::change_operations_max,
+                              limits::change_bytes_max - limits::value_bytes_max * 2,
+                              limits::run_operations_target}) {}
 
 void open_change::start(replica_id self, std::uint64_t next_counter, version_vector dependencies) {
     WEFT_CHECK(!open_ && run_.empty());
@@ -24,6 +41,7 @@ void open_change::begin(hlc stamp, const version_vector& applied, bool lists) {
     WEFT_CHECK(!open_);
     stamp_ = stamp;
     lists_ = lists;
+    if (of_device_) removes_.clear();
     if (run_.empty()) run_first_ = next_counter_;
     std::vector<version_vector::entry> grown = applied.above(dependencies_, self_);
     dependencies_before_.reset();
@@ -36,14 +54,22 @@ void open_change::begin(hlc stamp, const version_vector& applied, bool lists) {
 
 result<void> open_change::has_room() const {
     bool has_few =
-        run_.change_operations() < limits::change_operations_max ||
-        (exempt_until_ > first_ && next_counter_ - exempt_until_ < limits::change_operations_max);
-    if (has_few && run_.change_bytes() < limits::change_bytes_max - limits::value_bytes_max * 2) {
-        return {};
-    }
-    return fail(errc::over_limit, "the transaction is too large: it may hold at most " +
-                                      std::to_string(limits::change_operations_max) +
-                                      " operations and about 6 MiB; split it");
+        run_.change_operations() < most_.change_operations ||
+        (exempt_until_ > first_ && next_counter_ - exempt_until_ < most_.change_operations);
+    if (has_few && run_.change_bytes() < most_.change_bytes) return {};
+    return fail(errc::over_limit, std::string("the transaction is too large: ") +
+                                      (of_device_ ? "on a device " : "") + "it may hold at most " +
+                                      std::to_string(most_.change_operations) +
+                                      " operations and about " +
+                                      std::to_string(most_.change_bytes >> 20U) + " MiB; split it");
+}
+
+// Members count the removes of a run. So a change that has any is the last of its run.
+result<void> open_change::make_room_for(const operation& op) {
+    if (auto room = has_room(); !room || !of_device_) return room;
+    auto counted = removes_.add(op);
+    ends_run_ = ends_run_ || !removes_.empty();
+    return counted;
 }
 
 void open_change::list(const operation& op) {
@@ -129,10 +155,11 @@ void open_change::roll_back(keyspace& state) {
 
 bool open_change::is_full() const {
     return run_.body_bytes() >= limits::run_bytes_target ||
-           run_.operations() >= limits::run_operations_target;
+           run_.operations() >= most_.run_operations || ends_run_;
 }
 
 bytes open_change::seal(run_hash previous, const incarnation& who, codec wanted) {
+    ends_run_ = false;
     return run_.seal(self_, run_first_, previous, who, wanted);
 }
 

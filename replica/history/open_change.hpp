@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/history/pending_operations.hpp"
+#include "replica/state/admission.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/undo_log.hpp"
@@ -27,6 +28,9 @@ public:
         hlc stamp;
     };
 
+    // The changes and runs of a device are smaller, so that members admit them.
+    explicit open_change(bool of_device = false);
+
     // Before the first change of a replica id. `dependencies` are those of its newest change.
     void start(replica_id self, std::uint64_t next_counter, version_vector dependencies);
 
@@ -36,6 +40,10 @@ public:
     [[nodiscard]] made so_far() const { return {{self_, first_}, next_counter_, stamp_}; }
     // over_limit if the change can take no other operation.
     [[nodiscard]] result<void> has_room() const;
+    // The same for that operation, which is applied next.
+    [[nodiscard]] result<void> make_room_for(const operation& op);
+    // No other change comes into the run of the open one.
+    void end_run_with_change() { ends_run_ = true; }
     // The operations that the open change has so far do not count for `has_room`.
     void exempt_operations() { exempt_until_ = next_counter_; }
     // Writes an operation that needs no read. The state holds it after `apply_pending`.
@@ -95,6 +103,17 @@ public:
 private:
     void list(const operation& op);
     void look_up_moment(const keyspace& state);
+
+    struct size_limits {
+        std::uint64_t change_operations = 0;
+        std::size_t change_bytes = 0;
+        std::uint64_t run_operations = 0;
+    };
+
+    const bool of_device_;
+    const size_limits most_;
+    remove_count removes_; // on a device, in the open change
+    bool ends_run_ = false;
 
     replica_id self_{};
     run_encoder run_;

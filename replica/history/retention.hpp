@@ -66,6 +66,9 @@ public:
     [[nodiscard]] std::optional<log_index> search_cut(instant now);
     // True if the log begins later from here on.
     [[nodiscard]] bool cut(const run_log::droppable& found);
+    // What the last answer says of the log that stays only because it is not confirmed.
+    [[nodiscard]] std::uint64_t unconfirmed_bytes() const { return found_.held_bytes; }
+    void want_cut() { cut_wanted_ = true; }
     [[nodiscard]] instant due() const { return cut_wanted_ ? next_cut_ : instant::never(); }
     // All of the log up to `end`, oldest first. The bytes of the last part are what the others leave.
     [[nodiscard]] std::vector<held_log> held_log_parts(log_index end, const behind& who) const;

@@ -248,7 +248,9 @@ void snapshots::want_log_cut(log_index needed, const std::function<version_vecto
 
 void snapshots::on_log_cut_found(const log_cut_found& cut, const retention::behind& who_lacks) {
     const run_log::droppable& found = cut.what;
-    if (!retention_.cut(found)) return;
+    bool begins_later = retention_.cut(found);
+    if (is_log_full()) retention_.want_cut(); // so that writes soon work again after a confirmation
+    if (!begins_later) return;
     history_.raise_floor(found.floor);
     if (found.by_limit) {
         step_.report(severity::warning, "log.limit",

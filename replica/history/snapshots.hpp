@@ -68,6 +68,10 @@ public:
     // Asks the log which part may be dropped. Runs from `needed` on stay, and so do runs that some member
     // lacks.
     void want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all);
+    // Whether this is a device whose unconfirmed log has reached the limit.
+    [[nodiscard]] bool is_log_full() const {
+        return options_.is_device() && retention_.unconfirmed_bytes() > options_.log_bytes_max;
+    }
     [[nodiscard]] instant due() const;
     void cancel(const error& why);
 

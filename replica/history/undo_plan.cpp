@@ -92,6 +92,16 @@ private:
         return found == nullptr ? nullptr : &found->unhidden();
     }
 
+    bool has_other_type(const map_store* around, type_id type) const {
+        if (around == nullptr) return false;
+        const auto& all = around->children();
+        for (auto at = all.lower_bound(child_ref{path_.back(), before_all_types});
+             at != all.end() && at->key.name() == path_.back(); ++at) {
+            if (at->key.type() != type && at->value.unhidden().live()) return true;
+        }
+        return false;
+    }
+
     // A move that was concurrent with the list's deletion leaves a list without elements.
     bool shows_elements_now(const object_times& of) const {
         return content_of_list(beside(of.around_now, type_kind::list),
@@ -137,8 +147,11 @@ private:
 
     // For an object that did not exist then.
     void remove(type_id type, const object_times& of) {
-        // The remove of a document would also take edits that are still on their way.
-        bool is_document = shown_type(type, *of.now).kind == type_kind::remove_wins_map;
+        // The remove of a document would also take edits that are still on their way. Retracting it does not,
+        // but that leaves it, empty, where its key has another type.
+        bool is_document = shown_type(type, *of.now).kind == type_kind::remove_wins_map &&
+                           !has_other_type(of.around_then, type) &&
+                           !has_other_type(of.around_now, type);
         if (!is_newer(*of.now)) {
             // One change may not hold all that the removal takes.
             if (operations_to_remove(*of.now, is_document) > removed_at_once)
@@ -293,11 +306,15 @@ private:
 
     // What was added since stays on top.
     void change_counter(type_id type, const object_times& of) {
-        auto count = [](const object* one) {
-            return is_live(one) ? one->as<counter_store>().read() : 0;
+        auto count = [](const object* one) { // `read` stops at the ends of 64 bits
+            __int128 out = 0;
+            if (one == nullptr) return out;
+            for (const counter_store::row& row : one->as<counter_store>().rows())
+                out += row.live() ? static_cast<__int128>(row.sum) - row.reset_sum : 0;
+            return out;
         };
         std::int64_t by = 0;
-        std::int64_t had = only_adds_ ? surviving_count(of) : count(of.begun);
+        __int128 had = only_adds_ ? surviving_count(of) : count(of.begun);
         if (__builtin_sub_overflow(count(of.then), had, &by)) return refuse(type);
         if (type.kind == type_kind::grow_counter && by < 0) return refuse(type);
         if (is_live(of.now) && is_newer(*of.now)) ++out_.kept;

@@ -4,7 +4,9 @@
 #include "replica/types/devices.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -23,6 +25,10 @@ public:
                       static_cast<std::int64_t>(ms * 1e6)};
         return true;
     }
+    void give_back(std::uint64_t amount, std::uint64_t per_s) {
+        if (free_from_.ns != INT64_MIN)
+            free_from_.ns -= static_cast<std::int64_t>(amount * 1'000'000'000 / per_s);
+    }
     // When `take` succeeds again.
     [[nodiscard]] instant free_from() const { return free_from_; }
 
@@ -30,12 +36,26 @@ private:
     instant free_from_{INT64_MIN};
 };
 
+// What all devices of a member share. The door keeps it current.
+struct device_commons {
+    std::function<std::int64_t()> processor_ns; // as in time_source
+    std::size_t queued_bytes_max = 0;
+    std::size_t queued_bytes = 0;           // of runs that wait for their turn
+    std::optional<error> why_all_wait = {}; // with their changes
+    bool has_room_for_areas = true;
+};
+
 // What a member knows of one device, over all its areas. It outlives the device's links, so that a new link
 // gains nothing. The door owns it, and the device's sessions share it. Only the loop, and its steps, use it.
 struct device_account {
     std::string name; // of its replica: with device_name_prefix
     device_settings settings;
+    std::shared_ptr<device_commons> commons;
     allowance requests = {};
+    allowance frames = {};
+    allowance written = {};       // bytes of its runs
+    std::size_t queued_bytes = 0; // its part of device_commons::queued_bytes
+    std::string held_up = {};     // how it has held the member up; the door then shuts it out
     std::map<std::string, error> waits = {}; // by area
     std::optional<error> offence = {}; // a session found it, and the door closes the link for it
 

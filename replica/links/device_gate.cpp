@@ -68,9 +68,12 @@ public:
     }
     verdict operator()(const ack_message& ack) const {
         if (at_door_) return std::nullopt;
-        return ack_message{ack.applied, {}, ack.taken_bytes, false};
+        return ack_message{ack.applied, {}, ack.taken_bytes, ack.waiting};
     }
-    verdict operator()(const runs_message&) const { return closes("changes"); }
+    // Each run has yet to be admitted.
+    verdict operator()(const runs_message& runs) const {
+        return at_door_ ? closes("changes of the common area") : verdict(runs_message{runs.runs});
+    }
     verdict operator()(const state_request& asked) const {
         if (at_door_) return closes("a request for a state");
         return state_request{asked.snapshot, asked.from, asked.until};
@@ -168,9 +171,9 @@ struct outward_gate {
     verdict operator()(notice_message& notice) const {
         return notice_message{notice.code, std::string(text_for_device(notice.code)), notice.fatal};
     }
-    verdict operator()(interest_message& interest) const {
-        return interest_message{
-            interest.only_own, {}, std::move(interest.applied), interest.resend};
+    verdict operator()(interest_message& interest) const { // it names only ids of this area
+        return interest_message{interest.only_own, std::move(interest.except),
+                                std::move(interest.applied), interest.resend};
     }
     verdict operator()(ack_message& ack) const {
         return ack_message{std::move(ack.applied), std::move(ack.durable), ack.taken_bytes, false};

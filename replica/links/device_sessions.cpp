@@ -36,7 +36,7 @@ device_sessions::device_sessions(const replica_options& options, step_context& s
       differences_(options, step, ids, durability, history, table_),
       giver_(options, step, ids, durability, history, snapshots, table_, forks, old_members,
              differences_),
-      greeted_as_(ids.id()) {}
+      intake_(options, step, durability, history, forks, table_), greeted_as_(ids.id()) {}
 
 // ---- beginning and ending
 
@@ -64,6 +64,7 @@ void device_sessions::on_link_up(const link_up& up) {
 
 void device_sessions::forget(session_id id) {
     held_.erase(id);
+    if (const session* s = table_.find(id)) intake_.forget(*s);
     (void)table_.remove(id);
     only_ = id;
 }
@@ -95,6 +96,11 @@ void device_sessions::on_received(const received& got) {
     if (s.open == std::holds_alternative<hello_message>(**allowed) &&
         !std::holds_alternative<notice_message>(**allowed))
         return refuse(s, {errc::bad_message, s.open ? "a second Hello" : "a message before Hello"});
+    if (auto* runs = std::get_if<runs_message>(&**allowed)) {
+        if (auto queued = intake_.on_runs(s, std::move(*runs), got.frame_bytes); !queued)
+            refuse(s, queued.error());
+        return;
+    }
     // Acks and pings may pass what waits. Other messages rely on those before them.
     bool passes = std::holds_alternative<ack_message>(**allowed) ||
                   std::holds_alternative<heartbeat_message>(**allowed);
@@ -128,10 +134,7 @@ result<void> device_sessions::deliver(session& s, const message& what) {
         sender_.on_interest(s, *interest);
     if (const auto* beat = std::get_if<heartbeat_message>(&what)) on_heartbeat(s, *beat);
     if (const auto* asked = std::get_if<state_request>(&what)) on_state_request(s, *asked);
-    if (const auto* ack = std::get_if<ack_message>(&what)) {
-        if (ack->taken_bytes > s.flow.acked_bytes) s.flow.moved = step_.now;
-        s.take_ack(*ack);
-    }
+    if (const auto* ack = std::get_if<ack_message>(&what)) on_ack(s, *ack);
     if (const auto* notice = std::get_if<notice_message>(&what)) {
         step_.report_rate_limited(severity::warning, "device.notice", s.name,
                                   "it reports " + std::string(to_string(notice->code)) +
@@ -147,6 +150,7 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
         return fail(errc::incompatible, "its Hello names no format level that a device can have");
     s.open = true;
     s.greeting.features = hello.features;
+    s.greeting.claimed_id = hello.id;
     s.greeting.reads = hello.formats.front().level;
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
@@ -171,6 +175,22 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     table_.send(s, interest_message{false, {}, history_.applied()});
     next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
     return {};
+}
+
+// Only a device that may write can hurry the member's disk.
+void device_sessions::on_ack(session& s, const ack_message& ack) {
+    if (ack.taken_bytes > s.flow.acked_bytes) s.flow.moved = step_.now;
+    s.take_ack(ack);
+    if (!ack.waiting || !s.device->settings.grants.may_write(options_.area)) return;
+    s.acks.at_once_until = step_.now.after_ms(limits::ack_at_once_ms);
+    durability_.ask_for_sync();
+}
+
+void device_sessions::take_runs() {
+    if (step_.now < intake_.due()) return;
+    for (auto [id, origin] : intake_.tick()) tell_of_forks(table_.at(id), {origin});
+    next_acks_ =
+        std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms)); // they return credit
 }
 
 // The member sends no ping of its own accord. One follows the answer, so that the device compares digests.
@@ -285,7 +305,8 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     giver_.serve_difference(s);
     sender_.pump(s);
     giver_.serve(s);
-    if (acknowledges) {
+    if (acknowledges || step_.now < s.acks.at_once_until ||
+        s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
         if (auto ack = s.make_ack(history_.applied(), durability_.durable(), false))
             table_.send(s, std::move(*ack));
     }
@@ -306,6 +327,9 @@ void device_sessions::tick() {
         return;
     }
     if (acknowledges) next_acks_ = instant::never();
+    // Devices get, and are confirmed, only what is durable.
+    if (acknowledges && options_.sync == sync_policy::none && now.durable_end < now.end)
+        durability_.ask_for_sync();
     next_look_ = instant::never();
     giver_.drop_old_differences();
     std::erase_if(first_served_, [this](const auto& e) {
@@ -315,7 +339,7 @@ void device_sessions::tick() {
 }
 
 instant device_sessions::due() const {
-    return std::min({next_look_, next_acks_, differences_.due()});
+    return std::min({next_look_, next_acks_, differences_.due(), intake_.due()});
 }
 
 bool device_sessions::is_busy(const session& s) const {
@@ -329,7 +353,13 @@ bool device_sessions::is_busy(const session& s) const {
 }
 
 bool device_sessions::is_busy() const {
-    return std::ranges::any_of(table_, [this](const auto& e) { return is_busy(e.second); });
+    return intake_.is_busy() ||
+           std::ranges::any_of(table_, [this](const auto& e) { return is_busy(e.second); });
+}
+
+void device_sessions::check_invariants() const {
+    table_.check_invariants();
+    intake_.check_invariants();
 }
 
 // The log behind a snapshot is kept with it. So a slow device must not keep a snapshot for ever.

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/links/device_account.hpp"
+#include "replica/links/device_intake.hpp"
 #include "replica/links/handshake.hpp"
 #include "replica/links/sender.hpp"
 #include "replica/links/state_giver.hpp"
@@ -36,6 +37,8 @@ public:
     void on_compared(const compare_log& asked, std::vector<finding> findings,
                      version_vector stamps);
     void forget(session_id id);
+    // Applies runs of devices. It comes early in a step, so that members get them in the same step.
+    void take_runs();
     // Sends what devices lack. After a message of one device, it looks at that session alone.
     void tick();
     [[nodiscard]] instant due() const;
@@ -45,6 +48,7 @@ public:
     [[nodiscard]] bool is_fetched(log_index snapshot) const;
     // Whether something is on its way to a device.
     [[nodiscard]] bool is_busy() const;
+    void check_invariants() const;
 
 private:
     // How far the area has come, as devices may know it.
@@ -58,6 +62,7 @@ private:
     [[nodiscard]] bool must_wait(session& s, const message& what);
     [[nodiscard]] result<void> deliver(session& s, const message& what);
     [[nodiscard]] result<void> on_hello(session& s, const hello_message& hello);
+    void on_ack(session& s, const ack_message& ack);
     void on_heartbeat(session& s, const heartbeat_message& beat);
     [[nodiscard]] result<void> on_fork(session& s, const fork_message& said);
     void on_state_request(session& s, const state_request& asked);
@@ -81,6 +86,7 @@ private:
     sender sender_;
     differences_out differences_;
     state_giver giver_;
+    device_intake intake_;
 
     replica_id greeted_as_;
     std::map<session_id, std::deque<message>> held_; // behind a request that has to wait

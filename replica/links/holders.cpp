@@ -49,6 +49,7 @@ bool holders::members_may_return() const {
 }
 
 version_vector holders::seen_by_all() const {
+    if (options_.is_device()) return elsewhere(); // members pass its runs on
     if (members_may_return()) return {};
     // A member that this replica is not to be linked with gets the log from its own neighbours.
     version_vector out = durability_.durable();
@@ -111,6 +112,11 @@ version_vector holders::elsewhere() const {
     for (const peer_entry& p : peers_) {
         out.join(p.durable);
         if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));
+    }
+    if (!options_.is_device()) return out;
+    // A device answers only for its own changes.
+    for (const auto& [id, known] : history_.origins()) {
+        if (known.who.member != options_.name) out.advance(id, history_.applied().at(id));
     }
     return out;
 }

@@ -110,7 +110,9 @@ void sender::pump(session& s) {
     }
     send_runs(s, batch, changes);
     if (s.caught_up) return;
-    if (s.their_applied.covers(s.greeting.our_start) &&
+    // A member that makes a device wait asks for none of its runs.
+    bool is_made_to_wait = options_.is_device() && !s.sending.interest.except.empty();
+    if ((is_made_to_wait || s.their_applied.covers(s.greeting.our_start)) &&
         history_.applied().covers(s.greeting.their_start)) {
         s.caught_up = true;
         if (s.device) return;

@@ -36,6 +36,7 @@ struct session_greeting {
 
     // What the peer said.
     std::uint64_t nonce = 0;
+    replica_id claimed_id{};            // of a device, which does not choose `their_id`
     std::uint64_t rules_version = 0;    // of what settles conflicts there
     std::uint64_t features = 0;         // what it can do that others may lack
     std::uint32_t reads = format_level; // the format level that its release reads

@@ -25,6 +25,8 @@ void storage_effects::perform(read_log& what) {
 void storage_effects::perform(find_log_cut& what) {
     std::uint64_t most = log_bytes_allowed();
     if (what.disk_full) most = std::min(most, parts_.log->size_bytes() / 2);
+    if (driver_.options().is_device())
+        most = UINT64_MAX; // it cannot give its state in place of its runs
     driver_.happened(log_cut_found{parts_.log->find_cut(what.before, what.seen, most)});
 }
 

@@ -11,6 +11,17 @@
 namespace weft {
 namespace {
 
+// The object of an operation, also if it is hidden or holds only records; null if there is none.
+const object* stored_at(const keyspace& state, const operation& op) {
+    const object* found =
+        state.root().children().find(child_ref{op.path.front(), root_type(op.path, op.type)});
+    if (found != nullptr) found = &found->unhidden();
+    for (auto rest = op.path.subspan(1); found != nullptr && !rest.empty(); rest = rest.subspan(1))
+        found = found->as<map_store>().children().find(
+            child_ref{rest.front(), root_type(rest, op.type)});
+    return found;
+}
+
 class run_judge {
 public:
     run_judge(const run_header& header, const admission_view& here, admission& out)
@@ -96,6 +107,7 @@ private:
 
     void check_cause(dot cause) {
         if (here_.applied.covers(cause)) return grown_.advance(cause.replica, cause.counter);
+        out_.missing = cause;
         refuse(rule::causes, errc::not_here_yet,
                "it builds on the change " + to_string(cause) + ", which this member lacks");
     }
@@ -111,6 +123,12 @@ private:
                    "it drops what is kept of another's increments");
         if (op.what == action::reset && !resets_only_seen(op, at))
             refuse(rule::seen_resets, errc::forbidden, "it resets increments that it has not seen");
+        if (op.what == action::reset && !out_.breaks(rule::causes) &&
+            !out_.breaks(rule::seen_resets) && !states_true_sums(op))
+            refuse(rule::seen_resets, errc::forbidden, "it resets increments that were not made");
+        if (op.what == action::insert && !names_only_known_types(op))
+            refuse(rule::valid_content, errc::invalid_argument,
+                   "it inserts an object of a type that no list can hold");
         if (auto counted = removes_.add(op); !counted && valid)
             refuse(rule::removes, counted.error().code, counted.error().detail);
     }
@@ -128,6 +146,33 @@ private:
         byte_reader in(op.argument.as_binary().value_or(byte_view()));
         return std::ranges::all_of(
             decode_taken(in), [&](const auto& row) { return saw({row.replica, row.taken_op}); });
+    }
+
+    // A wrong sum behind another's newest increment would show only in that one's next increment, so no revert
+    // would see it. Behind an older increment it shows at once.
+    [[nodiscard]] bool states_true_sums(const operation& op) const {
+        if (is_register(op.type.kind)) return true; // its next increment begins a new row
+        const object* counter = stored_at(here_.state, op);
+        return std::ranges::all_of(op.extra->rows.rows(), [&](const counter_store::row& stated) {
+            if (stated.replica == header_.origin) return true;
+            const auto* row =
+                counter == nullptr ? nullptr : counter->as<counter_store>().find(stated.replica);
+            return row != nullptr &&
+                   (stated.reset_op < row->last_op ||
+                    (stated.reset_op == row->last_op && stated.reset_sum == row->sum));
+        });
+    }
+
+    [[nodiscard]] bool names_only_known_types(const operation& op) const {
+        byte_reader in(op.argument.as_binary().value_or(byte_view()));
+        return std::ranges::all_of(
+            decode_insertion(in, author_of(header_.origin)).values, [](const value& one) {
+                auto name = one.as_object();
+                if (!name) return true;
+                auto kind = static_cast<type_kind>(type_in_object_name(*name));
+                return kind >= type_kind::lww_register && kind <= type_kind::list &&
+                       kind != type_kind::bounded_counter;
+            });
     }
 
     void check_reserved(const operation& op, dot at) {
@@ -185,6 +230,27 @@ admission admit(const run_header& header, byte_view run, const admission_view& h
     out.run = std::move(*decoded);
     judge.check_changes(*out.run);
     return out;
+}
+
+run_demand demand_of(const decoded_run& run) {
+    constexpr std::uint64_t operation_bytes = 200;
+    constexpr std::uint64_t name_bytes = 160; // of its entry in a map, and of that map
+    run_demand out{false, 2 * run.header.raw_bytes + run.path_parts.size() * name_bytes};
+    for (const operation& op : run.operations) {
+        out.adds = out.adds || needs_quota(op);
+        out.memory_bytes += operation_bytes;
+        for (std::string_view name : op.path) out.memory_bytes += name.size();
+        if (op.what == action::insert)
+            out.memory_bytes += op.argument.content_bytes() * sizeof(value); // one a byte
+    }
+    return out;
+}
+
+error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes) {
+    return {errc::over_budget,
+            "the area holds " + std::to_string(state_bytes) +
+                " bytes, and this device's quota is " + std::to_string(quota_bytes) +
+                ". Remove something, or raise --max-area-bytes with 'weft device set' at a member"};
 }
 
 result<void> remove_count::add(const operation& op) {

@@ -52,6 +52,7 @@ struct admission {
     std::vector<broken_rule> broken; // each rule once at most
     // Null if the run is too large, or does not decode. It borrows the run's bytes.
     std::unique_ptr<decoded_run> run;
+    dot missing = {}; // with a broken rule `causes`: one of them
 
     [[nodiscard]] bool is_admitted() const { return broken.empty(); }
     [[nodiscard]] bool breaks(admission_rule rule) const;
@@ -59,6 +60,16 @@ struct admission {
 
 // Judges a run by all rules, and changes nothing. Grants, and quotas of bytes, are the caller's business.
 [[nodiscard]] admission admit(const run_header& header, byte_view run, const admission_view& here);
+
+// What a run asks of a member's quotas and memory.
+struct run_demand {
+    bool adds = false; // it has more than removals
+    std::uint64_t memory_bytes =
+        0; // an estimate from above: for the state, and to tell subscribers
+};
+[[nodiscard]] run_demand demand_of(const decoded_run& run);
+// over_budget, with the remedy, for a device that is to add to a state of that size.
+[[nodiscard]] error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes);
 
 // Counts the removes of a run or a change against limits::device_removes_max.
 class remove_count {

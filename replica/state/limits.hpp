@@ -16,12 +16,23 @@ inline constexpr std::uint64_t device_frames_per_s = 2'000;
 inline constexpr std::uint64_t device_requests_per_s = 10;
 // A device's messages in one area that wait behind such a request. One more closes the link.
 inline constexpr std::size_t device_messages_held_max = 256;
+// In one change of a device: operations, and bytes to which it may add one more operation.
+inline constexpr std::uint64_t device_change_operations_max = 10'000;
+inline constexpr std::size_t device_change_bytes_max = 2U << 20U;
+// A device closes a run that has so many operations.
+inline constexpr std::uint64_t device_run_operations_target = 1'000;
 // In one run of a device: operations, and bytes before compression.
 inline constexpr std::uint64_t device_run_operations_max = 11'100;
 inline constexpr std::size_t device_run_bytes_max = 4U << 20U;
 // How often one run of a device may remove the same map, set, text or list. Each time costs a member a pass
 // over that object.
 inline constexpr unsigned device_removes_max = 4;
+// A device is shut out if one of its runs takes a member so much processor time.
+inline constexpr std::uint32_t device_run_ms_max = 1'000;
+// A device's runs that wait at a member for their turn. The member asks for further ones again later.
+inline constexpr std::size_t device_queued_bytes_max = 8U << 20U;
+// Devices wait while a member's disk has less space than this, or than a quarter of its size.
+inline constexpr std::uint64_t device_disk_reserve_bytes = 1U << 30U;
 // While an area keeps so many snapshots, devices get the newest, and no other is taken for them.
 inline constexpr std::size_t device_snapshots_max = 4;
 

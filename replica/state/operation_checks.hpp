@@ -1,5 +1,6 @@
 #pragma once
 #include "base/limits.hpp"
+#include "base/reserved_key.hpp"
 #include "replica/state/change.hpp"
 #include "replica/state/object_path.hpp"
 
@@ -41,6 +42,18 @@ namespace weft {
     auto score = value_traits<double>::unwrap(op.argument);
     if (score && !std::isnan(*score)) return {};
     return fail(errc::invalid_argument, shown(op.path) + ": a score must be a number");
+}
+
+[[nodiscard]] inline bool adds_state(action what) {
+    return what != action::remove && what != action::remove_element && what != action::reset &&
+           what != action::transfer && what != action::retract && what != action::resolve &&
+           what != action::erase;
+}
+
+// Whether a device has to be within its quota of bytes for this operation.
+[[nodiscard]] inline bool needs_quota(const operation& op) {
+    return adds_state(op.what) && op.what != action::forget && op.type.kind != type_kind::expiry &&
+           !is_reserved(op.path.front());
 }
 
 } // namespace weft

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "replica/state/change_codec.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 
@@ -124,6 +125,7 @@ bool member_formats::remove(const std::string& member) {
 }
 
 void member_formats::know(replica_id id, const incarnation& who) {
+    if (is_device_name(who.member)) return; // it is no member, and reads what it is given
     if (who.member.empty() || !names_.emplace(id, who.member).second) return;
     too_old_checked_at_ = 0;
     lowest_level_.reset();

@@ -66,7 +66,7 @@ public:
     }
 
     void play() {
-        const std::string shown_before = values();
+        const boost::json::value shown_before = values();
         const state_image before = image();
         const std::size_t runs_before = member_.read_log()->all.size();
         write_what_the_input_says();
@@ -119,7 +119,13 @@ private:
         return std::move(*out);
     }
     // What readers see of all objects.
-    [[nodiscard]] std::string values() { return ask("GET", "/v1/objects").body; }
+    [[nodiscard]] boost::json::value values() {
+        boost::json::value all =
+            boost::json::parse(ask("GET", "/v1/objects").body, {}, {.max_depth = 200});
+        for (auto& one : all.at("objects").as_array())
+            one.as_object().erase("document"); // names its creation
+        return all;
+    }
 
     void show_all() {
         member_.check_invariants();

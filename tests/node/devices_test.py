@@ -4,6 +4,7 @@
 usage: tests/node/devices_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import re
+import signal
 import socket
 import ssl
 import subprocess
@@ -174,6 +175,65 @@ class Readers(DeviceCase):
         self.refused(self.hub.weft("device add", "tab8", "--address", "exec:program"), DATA, "no transport")
         self.refused(self.hub.weft("device revoke", "tab8"), DATA, "no device 'tab8'")
         self.refused(Node(self, "plain").weft("device add", "tab8"), DATA, "--listen-devices")
+
+
+class Writers(DeviceCase):
+    def test_what_a_device_writes_offline_reaches_both_members(self):
+        second = self.member("second", "--join", self.hub.url)
+        self.hub.do("set", "k", "1", "--area", "tab:7")
+        self.reads(second, "tab:7", "k", 1)
+        tab = self.device("tab7", "--write", "tab:7", "--address", self.hub.door, "--address", second.door)
+        self.reads(tab, "tab:7", "k", 1)
+        tab.do("incr", "n", "--area", "tab:7", "--ack", "replicated=2")
+        for member in (self.hub, second):
+            member.process.send_signal(signal.SIGSTOP)
+        operations = [{"op": "set", "key": kind, "type": kind, "value": value} for kind, value in (
+            ("register", "v"), ("mv_register", 1), ("flag", True), ("text", "abc"), ("list", [1, 2]))]
+        operations += [{"op": "add", "key": kind, "type": kind, "members": [1]}
+                       for kind in ("set", "remove_wins_set", "grow_set")]
+        operations += [{"op": "incr", "key": "n", "by": 1}, {"op": "incr", "key": "k", "by": 1},
+                       {"op": "incr", "key": "g", "type": "grow_counter", "by": 1},
+                       {"op": "put", "key": "map", "field": "f", "value": 1, "expire_ms": 10**8},
+                       {"op": "put", "key": "doc", "type": "remove_wins_map", "value": {"f": 1}}]
+        self.assertEqual(tab.http("POST", "/v1/ops?area=tab:7&ack=disk", json.dumps(operations))[0], 200)
+        tab.kill()
+        self.hub.kill()
+        tab.start()
+        tab.do("incr", "n", "--area", "tab:7")
+        second.process.send_signal(signal.SIGCONT)
+        self.reads(second, "tab:7", "n", 3)
+        self.hub.start("--join", second.url)
+
+        def digest(node):
+            return json.loads(node.do("status", "--area", "tab:7", "--json"))["digest"]
+        eventually("all three are equal", lambda: digest(self.hub) == digest(second) == digest(tab))
+        self.assertEqual(self.hub.value("doc", "--area", "tab:7"), {"f": 1})
+
+    def test_changes_wait_and_both_sides_say_why(self):
+        self.hub.do("set", "k", "1", "--area", "tab:7")
+        tab = self.device("tab7", "--write", "tab:7", "--max-area-bytes", "10kB")
+        self.reads(tab, "tab:7", "k", 1)
+        tab.do("link pause", "hub")
+        eventually("it has no link", lambda: not self.listed("tab7")["linked"])
+        tab.do("incr", "n", "--area", "tab:7")
+        self.hub.do("set", "large", "x" * 12_000, "--area", "tab:7")
+        tab.do("link resume", "hub")
+        eventually("the device says why", lambda: re.search("WAITS.*--max-area-bytes", tab.do("status")))
+        self.assertIn("--max-area-bytes", self.hub.do("devices"))
+        self.hub.do("device set", "tab7", "--max-area-bytes", "1MB")
+        self.reads(self.hub, "tab:7", "n", 1)
+
+    def test_a_revert_skips_what_only_grows(self):
+        self.hub.do("set", "k", "kept", "--area", "tab:7")
+        self.hub.do("incr", "g", "--type", "grow_counter", "--area", "tab:7")
+        tab = self.device("tab7", "--write", "tab:7")
+        self.reads(tab, "tab:7", "g", 1)
+        deleted = tab.ops({"op": "delete", "key": "k"}, query="?area=tab:7")[1]["change"]
+        tab.do("incr", "g", "--area", "tab:7", "--ack", "replicated=2")
+        revert = ("revert", "--all", "--before", deleted, "--yes", "--area", "tab:7")
+        self.refused(self.hub.weft(*revert), DATA, "--skip")
+        self.assertIn("1 object cannot go back, and was left out:\n  grow_counter 'g'", self.hub.do(*revert, "--skip"))
+        self.reads(tab, "tab:7", "k", "kept")
 
 
 if __name__ == "__main__":

@@ -209,7 +209,7 @@ std::vector<lie> lies_about_areas() {
             frame("a withdrawal", false, area_withdrawal{"prices"}),
             frame("parts", true, change_parts{9, {{"prices", {replica_id{5}, 1}}}, true}),
             frame("terms", true, device_terms{"write *\n", {}}),
-            {"a run", true,
+            {"a run", false,
              [](liar_story& s) {
                  shared_bytes run = s.hub->area("wages").engine().with_core([](core& c) {
                      return c.data.history.tail().at(previous(c.data.history.tail().end())).bytes;

@@ -2,6 +2,7 @@
 #include "replica/links/addresses.cpp"
 #include "replica/links/checks.cpp"
 #include "replica/links/device_gate.cpp"
+#include "replica/links/device_intake.cpp"
 #include "replica/links/device_sessions.cpp"
 #include "replica/links/differences_in.cpp"
 #include "replica/links/differences_out.cpp"

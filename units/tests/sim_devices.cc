@@ -2,3 +2,4 @@
 // The stories about devices.
 #include "tests/sim/devices_test.cpp"
 #include "tests/sim/lying_devices_test.cpp"
+#include "tests/sim/writing_devices_test.cpp"

@@ -1,5 +1,6 @@
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
+#include "crdt/sequence/sequence_edit.hpp"
 #include "replica/state/admission.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/limits.hpp"
@@ -53,9 +54,9 @@ struct area {
         device.add(std::move(path), type_kind::lww_register, action::write, std::move(content));
         return run();
     }
-    shared_bytes resets(dot upto, const version_vector& causes) {
+    shared_bytes resets(dot upto, const version_vector& causes, std::int64_t sum = 2) {
         device.add({"n"}, type_kind::counter, action::reset).extra->rows =
-            counter_store({upto.replica, 0, 0, upto.counter, 2});
+            counter_store({upto.replica, 0, 0, upto.counter, sum});
         return run(causes);
     }
     shared_bytes takes_sums(dot upto) {
@@ -273,6 +274,20 @@ std::vector<example> examples_of_operations() {
         {"a reset of more",
          {rule::seen_resets},
          [](area& a) { return a.resets({of_hub, 2}, {{of_hub, 1}}); }},
+        {"a reset with a wrong sum",
+         {rule::seen_resets},
+         [](area& a) { return a.resets({of_hub, 2}, {{of_hub, 2}}, 1); }},
+        {"an element of no type",
+         {rule::valid_content},
+         [](area& a) {
+             const value element = value::of_object(object_name(0, {}));
+             byte_writer edit;
+             encode_insertion(
+                 edit, {.first = no_item, .kind = item_kind::element, .values = {&element, 1}},
+                 false);
+             a.device.add({"l"}, type_kind::list, action::insert, value::of_bytes(edit.view()));
+             return a.run();
+         }},
         {"a reset of its own future",
          {rule::seen_resets},
          [](area& a) { return a.resets({a.device.id, 3}, {}); }},

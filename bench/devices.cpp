@@ -1,0 +1,126 @@
+// A device that writes, beside a partial member that does the same. Each benchmark takes turns between its two
+// cases, and gives their medians and the median of the rounds' ratios.
+#include "bench/support/support.hpp"
+#include "transport/tls_keys.hpp"
+
+#include <fstream>
+
+using namespace weft;
+
+namespace {
+
+constexpr int rounds = 7;
+constexpr std::size_t keys = 10'000;
+
+// A member that serves devices, and one writer of the area "a". Each can be closed, and opened again.
+class hub_and_writer {
+public:
+    hub_and_writer(bool is_device, const device_quota& quota) {
+        for (const char* name : {"secret", "devices.key"})
+            std::ofstream(place_.path / name) << new_tls_secret();
+        of_hub_.listen = of_hub_.listen_devices = {"tls://127.0.0.1:0"};
+        of_hub_.tls.secret = place_.path / "secret";
+        of_hub_.device_key = place_.path / "devices.key";
+        open_hub();
+        of_hub_.listen = (*hub)->listening();
+        of_hub_.listen_devices = (*hub)->status()->devices.listening;
+        (void)(*hub)->area("a").counter("n").increment();
+        if (is_device) {
+            of_writer_.invitation = (*hub)->add_device("w", {{.write = {"a"}}, quota})->invitation;
+        } else {
+            of_writer_ = {.peers = of_hub_.listen, .tls = of_hub_.tls, .hold = {"a"}};
+        }
+        open_writer();
+        (void)(*writer)->wait_until_synced("a");
+    }
+
+    void open_hub() { hub = bench::open(place_, "hub", of_hub_); }
+    void open_writer() {
+        writer = bench::open(place_, of_writer_.invitation.empty() ? "w" : "device/w", of_writer_);
+    }
+
+    // While the hub is closed, the writer makes so many changes of one register each. Then it closes, too.
+    void write_offline(std::size_t changes) {
+        hub.reset();
+        {
+            replica area = (*writer)->area("a");
+            for (std::size_t i = 0; i < changes; ++i)
+                (void)area.lww_register(bench::key(i % keys)).set(i);
+        }
+        writer.reset();
+    }
+    [[nodiscard]] std::uint64_t operations_at_hub() const {
+        return (*hub)->area("a").status()->vector.operations_beyond({});
+    }
+
+    std::optional<durable_replica> hub;
+    std::optional<durable_replica> writer;
+
+private:
+    bench::scratch place_;
+    replica_options of_hub_;
+    replica_options of_writer_;
+};
+
+void compare(benchmark::State& state, const std::string& base, const std::string& other,
+             const std::function<double(bool)>& measure) {
+    std::vector<double> bases;
+    std::vector<double> others;
+    std::vector<double> ratios;
+    for (auto _ : state) {
+        bases.push_back(measure(false));
+        others.push_back(measure(true));
+        ratios.push_back(others.back() / bases.back());
+    }
+    state.counters[base] = bench::quantile(bases, 0.5);
+    state.counters[other] = bench::quantile(others, 0.5);
+    state.counters["ratio"] = bench::quantile(ratios, 0.5);
+}
+
+// Changes a second that a member takes from a backlog, over TLS. The quota does not set the pace.
+void backlog(benchmark::State& state) {
+    const std::size_t changes = bench::sized(1'000'000);
+    compare(state, "partial/s", "device/s", [&](bool is_device) {
+        hub_and_writer pair(is_device, {.bytes_per_s = 1'000'000'000});
+        pair.write_offline(changes);
+        pair.open_hub();
+        const std::uint64_t before = pair.operations_at_hub();
+        auto began = bench::clock::now();
+        pair.open_writer();
+        while (pair.operations_at_hub() < before + changes)
+            std::this_thread::sleep_for(std::chrono::milliseconds(2));
+        return static_cast<double>(changes) / bench::seconds_since(began);
+    });
+}
+BENCHMARK(backlog)->Iterations(rounds)->Unit(benchmark::kMillisecond);
+
+// The 99th percentile of a writer in another area that waits for the disk, alone and while a device sends a backlog
+// with the default quota.
+void flood(benchmark::State& state) {
+    const std::size_t writes = bench::sized(3'000);
+    hub_and_writer pair(true, {});
+    pair.write_offline(bench::sized(3'000'000));
+    pair.open_hub();
+    compare(state, "alone_p99_us", "flooded_p99_us", [&](bool floods) {
+        const std::uint64_t before = pair.operations_at_hub();
+        if (floods) pair.open_writer();
+        for (int waited_ms = 0; floods && waited_ms < 2'000 && pair.operations_at_hub() == before;
+             ++waited_ms)
+            std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        replica area = (*pair.hub)->area("b");
+        std::vector<double> took_us;
+        for (std::size_t i = 0; i < writes; ++i) {
+            auto began = bench::clock::now();
+            (void)area.transact([](transaction& t) { (void)t.counter("n").increment(); })->wait();
+            took_us.push_back(bench::seconds_since(began) * 1e6);
+        }
+        if (floods)
+            state.counters["admitted_in_last_round"] =
+                static_cast<double>(pair.operations_at_hub() - before);
+        pair.writer.reset();
+        return bench::quantile(took_us, 0.99);
+    });
+}
+BENCHMARK(flood)->Iterations(rounds)->Unit(benchmark::kMillisecond);
+
+} // namespace
