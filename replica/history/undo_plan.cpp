@@ -97,7 +97,8 @@ private:
         const auto& all = around->children();
         for (auto at = all.lower_bound(child_ref{path_.back(), before_all_types});
              at != all.end() && at->key.name() == path_.back(); ++at) {
-            if (at->key.type() != type && at->value.unhidden().live()) return true;
+            type_id other = at->key.type();
+            if (other != type && other.kind != type_kind::expiry && !dots_of(at->value.unhidden()).empty()) return true;
         }
         return false;
     }
