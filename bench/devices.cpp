@@ -1,5 +1,5 @@
-// A device that writes, beside a partial member that does the same. Each benchmark takes turns between its two
-// cases, and gives their medians and the median of the rounds' ratios.
+// A device that writes, beside a partial member that does the same. Each benchmark takes turns between its
+// two cases, and gives their medians and the median of the rounds' ratios.
 #include "bench/support/support.hpp"
 #include "transport/tls_keys.hpp"
 
@@ -94,8 +94,8 @@ void backlog(benchmark::State& state) {
 }
 BENCHMARK(backlog)->Iterations(rounds)->Unit(benchmark::kMillisecond);
 
-// The 99th percentile of a writer in another area that waits for the disk, alone and while a device sends a backlog
-// with the default quota.
+// The 99th percentile of a writer in another area that waits for the disk, alone and while a device sends a
+// backlog with the default quota.
 void flood(benchmark::State& state) {
     const std::size_t writes = bench::sized(3'000);
     hub_and_writer pair(true, {});

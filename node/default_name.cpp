@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "base/one_line.hpp"
 #include "base/whole_characters.hpp"
+#include "replica/areas/own_device.hpp"
 
 #include <algorithm>
 #include <array>
@@ -13,6 +14,9 @@
 namespace weft {
 
 std::string default_member_name(const std::string& dir) {
+    if (std::error_code ignored;
+        std::filesystem::exists(std::filesystem::path(dir) / invitation_file, ignored))
+        return "";
     std::array<char, 256> host{};
     ::gethostname(host.data(), host.size() - 1);
     auto folder = std::filesystem::absolute(dir).lexically_normal();

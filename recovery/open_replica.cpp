@@ -254,7 +254,8 @@ identity identify(env& environment, const replica_options& options,
         now.predecessor = decisions.applied().at(known->id) > 0 ? known->id : known->predecessor;
     replica_id fresh{environment.random.draw() | 1U}; // never 0
     identity who = settle_identity(known, decision, now, fresh);
-    if (decisions.applied().empty())
+    // A device writes nothing by itself, so an area that it has got may be empty.
+    if (decisions.applied().empty() && !(known && options.is_device() && !options.is_common()))
         who.awaits_state = !options.peers.empty() || !options.join.empty() || place.expects_state;
     who.unsent = unsent_at_start(who.unsent, who.id, decisions.applied());
     // The snapshot holds a peer's state, and the process died before the identity said so.

@@ -121,7 +121,7 @@ presence_status presence_of(const basic_parts& basics, const link_parts& links) 
         if (!member_formats::is_search(name)) older.insert(std::move(name));
     }
     for (const auto& [id, s] : links.sessions) {
-        if (s.open && (s.greeting.features & feature_presence) == 0) older.insert(s.name);
+        if (s.open && !s.has(feature_presence) && !basics.options.is_device()) older.insert(s.name);
     }
     const messages::totals& counted = basics.messages.counted();
     return {basics.presence.members(),

@@ -164,6 +164,7 @@ private:
             if (first_change_.empty()) first_change_ = plain(answer->at("change"));
             return std::nullopt;
         }
+        if (answer.error().code == errc::timed_out) unconfirmed_ = keys.size();
         if (!concerns_one_key(answer.error().code)) return answer.error();
         if (keys.size() == 1) {
             refuse(keys.front(), answer.error());
@@ -198,7 +199,10 @@ private:
         std::string what = args_.to.fields.empty() ? "" : "a field of ";
         if (args_.dry_run) return print_line(what + counted(keys_, "key") + " would be deleted");
         print_line(what + counted(keys_, "key") + " deleted" +
-                   (changes_ > 1 ? ", in " + counted(changes_, "change") : ""));
+                   (changes_ > 1 ? ", in " + counted(changes_, "change") : "") +
+                   (unconfirmed_ > 0 ? ", and perhaps " + std::to_string(unconfirmed_) +
+                                           " more: their deletion timed out"
+                                     : ""));
         if (args_.prefix && !first_change_.empty()) {
             print_line("to bring them back: weft revert " +
                        (args_.prefix->empty() ? std::string("--all")
@@ -212,7 +216,8 @@ private:
     progress_line progress_ = progress_line::for_terminal();
     std::uint64_t keys_ = 0; // that were deleted, or would be
     std::uint64_t changes_ = 0;
-    std::string first_change_; // of these changes
+    std::size_t unconfirmed_ = 0; // keys whose deletion timed out, and may have happened
+    std::string first_change_;    // of these changes
     std::vector<std::string> shown_;
     json::array refused_;
     std::set<std::string> bounded_; // the keys of this page that hold a bounded counter

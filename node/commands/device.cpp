@@ -140,7 +140,10 @@ int set_device(client& node, const device_command& args) {
     }
     std::string was = grants_text(*before);
     print_line(plain(answer->at("name")) + ": " + grants_text(*answer) +
-               (was == grants_text(*answer) ? "" : " (before: " + was + ")"));
+               (was == grants_text(*answer) ? "" : " (before: " + was + ")") +
+               (answer->at("until_ms") == before->at("until_ms") || answer->at("until_ms").is_null()
+                    ? ""
+                    : ", until " + minute_text(answer->at("until_ms"))));
     return done;
 }
 

@@ -42,7 +42,8 @@ struct stamp_trust {
     bool was_linked = false;         // at that time. Then what it had written came at once
     std::uint64_t last = UINT64_MAX; // no later operation belongs to that time
 };
-// How far the stamps of that member are believed at `wall_ms`, by these contacts. Those of a device never are.
+// How far the stamps of that member are believed at `wall_ms`, by these contacts. Those of a device never
+// are.
 [[nodiscard]] stamp_trust trust_in(std::span<const contact> all, const std::string& member,
                                    std::uint64_t wall_ms);
 

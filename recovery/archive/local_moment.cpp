@@ -55,6 +55,28 @@ result<bool> went_back_to(mark_store& marks, std::uint64_t wall_ms) {
     return false;
 }
 
+// Whether other full members may have had changes at that time which came here only later.
+bool may_have_been_away(engine_port& member, std::uint64_t wall_ms) {
+    if (member.other_full_members().empty()) return false;
+    bool is_linked = false;
+    for (const peer_session& s : member.sessions()) {
+        if (s.is_partial) continue;
+        if (wall_ms + static_cast<std::uint64_t>(member.now().ms_since(s.opened)) <
+            member.wall_ms())
+            return true;
+        is_linked = true;
+    }
+    return !is_linked;
+}
+
+error cannot_date(dot change, std::uint64_t wall_ms) {
+    return {errc::not_found,
+            "this member has not been linked with the others ever since " + time_text(wall_ms) +
+                ", so it cannot tell whether they had the change " + to_string(change) +
+                " of a device by then. Revert at a member that has been, or name a change with "
+                "--before"};
+}
+
 } // namespace
 
 void local_moment::find(callback done) {
@@ -134,11 +156,26 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         stamp_trust& trust = trusts[id] = trust_in(known, writer.name, wall_ms);
         if (trust.was_linked) trust.last = came_soon.at(id);
     }
+    // The stamp of a device dates nothing, but it may show that this member's marks are too late.
+    auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
+    if (may_have_been_away(*engine.member(), wall_ms)) {
+        done_ = [done = std::move(done_), doubted, wall_ms](result<moment> found) {
+            for (const auto& [id, first] : *doubted) {
+                if (found && !found->upto.covers({id, first}))
+                    return done(fail(cannot_date({id, first}, wall_ms)));
+            }
+            done(std::move(found));
+        };
+    }
     scan(
-        [this, trusts, of_devices](const run_header& header,
-                                   const shared_bytes& run) mutable -> result<bool> {
-            if (header.who && is_device_name(header.who->member))
-                trusts[header.origin].last = 0; // it may be new
+        [this, trusts, of_devices, doubted](const run_header& header,
+                                            const shared_bytes& run) mutable -> result<bool> {
+            if (header.who && is_device_name(header.who->member)) of_devices.insert(header.origin);
+            if (of_devices.contains(header.origin)) {
+                if (header.oldest.ms() + contact_slack_ms < found_.wall_ms)
+                    (*doubted)[header.origin] = header.first;
+                return false;
+            }
             auto is_of_device = [&](dot cause) { return of_devices.contains(cause.replica); };
             if (auto added = found_.add_late(header, run, trusts[header.origin], is_of_device);
                 !added)

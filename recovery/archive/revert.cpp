@@ -63,6 +63,9 @@ public:
             request_.to = {.at = {}, .before = request_.change};
             request_.all = request_.keys.empty() && request_.prefixes.empty();
         }
+        if (engine->options().is_device())
+            return finish(
+                fail(errc::forbidden, "a device cannot revert: run the same command at a member"));
         if (engine->area_awaits_state()) {
             return finish(fail(errc::not_here_yet,
                                "the state of area '" + engine->area() + "' is not here yet"));
@@ -438,17 +441,7 @@ private:
 
         deeds_.note(member, origin, change,
                     [this](std::string_view key) { return keys_.find(key) != keys_.end(); });
-        for (const operation& op : change.operations) {
-            auto found = std::lower_bound(
-                report_.list.begin(), report_.list.end(), op.path.front(),
-                [](const reverted_key& k, std::string_view key) { return k.key < key; });
-            if (found == report_.list.end() || found->key != op.path.front()) continue;
-            auto& all = found->members;
-            if (std::find(all.begin(), all.end(), member) == all.end()) all.push_back(member);
-            if (change.stamp.ms() < found->last_ms) continue;
-            found->last = {origin, change.first};
-            found->last_ms = change.stamp.ms();
-        }
+        note_writer(report_.list, member, origin, change);
     }
 
     // ---- the way back

@@ -78,7 +78,8 @@ struct revert_report {
     std::string to = {};
     std::string since = {};
     std::uint64_t other_areas = 0; // in which the undone change has parts, too; those stay
-    // With `skip`: how many objects were left out, and the first limits::reverted_keys_listed_max, for people.
+    // With `skip`: how many objects were left out, and the first limits::reverted_keys_listed_max, for
+    // people.
     std::uint64_t skipped = 0;
     std::vector<std::string> skipped_objects = {};
 };

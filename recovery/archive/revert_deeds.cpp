@@ -44,6 +44,21 @@ void deed_list::add(const std::string& member, bool deleted, std::uint64_t keys,
     one.last_ms = std::max(one.last_ms, at_ms);
 }
 
+void note_writer(std::vector<reverted_key>& keys, const std::string& member, replica_id origin,
+                 const change_view& change) {
+    for (const operation& op : change.operations) {
+        auto found = std::lower_bound(
+            keys.begin(), keys.end(), op.path.front(),
+            [](const reverted_key& k, std::string_view key) { return k.key < key; });
+        if (found == keys.end() || found->key != op.path.front()) continue;
+        auto& all = found->members;
+        if (std::find(all.begin(), all.end(), member) == all.end()) all.push_back(member);
+        if (change.stamp.ms() < found->last_ms) continue;
+        found->last = {origin, change.first};
+        found->last_ms = change.stamp.ms();
+    }
+}
+
 hlc arrival_times::of_run_before(log_index end, engine_port& engine) {
     if (from_ < end && end <= until_) return had_;
     std::vector<time_mark> marked = engine.marks().read(end, 1).value_or(std::vector<time_mark>());

@@ -26,6 +26,10 @@ private:
     std::map<std::pair<std::string, bool>, std::size_t> newest_; // of each member, and kind
 };
 
+// Notes the change at those of the `keys`, which are sorted, that it wrote.
+void note_writer(std::vector<reverted_key>& keys, const std::string& member, replica_id origin,
+                 const change_view& change);
+
 // Dates the runs of devices, whose stamps are not believed, by the marks of this replica.
 class arrival_times {
 public:

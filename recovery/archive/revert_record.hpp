@@ -12,8 +12,8 @@ namespace weft {
 
 // What the cluster knows of a revert in progress. The record is replicated under a reserved key, so only one
 // revert runs at a time. Each change of the revert updates it, so an interrupted revert goes on where it
-// stopped. Release 0.1.0 does not know `deleted`, `since`, `undone` and `skips`. If they are set, it reads an empty
-// `to`, and so does not resume the revert.
+// stopped. Release 0.1.0 does not know `deleted`, `since`, `undone` and `skips`. If they are set, it reads an
+// empty `to`, and so does not resume the revert.
 struct revert_record {
     std::string member; // that does it
     version_vector to;

@@ -228,12 +228,19 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
                                           " areas, including its own; split it");
     }
     if (driver_->closed()) return fail(driver_->why_closed());
+    // A device needs the grant to write only for the area that the change turns out to write.
+    const bool is_device = driver_->options().is_device();
+    auto lacks_grant = [&](const result<void>& may) {
+        return is_device && !may && may.error().code == errc::forbidden;
+    };
     std::vector<change_part> parts(areas.size());
     for (std::size_t i = 0; i < areas.size(); ++i) {
         auto opened = open_area(areas[i]);
         if (!opened) return fail(opened.error());
         parts[i].of = std::move(*opened);
-        if (auto may = parts[i].of->may_write(); !may) return fail(may.error());
+        auto may = parts[i].of->may_write();
+        if (lacks_grant(may)) may = parts[i].of->check_alone();
+        if (!may) return fail(may.error());
     }
 
     left_inside left;
@@ -252,6 +259,10 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         for (change_part& part : parts) {
             core::committed so_far = part.locked->data.history.own().so_far();
             if (so_far.end > so_far.first.counter) written.push_back(&part);
+        }
+        if (is_device && !written.empty()) {
+            if (auto takes = written.front()->of->engine().takes_writes(); !takes)
+                return fail(takes.error());
         }
         if (written.empty()) written.push_back(&parts.front());
         core& first = *written.front()->locked;
@@ -292,7 +303,8 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         change_part& part = parts[at];
         driver& engine = part.of->engine();
         return engine.with_core([&](core& c) -> result<commit> {
-            if (auto takes = engine.takes_writes(); !takes) return fail(takes.error());
+            if (auto takes = engine.takes_writes(); !takes && !lacks_grant(takes))
+                return fail(takes.error());
             if (at == 0 && needs_own_record && engine.ties().all->joints().record_is_taken()) {
                 record_is_taken = true;
                 return fail(errc::outdated,

@@ -294,6 +294,9 @@ result<subscription_id> replica::on_primary_change(primary_callback callback) {
 }
 
 result<std::vector<open_conflict>> replica::conflicts(std::string_view prefix, bool all) const {
+    if (driver_->is_common() && driver_->options().is_device()) {
+        if (auto held = check_synced(); !held) return fail(held.error());
+    }
     std::vector<open_conflict> out;
     auto done = read([&](const state_view& now) {
         const auto& open = now.conflicts.all();
@@ -365,6 +368,10 @@ void replica::verify(std::string_view peer,
 void replica::verify_now(std::string_view peer,
                          std::function<void(result<std::vector<peer_verification>>)> done) {
     auto asked = driver_->with_open_core([&](core& c) -> result<void> {
+        if (c.basics.options.is_device())
+            return fail(errc::forbidden,
+                        "a device cannot ask a member to verify. It compares digests by itself: "
+                        "see 'weft status --area AREA'");
         std::optional<peer_id> callback;
         if (!peer.empty()) {
             auto found = c.links.peers.find(peer);

@@ -59,7 +59,8 @@ own_device_status area_set::status_of_device() {
         auto why = std::ranges::find(told, one.name, &device_wait::area);
         if (auto granted = check_write(one.name); !granted && one.only_here > 0) {
             out.waits.push_back({one.name, granted.error()});
-        } else if (why != told.end() && (one.only_here > 0 || why->why.code == errc::dot_reused)) {
+        } else if (why != told.end() && (one.only_here > 0 || why->why.code == errc::dot_reused ||
+                                         why->why.code == errc::outdated)) {
             out.waits.push_back(*why);
         }
     }
@@ -106,8 +107,7 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
          const device_wait& one : terms.waits) {
         if (std::ranges::count(known, one.area, &device_wait::area) == 0)
             events.on({severity::warning, "device.waits",
-                       "'" + member + "' does not take the changes in area '" + one.area +
-                           "' now: " + one.why.detail});
+                       "at '" + member + "', area '" + one.area + "' waits: " + one.why.detail});
     }
     if (!devices_.own->take(member, terms)) return;
     if (auto stored = devices_.own->store(member_->files()); !stored)

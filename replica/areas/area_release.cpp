@@ -147,7 +147,8 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
             c.area->area_holders.leave(false);
             c.data.durability.confirm_at_most(std::nullopt);
         });
-        done(fail(errc::timed_out, "area '" + name + "' is still held, and takes writes again: " +
+        done(fail(errc::timed_out, "area '" + name + "' is still held" +
+                                       (devices_.own ? ": " : ", and takes writes again: ") +
                                        so_far->waits_for.value_or("the replica closes")));
     };
     wait({is_handed_over, now().after_ms(timeout_ms), end});

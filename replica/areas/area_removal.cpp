@@ -76,6 +76,9 @@ result<void> end_release_request(core& of, std::uint64_t wall_ms) {
 
 result<commit> replica::remove_area(std::string_view name) {
     if (auto good = check_area_name(name); !good) return fail(good.error());
+    if (driver_->options().is_device())
+        return fail(errc::forbidden, "a device cannot remove an area: do that at a member. 'weft "
+                                     "release' erases its own copy");
     auto listed = areas();
     if (!listed) return fail(listed.error());
     auto opened = open_area(name);

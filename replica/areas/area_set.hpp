@@ -88,7 +88,7 @@ public:
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
-    // On a device. It names only waits that hold up some change, and forks.
+    // On a device. It names only waits that hold up some change, and histories that differ.
     [[nodiscard]] own_device_status status_of_device();
     // At a member: that device is not served until an operator allows it.
     void shut_out(const std::string& device, const std::string& why);

@@ -113,7 +113,10 @@ bool device_channels::open(session_id id, const std::string& area) {
     std::shared_ptr<device_account> account = accounts_.at(id);
     if (!account->may_ask(now_) || !areas_.opens_for_devices(area) || !accounts_.contains(id))
         return false;
-    account->waits.erase(area); // the new session finds what still holds
+    // The new session finds at once what still holds, but for changes that the member lacks.
+    std::erase_if(account->waits, [&](const auto& e) {
+        return e.first == area && e.second.code != errc::outdated;
+    });
     areas_.adopt_channel(area, channels_->open(id, {area, areas_.state_hash_of(area)}),
                          std::move(account));
     return true;

@@ -216,6 +216,8 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
         }
         close(*device.link, {errc::closed, "replaced by a newer link"}, false);
     }
+    if (device.account->settings.quota.bytes_per_s != settings->quota.bytes_per_s)
+        device.account->written = {}; // its debt was at the old rate
     if (std::exchange(device.account->settings, *settings) != *settings)
         device.account->waits.clear();
     device.account->offence.reset();
@@ -252,6 +254,7 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.process_nonce = nonce_;
     ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet;
     ours.formats = {{ours.name, format_level, 1}};
+    ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));
     links_.send(id, interest_message{});
     send_terms(id);
@@ -324,9 +327,9 @@ void device_door::look_at_member() {
     disk_space disk = member_.files().space();
     commons_->why_all_wait.reset();
     if (!member_.with_core([](core& c) { return c.basics.formats.all_read(devices_level); })) {
-        commons_->why_all_wait = {
-            errc::incompatible,
-            "a member of the cluster runs a release that knows no devices. Upgrade it"};
+        commons_->why_all_wait = {errc::incompatible,
+                                  "some member of the cluster is not known to run 0.4.0 or later. "
+                                  "Upgrade it; after a restore, start or remove the other members"};
     } else if (disk.free < std::min(disk.size / 4, limits::device_disk_reserve_bytes)) {
         commons_->why_all_wait = {errc::disk_full,
                                   "the member's disk has too little space for changes of devices"};

@@ -7,7 +7,6 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view invitation_file = "device.weft";
 constexpr std::string_view fresh_invitation_file = "device.weft.new";
 
 } // namespace

@@ -11,6 +11,8 @@
 
 namespace weft {
 
+inline constexpr std::string_view invitation_file = "device.weft";
+
 // What a device knows of its own grants, and of why members make it wait. The directory keeps the invitation
 // with the newest grants, so a device that starts offline refuses what it refused before. Any thread.
 class own_device {

@@ -36,7 +36,7 @@ result<void> local_changes::check_on_device(const operation& op) const {
         return fail(errc::forbidden,
                     "a device cannot change a bounded counter: that needs a member");
     if (device_.is_over_quota && needs_quota(op))
-        return fail(over_quota(begun_bytes_, device_.quota_bytes));
+        return fail(over_quota(begun_bytes_, device_.quota_bytes, "remove something"));
     return {};
 }
 

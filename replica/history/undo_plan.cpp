@@ -98,7 +98,9 @@ private:
         for (auto at = all.lower_bound(child_ref{path_.back(), before_all_types});
              at != all.end() && at->key.name() == path_.back(); ++at) {
             type_id other = at->key.type();
-            if (other != type && other.kind != type_kind::expiry && !dots_of(at->value.unhidden()).empty()) return true;
+            if (other != type && other.kind != type_kind::expiry &&
+                !dots_of(at->value.unhidden()).empty())
+                return true;
         }
         return false;
     }

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "base/one_line.hpp"
 
 #include <algorithm>
 
@@ -20,6 +21,7 @@ constexpr std::uint64_t step_bytes_max = 16U << 10U; // of one session; its firs
 constexpr std::int64_t stop_look_ms = 1'000;
 // The missing cause may be a run of the device that was dropped. So the device is asked again in any case.
 constexpr std::int64_t cause_retry_ms = 60'000;
+constexpr std::size_t reason_bytes_max = 500;
 constexpr std::size_t duplicates_compared_max = 256;
 
 } // namespace
@@ -181,6 +183,7 @@ std::optional<replica_id> device_intake::take_one(session& s, inflow& from,
     }
     history_.take_admitted(std::move(judged), run);
     history_.retry_soon();
+    s.flow.last_run_at = step_.now;
     s.known.advance(end.origin, end.counter); // it need not come back
     if (step_.now < s.acks.at_once_until) durability_.ask_for_sync();
     return std::nullopt;
@@ -206,7 +209,8 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
     // Some removals leave marks, so they are bounded, too.
     if (std::uint64_t size = history_.state_bytes();
         (demand.adds ? size : size / 2) > quota.area_bytes)
-        return over_quota(size, quota.area_bytes);
+        return over_quota(size, quota.area_bytes,
+                          "remove something at a member: removals on the device wait, too");
     if (const memory_budget* all = options_.memory.get();
         all != nullptr && all->shown_limit_bytes() > 0 &&
         all->shown_bytes() + demand.memory_bytes > all->shown_limit_bytes() / 4 * 3) {
@@ -238,8 +242,14 @@ void device_intake::tell_to_stop(session& s, inflow& from, stop what) {
 void device_intake::make_wait(session& s, inflow& from, stop what, const error& why) {
     drop_queue(s, from);
     tell_to_stop(s, from, what);
-    s.device->waits[options_.area] = why;
-    step_.report_rate_limited(severity::warning, "device.waits", s.name, why.detail);
+    std::string reason =
+        presentable(one_line(why.detail), reason_bytes_max); // it may quote the device
+    step_.report_rate_limited(severity::warning, "device.waits", s.name, reason);
+    std::map<std::string, error>& waits = s.device->waits;
+    if (waits.size() >= s.device->settings.quota.areas && !waits.empty() &&
+        !waits.contains(options_.area))
+        waits.erase(waits.begin()); // it has released some of these areas
+    waits[options_.area] = {why.code, std::move(reason)};
 }
 
 bool device_intake::is_over(const session& s, const inflow& from) const {

@@ -29,11 +29,13 @@ public:
     // The session ends.
     void forget(const session& s);
 
-    // Takes the runs whose turn it is. Gives the ids under which a device has another history than the member.
+    // Takes the runs whose turn it is. Gives the ids under which a device has another history than the
+    // member.
     [[nodiscard]] std::vector<std::pair<session_id, replica_id>> tick();
     [[nodiscard]] instant due() const { return due_; }
     // Whether runs are queued, or a device waits.
     [[nodiscard]] bool is_busy() const { return !inflows_.empty(); }
+    [[nodiscard]] bool has_work_for(session_id id) const { return inflows_.contains(id); }
     void check_invariants() const;
 
 private:

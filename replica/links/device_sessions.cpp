@@ -10,7 +10,9 @@ namespace {
 
 constexpr std::int64_t device_look_ms = 100;       // while something is on its way, or waits
 constexpr std::int64_t device_snapshot_ms = 1'000; // between two snapshots that devices cause
-constexpr std::size_t forked_origins_max = 64;     // that one session keeps
+constexpr std::int64_t lacked_ms =
+    10'000; // without a run, before the device is told that it is ahead
+constexpr std::size_t forked_origins_max = 64; // that one session keeps
 
 // Whether serving it may take a search of the log, a snapshot or a frozen state.
 bool is_costly(const message& what) {
@@ -194,11 +196,13 @@ void device_sessions::take_runs() {
 }
 
 // The member sends no ping of its own accord. One follows the answer, so that the device compares digests.
+// An empty vector is stated only by a ping.
 void device_sessions::on_heartbeat(session& s, const heartbeat_message& beat) {
     s.their_applied.join(beat.applied);
     if (beat.ping == 0) return;
     heartbeats_.send(s, beat.ping);
-    if (!s.is_quiet() && s.beats.sent_applied != hash_of_vector(history_.applied()))
+    if (history_.applied().empty() ||
+        (!s.is_quiet() && s.beats.sent_applied != hash_of_vector(history_.applied())))
         heartbeats_.send(s, 0);
 }
 
@@ -287,6 +291,32 @@ void device_sessions::on_state_read(const state_read& read) {
     giver_.on_read(read);
 }
 
+// A device gives only its own runs, and only those in its log. What else it has beyond the member must come
+// from other members, or is lost.
+void device_sessions::note_what_is_lacked(session& s) {
+    std::map<std::string, error>& waits = s.device->waits;
+    if (s.caught_up || history_.applied().covers(s.greeting.their_start)) {
+        if (auto told = waits.find(options_.area);
+            told != waits.end() && told->second.code == errc::outdated)
+            waits.erase(told);
+        return;
+    }
+    if (s.forked || intake_.has_work_for(s.id)) return;
+    instant is_sure =
+        std::max({s.opened, s.flow.last_run_at, s.flow.backlog_until}).after_ms(lacked_ms);
+    if (step_.now < is_sure) {
+        next_look_ = std::min(next_look_, is_sure);
+        return;
+    }
+    const error why{errc::outdated, "the device has changes that the member lacks, and cannot give "
+                                    "them, so the two may show other "
+                                    "values. If the member was restored or replaced, and no other "
+                                    "member has them, save what you need "
+                                    "on the device, and start it in an empty directory"};
+    if (waits.try_emplace(options_.area, why).second)
+        step_.report_rate_limited(severity::warning, "device.waits", s.name, why.detail);
+}
+
 // It may end the session.
 void device_sessions::look_at(session& s, bool acknowledges) {
     for (auto held = held_.find(s.id); held != held_.end() && !must_wait(s, held->second.front());
@@ -305,6 +335,7 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     giver_.serve_difference(s);
     sender_.pump(s);
     giver_.serve(s);
+    note_what_is_lacked(s);
     if (acknowledges || step_.now < s.acks.at_once_until ||
         s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
         if (auto ack = s.make_ack(history_.applied(), durability_.durable(), false))

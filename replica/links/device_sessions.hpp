@@ -67,6 +67,7 @@ private:
     [[nodiscard]] result<void> on_fork(session& s, const fork_message& said);
     void on_state_request(session& s, const state_request& asked);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
+    void note_what_is_lacked(session& s);
     void look_at(session& s, bool acknowledges);
     [[nodiscard]] bool is_busy(const session& s) const;
     void drop(session_id id);

@@ -289,7 +289,7 @@ std::vector<peer_session> engine_port::sessions() {
         for (const auto& [id, s] : c.links.sessions) {
             if (!s.open) continue;
             out.push_back({s.name, s.caught_up, is_listed_as_partial(c, s.name), s.last_heard,
-                           c.basics.clocks.of_members().later_ms(s.name)});
+                           c.basics.clocks.of_members().later_ms(s.name), s.opened});
         }
         return out;
     });

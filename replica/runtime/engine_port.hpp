@@ -54,6 +54,7 @@ struct peer_session {
     instant last_heard;
     // How far the peer's clock is ahead of ours. Nothing before the peer's first heartbeat.
     std::optional<std::int64_t> clock_ahead_ms;
+    instant opened = {};
 };
 
 // A run that is in the log and still in memory.

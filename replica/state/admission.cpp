@@ -148,8 +148,8 @@ private:
             decode_taken(in), [&](const auto& row) { return saw({row.replica, row.taken_op}); });
     }
 
-    // A wrong sum behind another's newest increment would show only in that one's next increment, so no revert
-    // would see it. Behind an older increment it shows at once.
+    // A wrong sum behind another's newest increment would show only in that one's next increment, so no
+    // revert would see it. Behind an older increment it shows at once.
     [[nodiscard]] bool states_true_sums(const operation& op) const {
         if (is_register(op.type.kind)) return true; // its next increment begins a new row
         const object* counter = stored_at(here_.state, op);
@@ -246,11 +246,12 @@ run_demand demand_of(const decoded_run& run) {
     return out;
 }
 
-error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes) {
+error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes, std::string_view removal) {
     return {errc::over_budget,
             "the area holds " + std::to_string(state_bytes) +
                 " bytes, and this device's quota is " + std::to_string(quota_bytes) +
-                ". Remove something, or raise --max-area-bytes with 'weft device set' at a member"};
+                ". At a member, 'weft device set' with --max-area-bytes allows more. Or " +
+                std::string(removal)};
 }
 
 result<void> remove_count::add(const operation& op) {

@@ -68,8 +68,10 @@ struct run_demand {
         0; // an estimate from above: for the state, and to tell subscribers
 };
 [[nodiscard]] run_demand demand_of(const decoded_run& run);
-// over_budget, with the remedy, for a device that is to add to a state of that size.
-[[nodiscard]] error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes);
+// over_budget, with the remedy, for a device that is to add to a state of that size. `removal` is the remedy
+// that makes room.
+[[nodiscard]] error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes,
+                               std::string_view removal);
 
 // Counts the removes of a run or a change against limits::device_removes_max.
 class remove_count {

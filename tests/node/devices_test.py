@@ -4,6 +4,7 @@
 usage: tests/node/devices_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import re
+import shutil
 import signal
 import socket
 import ssl
@@ -222,6 +223,23 @@ class Writers(DeviceCase):
         self.assertIn("--max-area-bytes", self.hub.do("devices"))
         self.hub.do("device set", "tab7", "--max-area-bytes", "1MB")
         self.reads(self.hub, "tab:7", "n", 1)
+
+    def test_a_copied_device_starts_and_finds_nothing_wrong_with_its_member(self):
+        rules = self.place / "rules.toml"
+        rules.write_text('[[rule]]\nkey = "r"\nresolve = "max"\n')
+        self.hub.kill()
+        self.hub.start("--config", rules)
+        self.hub.do("set", "k", "1", "--area", "tab:7")
+        tab = self.device("tab7", "--write", "tab:7", options=("--config", rules))
+        self.reads(tab, "tab:7", "k", 1)
+        self.assertNotRegex(tab.do("status") + tab.events(), "(?i)warning|older")
+        tab.stop()
+        shutil.copytree(tab.dir, self.place / "copy")
+        tab.dir = self.place / "copy"
+        tab.words = [tab.words[0], "serve", "--dir", tab.dir]
+        tab.start()
+        tab.do("incr", "k", "--area", "tab:7")
+        self.reads(self.hub, "tab:7", "k", 2)
 
     def test_a_revert_skips_what_only_grows(self):
         self.hub.do("set", "k", "kept", "--area", "tab:7")

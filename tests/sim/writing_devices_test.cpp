@@ -1,3 +1,5 @@
+#include "clock/time_text.hpp"
+#include "recovery/archive/revert.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "tests/run_forger.hpp"
 #include "tests/sim/device_story.hpp"
@@ -302,6 +304,90 @@ BOOST_AUTO_TEST_CASE(a_device_refuses_what_no_member_would_admit) {
         BOOST_REQUIRE(repeat(2, add_megabyte));
     }
     s.expect_confirmed(30'999);
+}
+
+BOOST_AUTO_TEST_CASE(a_transaction_reads_other_areas_and_needs_a_grant_for_the_one_that_it_writes) {
+    writer_story s;
+    s.add_in(s.hub, "b", 7);
+    s.grant("tab", {.read = {"b"}, .write = {"a"}});
+    s.run_ms(3'000);
+    s.expect_count(s.tab, "b", 7);
+    auto copy = [&](const char* from, const char* to) {
+        return s.tab->area("a").transact({"b"}, [&](transaction& t) {
+            (void)t.area(to).counter("n").increment(t.area(from).counter("n").read().value());
+        });
+    };
+    BOOST_TEST(copy("b", "a").has_value());
+    BOOST_TEST((copy("a", "b").error().code == errc::forbidden));
+    BOOST_TEST((s.tab->remove_area("a").error().code == errc::forbidden));
+    s.expect_confirmed(7);
+}
+
+BOOST_AUTO_TEST_CASE(an_empty_area_stays_synced) {
+    writer_story s;
+    s.run_ms(2'000);
+    std::optional<result<void>> answer;
+    driver& area = s.tab->open_area("a").value()->engine();
+    area.with_core([&](core& c) {
+        c.wait_for_peer(*c.links.peers.named("hub"), peer_wait::until_it_gave_all, area.now(),
+                        area.now().after_ms(3'000),
+                        [&](const result<void>& done) { answer = done; });
+    });
+    s.wait_until([&] { return answer.has_value(); });
+    BOOST_TEST(answer->has_value());
+    s.take_offline();
+    BOOST_REQUIRE(s.tab.stop());
+    s.start(s.tab);
+    BOOST_TEST(s.count_in(s.tab, "a") == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_device_says_that_it_has_what_a_member_lacks) {
+    writer_story s;
+    s.cut("hub", "other");
+    s.add_in(s.other, "a");
+    s.expect_count(s.tab, "a", 1);
+    s.run_ms(1'000);
+    s.other.kill(false);
+    s.tab.kill(false);
+    s.start(s.tab);
+    s.expect_wait(errc::outdated, "changes that the member lacks");
+    s.run_ms(200'000);
+    BOOST_TEST((s.tab.count("device.waits") == 1 && s.listed("tab").waits.size() == 1));
+    s.network().heal_all();
+    s.start(s.other);
+    s.wait_until([&] { return s.tab->status()->device->waits.empty(); });
+}
+
+BOOST_AUTO_TEST_CASE(a_higher_rate_ends_the_wait_for_a_lower_one) {
+    writer_story s;
+    s.set_quota({.bytes_per_s = 1'000});
+    s.run_ms(3'000);
+    BOOST_REQUIRE(s.put("k", 100'000));
+    s.run_ms(100);
+    s.add_in(s.tab, "a");
+    s.expect_wait(errc::over_limit, "--max-rate");
+    s.set_quota({});
+    s.expect_confirmed(1, 5'000);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_was_away_does_not_date_the_changes_of_devices) {
+    writer_story s;
+    s.add_in(s.hub, "a");
+    s.expect_confirmed(1);
+    s.run_ms(2'000);
+    BOOST_REQUIRE(s.other.stop());
+    s.add_in(s.tab, "a");
+    s.run_ms(6'000);
+    const revert_request request{.all = true, .to = {time_text(s.hub->wall_ms())}, .dry_run = true};
+    s.run_ms(3'000);
+    s.start(s.other);
+    s.expect_confirmed(2);
+    std::optional<result<revert_report>> answer;
+    revert(*s.other->open_area("a").value(), request,
+           [&](result<revert_report> done) { answer = std::move(done); });
+    s.wait_until([&] { return answer.has_value(); });
+    BOOST_TEST(answer->error().detail.find("cannot tell whether they had the change") !=
+               std::string::npos);
 }
 
 BOOST_AUTO_TEST_CASE(a_device_releases_an_area_only_when_a_member_has_its_changes) {

@@ -3,6 +3,7 @@
 #include "recovery/archive/archive_check.cpp"
 #include "recovery/archive/archive_reader.cpp"
 #include "recovery/archive/archive_reader_forks.cpp"
+#include "recovery/archive/archive_reader_late.cpp"
 #include "recovery/archive/area_moments.cpp"
 #include "recovery/archive/area_objects.cpp"
 #include "recovery/archive/base_state.cpp"
