@@ -14,6 +14,8 @@ constexpr std::size_t keys = 10'000;
 
 // A member that serves devices, and one writer of the area "a". Each can be closed, and opened again.
 class hub_and_writer {
+    bench::scratch place_; // outlives the replicas
+
 public:
     hub_and_writer(bool is_device, const device_quota& quota) {
         for (const char* name : {"secret", "devices.key"})
@@ -57,7 +59,6 @@ public:
     std::optional<durable_replica> writer;
 
 private:
-    bench::scratch place_;
     replica_options of_hub_;
     replica_options of_writer_;
 };
