@@ -10,7 +10,6 @@ using namespace weft;
 namespace {
 
 constexpr int rounds = 7;
-constexpr std::size_t keys = 10'000;
 
 // A member that serves devices, and one writer of the area "a". Each can be closed, and opened again.
 class hub_and_writer {
@@ -32,6 +31,7 @@ public:
         } else {
             of_writer_ = {.peers = of_hub_.listen, .tls = of_hub_.tls, .hold = {"a"}};
         }
+        of_writer_.snapshot_log_bytes = 0; // so it keeps its whole log
         open_writer();
         (void)(*writer)->wait_until_synced("a");
     }
@@ -42,7 +42,7 @@ public:
     }
 
     // While the hub is closed, the writer makes so many changes of one register each. Then it closes, too.
-    void write_offline(std::size_t changes) {
+    void write_offline(std::size_t changes, std::size_t keys) {
         hub.reset();
         {
             replica area = (*writer)->area("a");
@@ -78,19 +78,24 @@ void compare(benchmark::State& state, const std::string& base, const std::string
     state.counters["ratio"] = bench::quantile(ratios, 0.5);
 }
 
-// Changes a second that a member takes from a backlog, over TLS. The quota does not set the pace.
+// Changes a second that a member takes from a backlog, over TLS, from the first one on. No quota sets the
+// pace. Each change has a key of its own, or the partial member would give its state in place of its log.
 void backlog(benchmark::State& state) {
-    const std::size_t changes = bench::sized(1'000'000);
+    const std::size_t changes = bench::sized(400'000);
     compare(state, "partial/s", "device/s", [&](bool is_device) {
-        hub_and_writer pair(is_device, {.bytes_per_s = 1'000'000'000});
-        pair.write_offline(changes);
+        hub_and_writer pair(is_device, {.area_bytes = 1'000'000'000, .bytes_per_s = 1'000'000'000});
+        pair.write_offline(changes, changes);
         pair.open_hub();
         const std::uint64_t before = pair.operations_at_hub();
-        auto began = bench::clock::now();
+        auto wait_for = [&](std::uint64_t operations) {
+            while (pair.operations_at_hub() < before + operations)
+                std::this_thread::sleep_for(std::chrono::milliseconds(1));
+            return bench::clock::now();
+        };
         pair.open_writer();
-        while (pair.operations_at_hub() < before + changes)
-            std::this_thread::sleep_for(std::chrono::milliseconds(2));
-        return static_cast<double>(changes) / bench::seconds_since(began);
+        auto began = wait_for(1);
+        std::chrono::duration<double> took = wait_for(changes) - began;
+        return static_cast<double>(changes) / took.count();
     });
 }
 BENCHMARK(backlog)->Iterations(rounds)->Unit(benchmark::kMillisecond);
@@ -100,7 +105,7 @@ BENCHMARK(backlog)->Iterations(rounds)->Unit(benchmark::kMillisecond);
 void flood(benchmark::State& state) {
     const std::size_t writes = bench::sized(3'000);
     hub_and_writer pair(true, {});
-    pair.write_offline(bench::sized(3'000'000));
+    pair.write_offline(bench::sized(3'000'000), 10'000);
     pair.open_hub();
     compare(state, "alone_p99_us", "flooded_p99_us", [&](bool floods) {
         const std::uint64_t before = pair.operations_at_hub();
