@@ -88,7 +88,8 @@ class Mistakes(unittest.TestCase):
             outcome = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
         self.assertNotEqual(outcome.returncode, 0)
         for gate in ("inward_gate", "outward_gate"):
-            self.assertRegex(outcome.stderr, f"error: .*{gate}.*new_message|error: .*new_message.*{gate}")
+            self.assertRegex(outcome.stderr, rf"error: .*\n.*std::visit\({gate}")
+        self.assertIn("new_message", outcome.stderr)
 
     def test_a_pointer_is_not_true(self):
         for mistake in ('r.map("x").put("n", &now);', 'r.map("x").put("n", L"wide");', 'r.map("x").put("n", plain{});'):
