@@ -21,8 +21,9 @@ inline constexpr std::string_view primary_key{"\0weft-primary", 13};
 inline constexpr std::string_view access_key{"\0weft-access", 12};
 // Its map of the tokens, by their hashes.
 inline constexpr std::string_view access_tokens_field = "tokens";
-// Its maps of the devices, and of the tokens of revoked devices: replica/state/device_list.hpp.
+// Its map of the devices: replica/state/device_list.hpp.
 inline constexpr std::string_view devices_field = "devices";
+// Its map of the tokens of revoked devices.
 inline constexpr std::string_view revoked_devices_field = "revoked";
 
 // In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).

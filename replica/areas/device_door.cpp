@@ -9,6 +9,7 @@
 #include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/device_list.hpp"
+#include "replica/state/device_text.hpp"
 #include "transport/pieces/packed_link.hpp"
 
 #include <algorithm>

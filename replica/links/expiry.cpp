@@ -298,14 +298,11 @@ void expiry::free_for_refused_writes() {
         return freed < removed_at_once && history_.objects().expiries().hides_any() &&
                changes_.needs_room();
     };
-    is_freeing_ = needs_one() &&
-                  changes_
-                      .make(step_.wall_ms,
-                            [&]() -> result<void> {
-                                while (needs_one() && free_one()) ++freed;
-                                return {};
-                            })
-                      .has_value() &&
+    auto free_some = [&]() -> result<void> {
+        while (needs_one() && free_one()) ++freed;
+        return {};
+    };
+    is_freeing_ = needs_one() && changes_.make(step_.wall_ms, free_some).has_value() &&
                   freed == removed_at_once;
 }
 

@@ -69,7 +69,7 @@ std::vector<origin_state> heads_of(const version_vector& vector) {
 }
 
 std::vector<lie> lies_in_hellos() {
-    auto greeting = [](std::string name,
+    auto greeting = [](const std::string& name,
                        const std::function<void(liar_story&, hello_message&)>& bend) {
         return lie{"Hello: " + name, false, [bend](liar_story& s) {
                        hello_message hello = s.liar.hello("prices");
