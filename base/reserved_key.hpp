@@ -25,6 +25,8 @@ inline constexpr std::string_view access_tokens_field = "tokens";
 inline constexpr std::string_view devices_field = "devices";
 // Its map of the tokens of revoked devices.
 inline constexpr std::string_view revoked_devices_field = "revoked";
+// Its map of the restores after which devices are not served.
+inline constexpr std::string_view paused_devices_field = "paused";
 
 // In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).
 inline constexpr std::string_view holders_key{"\0weft-holders", 13};

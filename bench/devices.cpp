@@ -1,9 +1,10 @@
-// A device that writes, beside a partial member that does the same. Each benchmark takes turns between its
-// two cases, and gives their medians and the median of the rounds' ratios.
+// A device that writes, and a fleet of devices. A benchmark with two cases takes turns between them, and
+// gives their medians and the median of the rounds' ratios.
 #include "bench/support/support.hpp"
 #include "transport/tls_keys.hpp"
 
 #include <fstream>
+#include <sys/resource.h>
 
 using namespace weft;
 
@@ -128,5 +129,66 @@ void flood(benchmark::State& state) {
     });
 }
 BENCHMARK(flood)->Iterations(rounds)->Unit(benchmark::kMillisecond);
+
+// One member with 10,000 devices. 1,000 are linked over TLS, and hold an area of their own and a shared one.
+void fleet(benchmark::State& state) {
+    const std::size_t enrolled = bench::sized(10'000);
+    rlimit files{};
+    getrlimit(RLIMIT_NOFILE, &files);
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+    auto seconds_of = [](const std::function<void()>& work) {
+        auto began = bench::clock::now();
+        work();
+        return bench::seconds_since(began);
+    };
+    for (auto _ : state) {
+        bench::scratch place;
+        std::ofstream(place.path / "devices.key") << new_tls_secret();
+        replica_options of_hub{.listen_devices = {"tls://127.0.0.1:0"},
+                               .device_key = place.path / "devices.key"};
+        std::optional<durable_replica> hub = bench::open(place, "hub", of_hub);
+        of_hub.listen_devices = (*hub)->status()->devices.listening;
+        std::vector<std::string> invitations;
+        state.counters["enroll_s"] = seconds_of([&] {
+            for (std::size_t i = 0; i < enrolled; ++i) {
+                std::string name = "d" + std::to_string(i);
+                invitations.push_back((*hub)->add_device(name, {{{"prices"}, {name}}})->invitation);
+            }
+        });
+        state.counters["status_ms"] = 1e3 * seconds_of([&] { (void)(*hub)->status(); });
+        std::vector<durable_replica> linked;
+        for (std::size_t i = 0; i < enrolled / 10; ++i) {
+            linked.push_back(
+                bench::open(place, "device/d" + std::to_string(i),
+                            {.sync = sync_policy::interval, .invitation = invitations[i]}));
+        }
+        std::int64_t price = 0;
+        auto tell_all = [&] {
+            (void)(*hub)->area("prices").counter("n").increment();
+            ++price;
+            for (durable_replica& one : linked)
+                bench::wait_until([&] { return one->area("prices").counter("n").read() == price; });
+        };
+        tell_all();
+        state.counters["linked"] = static_cast<double>((*hub)->status()->devices.linked);
+        std::vector<double> told_s;
+        std::vector<double> revoked_s;
+        for (int i = 0; i < rounds; ++i) told_s.push_back(seconds_of(tell_all));
+        state.counters["change_reaches_all_ms"] = 1e3 * bench::quantile(told_s, 0.5);
+        hub.reset();
+        hub = bench::open(place, "hub", of_hub);
+        state.counters["all_back_after_restart_s"] = seconds_of(tell_all);
+        for (int i = 0; i < rounds; ++i) {
+            durable_replica& one = linked.at(static_cast<std::size_t>(i));
+            revoked_s.push_back(seconds_of([&] {
+                (void)(*hub)->revoke_device(one->name());
+                bench::wait_until([&] { return !one->status()->device->waits.empty(); });
+            }));
+        }
+        state.counters["revocation_max_ms"] = 1e3 * bench::quantile(revoked_s, 1);
+    }
+}
+BENCHMARK(fleet)->Iterations(1)->Unit(benchmark::kMillisecond);
 
 } // namespace

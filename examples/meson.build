@@ -25,9 +25,10 @@ example_shop = executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp'
   dependencies: [weft_server, precompiled['program']], include_directories: root, override_options: without_work)
 example_programs += example_shop
 
-# The programs of the README and of the tutorial, as they are written there.
+# The programs of the README and of the manual, as they are written there.
 page_programs = {}
-foreach name, from : {'readme': ['first', '../README.md'], 'tutorial': ['all', '../docs/tutorial.md']}
+foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', '../docs/devices.md'],
+  'tutorial': ['all', '../docs/tutorial.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
@@ -35,7 +36,7 @@ foreach name, from : {'readme': ['first', '../README.md'], 'tutorial': ['all', '
       input: from[1], output: name + '.cpp', depend_files: files('page_program.py')),
     dependencies: example_needs, override_options: without_work)}
 endforeach
-example_programs += page_programs['readme']
+example_programs += [page_programs['readme'], page_programs['devices']]
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

@@ -202,6 +202,26 @@ void add_areas(text_format& out, const area_totals& areas) {
               whole(areas.conflicts_waiting));
 }
 
+// Totals only, as for areas.
+void add_devices(text_format& out, const replica_status& status) {
+    if (status.device) {
+        out.gauge("device_waits", "On a device: its areas that wait, or 1 if members refuse it.",
+                  whole(status.device->waits.size()));
+    }
+    const device_totals& devices = status.devices;
+    if (devices.enrolled == 0 && devices.listening.empty()) return;
+    out.gauge("devices_enrolled", "Devices of the cluster.", whole(devices.enrolled));
+    out.gauge("devices_linked", "Devices that are linked with this member.", whole(devices.linked));
+    out.gauge("devices_waiting", "Linked devices that this member makes wait.",
+              whole(devices.waiting));
+    out.gauge("devices_paused", "Whether this member serves no device after a restore.",
+              devices.paused ? 1 : 0);
+    out.counter("devices_refused_total", "Links that were refused at the listeners for devices.",
+                whole(devices.refused));
+    out.counter("devices_offences_total", "Links that were closed for what a device sent.",
+                whole(devices.offences));
+}
+
 void add_primary(text_format& out, const primary_status& primary) {
     if (!primary.enabled) return;
     out.gauge("primary", "Whether this node is the primary.", primary.here ? 1 : 0);
@@ -251,6 +271,7 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
         out.sample(static_cast<double>(one.level), {{"check", one.name}});
     add_storage(out, now);
     add_areas(out, status.areas);
+    add_devices(out, status);
     add_peers(out, status.peers);
     add_links(out, status.links);
     add_usage(out, status.usage);

@@ -223,6 +223,43 @@ health_finding conflicts_of(const replica_status& status) {
     return out;
 }
 
+// A device that waits for a reason of its own is no warning, or one stolen tablet could raise an alarm.
+health_finding devices_of(const device_totals& devices) {
+    health_finding out{"devices",
+                       health_level::pass,
+                       false,
+                       std::to_string(devices.linked) + " of " + std::to_string(devices.enrolled) +
+                           " are linked here",
+                       static_cast<double>(devices.linked),
+                       "devices"};
+    if (devices.waiting > 0)
+        out.text +=
+            ", and " + std::to_string(devices.waiting) + " of them wait: 'weft devices' says why";
+    if (devices.paused) {
+        out.level = health_level::warn;
+        out.text = "none is served since a restore. Revoke those that were revoked after the "
+                   "backup, and run 'weft devices resume'";
+    } else if (devices.waiting > 0 && !devices.why_all_wait.empty()) {
+        out.level = health_level::warn;
+        out.text = "the changes of all devices wait: " + devices.why_all_wait;
+    }
+    return out;
+}
+
+health_finding waits_of(const own_device_status& own) {
+    health_finding out{"device",
+                       health_level::pass,
+                       false,
+                       "no member makes it wait",
+                       static_cast<double>(own.waits.size()),
+                       "waits"};
+    if (own.waits.empty()) return out;
+    const device_wait& first = own.waits.front();
+    out.level = health_level::warn;
+    out.text = (first.area.empty() ? "" : "area '" + first.area + "' waits: ") + first.why.detail;
+    return out;
+}
+
 health_finding primary_of(const primary_status& primary) {
     health_finding out{"primary", health_level::pass, false, primary.name, std::nullopt, ""};
     auto away = std::count_if(primary.voters.begin(), primary.voters.end(),
@@ -275,15 +312,19 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (status.areas.held > 0) out.push_back(areas_of(status.areas));
     if (status.expired_objects + status.areas.expired_objects > 0) out.push_back(expiry_of(status));
     if (std::uint64_t listed = status.areas.void_changes; listed > 0) {
-        out.push_back({"void", health_level::warn, false,
-                       "changes of a fork were not written again: see 'weft void [--area AREA]'",
-                       static_cast<double>(listed), "changes"});
+        out.push_back(
+            {"void", health_level::warn, false,
+             "a reset has left changes that were not written again: see 'weft void [--area AREA]'",
+             static_cast<double>(listed), "changes"});
     }
     if (!now.draining.empty())
         out.push_back({"drain", health_level::fail, true, now.draining, std::nullopt, ""});
     for (const peer_status& peer : status.peers) {
         if (peer.state != peer_state::paused) out.push_back(peer_of(peer, status));
     }
+    if (!status.devices.listening.empty() || status.devices.paused)
+        out.push_back(devices_of(status.devices));
+    if (status.device) out.push_back(waits_of(*status.device));
     if (status.archive) out.push_back(archive_of(*status.archive));
     if (status.backup) out.push_back(copies_of("backup", *status.backup));
     out.push_back(clock_of(status));

@@ -58,6 +58,8 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
                    "a majority of the other holders, have "
                    "it on disk.\nA start with --hold for that area takes it again.");
     node_options(release, given_up.dir);
+    release.add_flag("--accept-loss", given_up.accept_loss,
+                     "on a device: erase its changes that no member has confirmed, too");
     release.add_option("AREA", given_up.areas, "one or more")->required()->check(wrong_with_area);
     release
         .add_option(

@@ -401,10 +401,11 @@ struct token_command {
 };
 
 struct device_command {
-    enum class what : std::uint8_t { list, add, set, revoke };
+    enum class what : std::uint8_t { list, add, set, revoke, resume };
     what asked{};
     std::string dir;
-    std::string name; // list: empty for all
+    std::string prefix; // list
+    std::string name;   // list: empty for all
     std::vector<std::string> read;
     std::vector<std::string> write;
     std::vector<std::string> add_read;
@@ -441,6 +442,7 @@ struct reset_command {
     std::string from;
     bool dry_run = false;
     bool accept_loss = false;
+    bool write_again = false;
     bool yes = false; // print no summary, and ask for no confirmation
     bool json = false;
 };
@@ -465,6 +467,7 @@ struct release_command {
     std::string dir;
     std::vector<std::string> areas;
     double timeout_s = 30; // for each
+    bool accept_loss = false;
 };
 
 struct area_remove_command {

@@ -63,8 +63,15 @@ void describe_devices(CLI::App& app, const chosen_command& chosen) {
         app, chosen, "devices", "list the devices: grants, last contact, lag, and why one waits");
     node_options(list, shown.dir);
     list.add_option("NAME", shown.name, "show all about this device");
+    list.add_option("--prefix", shown.prefix, "list only the devices whose names begin so")
+        ->type_name("TEXT");
     list.add_flag("--json", shown.json, "one JSON object");
-    list.footer("Example:\n  weft devices\n  weft devices tab7 --json");
+    list.footer("Example:\n  weft devices\n  weft devices tab7 --json\n  weft devices resume");
+    list.add_subcommand("resume", "serve devices again after a restore")
+        ->fallthrough()
+        ->footer(
+            "A backup knows nothing of later revocations. So revoke those devices again first.")
+        ->parse_complete_callback([&to = shown] { to.asked = what::resume; });
 
     CLI::App& device = *app.add_subcommand(
         "device", "invite, change and revoke devices: replicas that are not trusted");

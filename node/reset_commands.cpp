@@ -36,15 +36,19 @@ void describe_reset(CLI::App& app, const chosen_command& chosen) {
                  "Run it at the member whose history is to be replaced. A summary comes first. "
                  "Reads and writes go on. Changes that only this member has are kept, or written "
                  "again; other members on its side of a fork follow by themselves.\n"
+                 "On a device it gives up the changes that the member lacks, and lists them.\n"
                  "Exit status: 0 done, 2 not done, or some changes stay listed: see 'weft void'.");
     node_and_area(reset, args.dir, args.area);
-    reset.add_option("--from", args.from, "the linked member whose history stays")
-        ->type_name("MEMBER")
-        ->required();
-    reset.add_flag("--dry-run", args.dry_run, "say what would happen, and change nothing");
+    reset
+        .add_option("--from", args.from,
+                    "the linked member whose history stays; a device needs none")
+        ->type_name("MEMBER");
     reset.add_flag(
-        "--accept-loss", args.accept_loss,
-        "go on even if operations that are no longer in this member's log would be lost");
+        "--write-again", args.write_again,
+        "on a device: write its changes that the member lacks again, instead of listing them");
+    reset.add_flag("--dry-run", args.dry_run, "say what would happen, and change nothing");
+    reset.add_flag("--accept-loss", args.accept_loss,
+                   "go on even if operations would be lost that cannot be listed or written again");
     yes_option(reset, args.yes);
     reset.add_flag("--json", args.json, "one JSON object: what became of the changes");
 

@@ -443,7 +443,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     if (who.formats.empty() && knew_levels) who.formats.push_back({who.member, format_level, 1});
     auto begun = begin_log(environment, **snapshots, *log, start.at, who);
     if (!begun) return fail(begun.error());
-    auto transfers = open_transfers(environment.files, environment.run, options.cluster);
+    auto transfers = open_transfers(environment.files, environment.run,
+                                    options.is_device() ? "" : options.cluster);
     if (!transfers) return fail(transfers.error());
     core& decisions = *start.state;
     decisions.start({who.id,

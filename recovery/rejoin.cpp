@@ -94,7 +94,7 @@ public:
             version_vector has = engine.with_core([](core& c) { return c.applied(); });
             fork_points ends;
             for (replica_id id : ids_) ends[id] = {has.at(id), has.at(id) + 1};
-            sorter_.emplace(std::move(ends), std::move(has), log_->floor());
+            sorter_.emplace(std::move(ends), std::move(has), log_->floor(), false);
             check_for_gap(engine);
         }
         auto runs = log_->read(next_, old_log_read_bytes);

@@ -11,7 +11,8 @@ test_main = static_library('test_main', 'main.cpp', dependencies: boost_test, cp
   include_directories: root, override_options: of_cases)
 
 # What a simulated world is made of; the tests and sim_main share it.
-sim_world = static_library('sim_world', unit['tests/world'], unit['tests/area_world'],
+sim_world = static_library('sim_world', unit['tests/world'], unit['tests/area_world'], unit['tests/device_world'],
+  unit['tests/made_up'],
   dependencies: [weft, precompiled['library']], include_directories: root, override_options: optimized)
 
 # Every block of docs/types.md, compiled, with its stated results checked.

@@ -250,8 +250,9 @@ weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape
 
 typedef struct weft_queue weft_queue;
 
-// Follows changes ("prefix"), "conflicts", "presence" or a query ("sql"), with the parameters of GET
-// /v1/watch, but without "from" and "alive"; or messages ("topic"). Each line there is an event here.
+// Follows changes ("prefix"), "conflicts", "presence", a device's "waiting" or a query ("sql"), with the
+// parameters of GET /v1/watch, but without "from" and "alive"; or messages ("topic"). Each line there is an
+// event here.
 weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out);
 // The replicas that this process opens from now on put their log into this queue, and not on standard error,
 // until the queue ends. An event has "level", "event", "text" and "directory". Not with log_format = 'json'.

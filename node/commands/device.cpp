@@ -147,6 +147,39 @@ int set_device(client& node, const device_command& args) {
     return done;
 }
 
+int list_devices(client& node, const device_command& args) {
+    json::array all;
+    for (json::value after = ""; !after.is_null();) {
+        auto page = node.ask(
+            "GET", target_of({"devices"}, {{"prefix", args.prefix}, {"after", plain(after)}}));
+        if (!page) return complain(page.error());
+        all.insert(all.end(), page->at("devices").as_array().begin(),
+                   page->at("devices").as_array().end());
+        after = page->at("next");
+    }
+    if (args.json) {
+        print_content(to_text(json::object{{"devices", std::move(all)}}));
+        return done;
+    }
+    print_devices(all);
+    if (auto status = node.ask("GET", target_of({"status"}));
+        status && status->at("devices").at("paused") == true)
+        print_line("PAUSED since a restore. Revoke the devices that were revoked after the backup, "
+                   "and run 'weft devices resume'");
+    return done;
+}
+
+int resume_devices(client& node, const device_command& args) {
+    auto answer = node.ask("POST", target_of({"resume", "devices"}));
+    if (!answer) return complain(answer.error());
+    if (args.json) {
+        print_content(to_text(*answer));
+    } else {
+        print_line("devices are served again");
+    }
+    return done;
+}
+
 } // namespace
 
 std::string grants_text(const json::value& device) {
@@ -165,16 +198,15 @@ int run(const device_command& args) {
     if (!node) return complain(node.error());
     if (args.asked == what::add) return add_device(*node, args);
     if (args.asked == what::set) return set_device(*node, args);
-    bool is_all = args.asked == what::list && args.name.empty();
-    auto answer = node->ask(args.asked == what::list ? "GET" : "DELETE",
-                            is_all ? target_of({"devices"}) : target_of({"devices", args.name}));
+    if (args.asked == what::resume) return resume_devices(*node, args);
+    if (args.asked == what::list && args.name.empty()) return list_devices(*node, args);
+    auto answer =
+        node->ask(args.asked == what::list ? "GET" : "DELETE", target_of({"devices", args.name}));
     if (!answer) return complain(answer.error());
     if (args.json) {
         print_content(to_text(*answer));
     } else if (args.asked == what::revoke) {
         print_line(plain(answer->at("revoked")) + " is revoked. It keeps the data that it has");
-    } else if (is_all) {
-        print_devices(answer->at("devices").as_array());
     } else {
         print_device(*answer);
     }

@@ -12,9 +12,14 @@ int run(const release_command& args) {
     int status = done;
     for (const std::string& area : args.areas) {
         wait_notice waiting("a full member, to confirm that it has all of " + area);
-        auto answer = node->ask("POST", target_of({"release", area}, {{"timeout_ms", timeout_ms}}));
+        auto answer =
+            node->ask("POST", target_of({"release", area},
+                                        {{"timeout_ms", timeout_ms},
+                                         {"accept_loss", args.accept_loss ? "true" : ""}}));
         if (answer) {
-            print_line(area + " is released: erased here, kept by the other holders");
+            print_line(area + (args.accept_loss
+                                   ? " is erased here, with the changes that no member has"
+                                   : " is released: erased here, kept by the other holders"));
             continue;
         }
         status = complain(answer.error());

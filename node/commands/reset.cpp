@@ -2,6 +2,7 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
+#include "replica/types/devices.hpp"
 
 namespace weft {
 namespace json = boost::json;
@@ -19,7 +20,7 @@ void print_reset(const json::value& summary, const reset_command& args, bool is_
     std::string what = args.area.empty() ? "the common area" : "area '" + args.area + "'";
     std::string be = is_plan ? " would be " : " ";
     print_line((is_plan ? "would replace " : "replaced ") + what + " here by that of '" +
-               args.from + "'");
+               text_field(summary, "from") + "'");
     for (const json::value& one : summary.at("void_ids").as_array()) {
         print_line("  void: what '" + text_field(one, "member") + "' wrote after " +
                    text_field(one, "replica_id") + ":" +
@@ -35,7 +36,7 @@ void print_reset(const json::value& summary, const reset_command& args, bool is_
     if (std::uint64_t lost = count_at(summary, "lost_operations"); lost > 0) {
         print_line(
             "  at least " + counted(lost, "operation") + be +
-            "LOST: no log here has them any more" +
+            "LOST: they cannot be listed or written again" +
             (is_plan ? ". Save what matters with 'weft export', then give --accept-loss" : ""));
     }
 }
@@ -44,7 +45,8 @@ result<json::value> ask_reset(client& node, const reset_command& args, bool dry_
     return node.ask("POST",
                     target_of({"reset"}, {{"from", args.from},
                                           {"dry_run", dry_run ? "true" : ""},
-                                          {"accept_loss", args.accept_loss ? "true" : ""}}));
+                                          {"accept_loss", args.accept_loss ? "true" : ""},
+                                          {"write_again", args.write_again ? "true" : ""}}));
 }
 
 // Gives how many there are.
@@ -75,6 +77,11 @@ result<std::uint64_t> print_void(client& node, bool as_json) {
 int run(const reset_command& args) {
     auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
+    if (auto status = args.from.empty() ? node->ask("GET", target_of({"status"})) : json::value();
+        status && status->is_object() && !is_device_name(text_field(*status, "name"))) {
+        print_error("weft: --from is required: it names the member whose history stays");
+        return wrong_usage;
+    }
     if (!args.dry_run && !args.json && !args.yes) {
         auto plan = ask_reset(*node, args, true);
         if (!plan) return complain(plan.error());

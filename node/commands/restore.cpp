@@ -63,6 +63,11 @@ void print(const restore_command& args, const restore_report& r) {
     print_line("checked    " + digest_text(r.compared, r.unchecked));
     print_line("took       " + seconds_text(r.readable_ms) + " until it could be read" +
                (dry ? "" : ", " + seconds_text(r.writable_ms) + " until it was on the disk"));
+    if (r.devices > 0) {
+        print_line("devices    " + std::to_string(r.devices) +
+                   ", not served yet: revoke those that were revoked since, "
+                   "and run 'weft devices resume'");
+    }
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir) +
                         dir_key_words(args.options.dir_key);
@@ -93,6 +98,7 @@ json::object json_of(const restore_report& r, const std::string& dir) {
         {"from", r.from},
         {"objects", r.objects},
         {"areas", r.areas},
+        {"devices", r.devices},
         {"areas_left_out", json::array(r.unknown_areas.begin(), r.unknown_areas.end())},
         {"torn_changes", json::array(r.torn_changes.begin(), r.torn_changes.end())},
         {"changes_replayed", r.changes},

@@ -316,8 +316,8 @@ std::string verdict_of(const json::object& status,
 // The status is never "all is well" while a health check says otherwise. Some checks have lines of their own.
 void add_health(const json::object& status, const json::object& checks,
                 std::vector<std::pair<std::string, std::string>>& to) {
-    constexpr std::array<std::string_view, 7> with_own_line{"archive", "areas", "clock", "expiry",
-                                                            "join",    "state", "peer"};
+    constexpr std::array<std::string_view, 8> with_own_line{"archive", "areas", "clock", "device",
+                                                            "expiry",  "join",  "state", "peer"};
     bool seems_well = verdict_of(status, to) == all_is_well;
     for (const auto& [name, found] : checks) {
         const json::value& one = found.at(0);
@@ -333,8 +333,9 @@ void add_devices(const json::object& status,
     if (const json::value* own = status.if_contains("device"); own != nullptr && own->is_object()) {
         lines.emplace_back("device", grants_text(*own));
         for (const json::value& one : own->at("waits").as_array())
-            lines.emplace_back("WAITS",
-                               "area '" + plain(one.at("area")) + "': " + plain(one.at("why")));
+            lines.emplace_back(
+                "WAITS", (one.at("area") == "" ? "" : "area '" + plain(one.at("area")) + "': ") +
+                             plain(one.at("why")));
     }
     const json::value* all = status.if_contains("devices"); // an older node has none
     if (all == nullptr || (all->at("enrolled") == 0 && all->at("listen").as_array().empty()))

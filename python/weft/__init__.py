@@ -10,7 +10,8 @@ from ._area import Area, Batch
 from ._collection import Collection
 from ._conflicts import Conflict, Sibling
 from ._converters import register_converter
-from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, IntegrityError, InterfaceError,
+from ._devices import Device, VoidChange, Wait
+from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, Forbidden, IntegrityError, InterfaceError,
                       InternalError, InvalidArgument, Locked, NotFound, NotHeld, NotHereYet, NotSupportedError,
                       OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongKey, WrongType)
 from ._fields import Formerly, Key
@@ -21,11 +22,11 @@ from ._sql import Connection, Cursor
 from ._waiting import Change, Watch
 
 __all__ = ["Area", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict", "Connection",
-           "Counter", "Cursor", "DataError", "DatabaseError", "Error", "Formerly", "Gaps", "IntegrityError",
-           "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked", "Map", "NotFound", "NotHeld",
-           "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "ProgrammingError", "Replica", "Set",
-           "Sibling", "Text", "TimedOut", "Warning", "Watch", "WrongKey", "WrongType", "connect", "open",
-           "register_converter", "where"]
+           "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly", "Gaps",
+           "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked", "Map",
+           "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "ProgrammingError",
+           "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning", "Watch", "WrongKey",
+           "WrongType", "connect", "open", "register_converter", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

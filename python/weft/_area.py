@@ -15,7 +15,8 @@ from typing import Any, TypeVar
 from . import _native
 from ._collection import Collection
 from ._conflicts import Conflict, Sibling, conflict_from
-from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words
+from ._devices import VoidChange
+from ._errors import Forbidden, InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words
 from ._objects import MISSING, Map, Scope
 from ._sql import Connection, Cursor, stored_form
 from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation
@@ -143,7 +144,8 @@ class Area(Keys, Map):
         begun = time.monotonic()
         for store in [self._store] if self._store.name else [*self._stores.values()]:
             if store.was_written or store is self._store:
-                with suppress(NotHeld):  # a release has waited for them
+                # A release has waited for them. A device has no common area.
+                with suppress(NotHeld) if store.name else suppress(Forbidden):
                     left = None if timeout is None else timeout - (time.monotonic() - begun)
                     yield _native.commit(store.handle, (), True), left
 
@@ -239,6 +241,29 @@ class Area(Keys, Map):
     def publish(self, topic: str, text: str) -> None:
         """Sends a message to the members that are linked now."""
         self.ask("POST", "messages", body={"topic": topic, "text": text})
+
+    def reset(self, source: str | None = None, *, write_again: bool = False, accept_loss: bool = False,
+              dry_run: bool = False) -> Answer:
+        """Replaces this area by that of the linked member `source`, as `weft reset` does, and gives its summary.
+
+        A device needs no `source`. It lists its changes that the member lacks, or with `write_again` writes them."""
+        return dict(self.ask("POST", "reset", write_again=write_again, accept_loss=accept_loss, dry_run=dry_run,
+                             **{"from": source}))
+
+    def void_changes(self) -> builtins.list[VoidChange]:
+        """The changes that a reset has left listed, oldest first."""
+        out: builtins.list[VoidChange] = []
+        while page := self.ask("GET", "void", skip=len(out))["changes"]:
+            out += (VoidChange(one["change"], one["origin"], one["why"], one["keys"]) for one in page)
+        return out
+
+    def retry_void(self, change: VoidChange | None = None) -> int:
+        """Writes a listed change again, or all. Gives how many were written; the others stay listed."""
+        return int(self.ask("POST", "void", change.id if change else "all")["written_again"])
+
+    def drop_void(self, change: VoidChange | None = None) -> int:
+        """Takes a change off the list for good, or all. Gives how many."""
+        return int(self.ask("DELETE", "void", change.id if change else "all")["dropped"])
 
     def status(self) -> Answer:
         """What `weft status --json` prints."""

@@ -110,13 +110,18 @@ class NotHereYet(OperationalError):
     code = "not_here_yet"
 
 
+class Forbidden(OperationalError):
+    """A device has no grant for this, or devices cannot do it."""
+    code = "forbidden"
+
+
 _BY_CODE = {kind.code: kind for kind in (InvalidArgument, WrongType, NotFound, Outdated, BoundExceeded, Closed,
-                                        TimedOut, Locked, NotHeld, NotHereYet, WrongKey)}
+                                        TimedOut, Locked, NotHeld, NotHereYet, WrongKey, Forbidden)}
 exiting = threading.Event()
 
 OPTIONS = ("advertise archive buffer_bytes_max cluster dir_key expired_wait_s first hold http insecure_listen join "
-           "keep_alive_s listen log_bytes_max memory_bytes_max name new_cluster peer rejoin secret tls_ca tls_cert "
-           "tls_key").split()
+           "device_key invitation keep_alive_s listen listen_devices log_bytes_max memory_bytes_max name "
+           "new_cluster peer rejoin secret tls_ca tls_cert tls_key").split()
 _WORDS = {**{"--" + name.removesuffix("_s").replace("_", "-"): name + "=" for name in OPTIONS},
           "weft_open": "weft.open", "weft_serve": "Replica.serve", "weft_link": "Replica.link"}
 _QUOTED_OR_WORD = re.compile(r"(?<!\w)'[^']*'|\bweft [a-z]+(?: [-\w]+)*|(?<![^ (])(--[a-z-]+|weft_[a-z]+)(?![\w/])")

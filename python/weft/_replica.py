@@ -4,19 +4,22 @@ import json
 import os
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
+from datetime import timedelta
 from typing import Any
 
 from . import _events, _native
 from ._area import Area, open_stores
-from ._errors import Closed, Error, Locked, NotFound, NotHeld, exiting
+from ._devices import Device, Wait, device_body, device_from, waits_from
+from ._errors import Closed, Error, Forbidden, Locked, NotFound, NotHeld, exiting
 from ._sql import Connection
 from ._store import Store, checked_ack
-from ._waiting import interruptible, milliseconds
+from ._waiting import Watch, interruptible, milliseconds
 
 EXIT_WAIT_S = 2  # for the transactions of daemon threads
 LOCK_POLL_S = 0.05
+Names = str | Iterable[str] | None
 
 
 def _toml(value: Any) -> str:
@@ -44,9 +47,53 @@ class Replica(Area):
         self.ask("POST", "hold", name)
         return self.area(name)
 
-    def release(self, name: str, timeout: float = 30) -> None:
-        """Erases an area here, once other members have its changes."""
-        self.ask("POST", "release", name, timeout_ms=milliseconds(timeout))
+    def release(self, name: str, timeout: float = 30, *, accept_loss: bool = False) -> None:
+        """Erases an area here, once other members have its changes. With `accept_loss` a device does not wait."""
+        self.ask("POST", "release", name, timeout_ms=milliseconds(timeout), accept_loss=accept_loss)
+
+    def add_device(self, name: str, *, read: Names = None, write: Names = None, addresses: Names = None,
+                   lifetime: float | timedelta | None = None, **quota: int) -> str:
+        """Lets a device in, and gives its invitation, which is a secret (docs/devices.md).
+
+        `lifetime` is in seconds. `quota` takes max_area_bytes, max_areas, max_ids and max_bytes_per_s."""
+        body = device_body({"read": read, "write": write, "addresses": addresses}, lifetime, {"name": name, **quota})
+        return str(self.ask("POST", "devices", body=body)["invitation"])
+
+    def change_device(self, name: str, *, read: Names = None, write: Names = None, add_read: Names = None,
+                      add_write: Names = None, remove: Names = None, lifetime: float | timedelta | None = None,
+                      allow: bool = False, **quota: int) -> Device:
+        """Changes what a device may do. `read` and `write` together replace all its grants.
+
+        `allow` lets a device in again that a member has shut out."""
+        lists = {"read": read, "write": write, "add_read": add_read, "add_write": add_write, "remove": remove}
+        body = device_body(lists, lifetime, {"allow": allow, **quota})
+        return device_from(self.ask("POST", "devices", name, body=body))
+
+    def revoke_device(self, name: str) -> None:
+        """Closes a device's links, and refuses its invitation for good."""
+        self.ask("DELETE", "devices", name)
+
+    def devices(self, prefix: str = "") -> list[Device]:
+        """The devices of the cluster whose names begin with `prefix`."""
+        out: list[Device] = []
+        page: dict[str, Any] = {"next": ""}
+        while page["next"] is not None:
+            page = self.ask("GET", "devices", prefix=prefix, after=page["next"])
+            out += map(device_from, page["devices"])
+        return out
+
+    def resume_devices(self) -> None:
+        """Serves devices again after a restore. First revoke those that were revoked after the backup."""
+        self.ask("POST", "resume", "devices")
+
+    def waits(self) -> list[Wait]:
+        """On a device: why its changes wait. Empty at a member."""
+        own = self.status()["device"]
+        return waits_from(own) if own else []
+
+    def watch_waiting(self) -> Watch[list[Wait]]:
+        """On a device: all waits, whenever they change. An empty list says that the changes go on."""
+        return self._watch(waits_from, waiting=True)
 
     def serve(self, **options: Any) -> dict[str, str]:
         """Lets the commands of `weft` reach this program, and starts servers such as `http="127.0.0.1:7480"`.
@@ -122,7 +169,7 @@ def connect(directory: str | os.PathLike[str] | Area, **options: Any) -> Connect
 
 def _save_all() -> None:
     for store in list(open_stores):
-        with suppress(Closed, NotHeld):
+        with suppress(Closed, NotHeld, Forbidden):
             store.write(ack="disk")
 
 

@@ -32,6 +32,7 @@ python_sources = [
   '_collection.py',
   '_conflicts.py',
   '_converters.py',
+  '_devices.py',
   '_errors.py',
   '_events.py',
   '_fields.py',

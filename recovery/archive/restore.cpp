@@ -19,6 +19,7 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
+#include "replica/state/device_pause.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/types/area_status.hpp"
 #include "transport/asio_loop.hpp"
@@ -85,11 +86,11 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
 }
 
 // One change by a fresh replica id removes the old members, their primary, their archives and the `revoked`
-// access tokens from the state. It also records which archive the state came from, because archiving there
-// again would mix two histories.
+// access tokens and devices from the state. It also records which archive the state came from, because
+// archiving there again would mix two histories.
 result<void> begin_new_cluster(state_image& image, replica_id by, const std::string& member,
                                const repository_about& from, std::uint64_t now_ms,
-                               const std::vector<std::string>& revoked) {
+                               const revoked_tokens& revoked) {
     run_encoder run;
     version_vector seen = image.header.vector();
     hybrid_clock clock(image.header.newest);
@@ -103,8 +104,17 @@ result<void> begin_new_cluster(state_image& image, replica_id by, const std::str
     remove(std::array{archive_key, places_field}, type_kind::map);
     for (std::string_view field : revert_fields) // one that was in progress there ends there
         remove(std::array{archive_key, field}, type_kind::lww_register);
-    for (std::string_view hash : revoked)
+    for (std::string_view hash : revoked.hashes)
         remove(std::array{access_key, access_tokens_field, hash}, type_kind::lww_register);
+    for (const listed_device& device : revoked.devices) {
+        for (const catalogue_write& one : writes_of_revocation(device)) {
+            std::vector<std::string_view> path{access_key};
+            path.insert(path.end(), one.fields.begin(), one.fields.end());
+            run.add(operation_at(path, type_kind::lww_register,
+                                 one.content ? action::write : action::remove,
+                                 one.content.value_or(value())));
+        }
+    }
     std::string id = to_hex(from.id);
     std::array<std::string_view, 3> origin{archive_key, restored_field, id};
     operation note;
@@ -217,6 +227,7 @@ public:
         auto made = take("", *archive, std::move(*built));
         if (!made) return fail(made.error());
         common_ = std::move(*made);
+        report_.devices = count_devices(common_.image.objects);
         report_.readable_ms = time_.now().ms_since(begun_);
         return areas_.empty() ? check_replaced() : result<void>{};
     }
@@ -239,6 +250,7 @@ public:
         if (written) written = write_areas(environment);
         if (written && common_.replaces) // it goes on with that archive
             written = keep_known_archive(files, store_.place(), about_.id);
+        if (written && report_.devices > 0) written = write_pause(files);
         if (written) written = write_history(environment, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
@@ -409,7 +421,7 @@ private:
         for (const std::string& member : members)
             who.formats.push_back({member, member_formats::uncounted, 1});
         return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms(),
-                                 revoked_.hashes);
+                                 std::exchange(revoked_, {})); // the common area comes first
     }
 
     [[nodiscard]] result<void> check_replaced() const {
@@ -477,6 +489,19 @@ private:
         auto known = check_replaced();
         unreachable_ = !known;
         return known;
+    }
+
+    result<void> write_pause(disk& files) {
+        const image_header& header = common_.image.header;
+        std::map<std::string, replica_id> untouched;
+        for (const image_origin& o : header.origins) {
+            if (common_.replaces && o.who.member != options_.replace)
+                untouched[o.who.member] = newest_id(header, o.who.member);
+        }
+        auto made = files.create(device_pause_file);
+        if (!made) return fail(made.error());
+        auto written = (*made)->append(as_bytes(text_of_pause(random_.draw(), untouched)));
+        return written ? (*made)->sync() : written;
     }
 
     result<void> write_areas(env& environment) {

@@ -64,6 +64,8 @@ struct restore_report {
     std::uint64_t ended_changes = 0;
     // The areas whose restored moment is on a timeline that has ended. The empty name is the common area.
     std::vector<std::string> on_ended_timeline = {};
+    // The devices that the restored state knows. None is served before replica::resume_devices.
+    std::uint64_t devices = 0;
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

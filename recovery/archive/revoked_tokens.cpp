@@ -12,10 +12,16 @@ namespace weft {
 revoked_tokens find_revoked_tokens(archive_reader& archive, const keyspace& then) {
     revoked_tokens out;
     const object* all = then.find(std::array{access_key, access_tokens_field}, {type_kind::map});
-    if (all == nullptr) return out;
+    const std::vector<listed_device> devices = devices_in(then, {});
+    if (all == nullptr && devices.empty()) return out;
     auto newest = archive.latest();
     auto only_access = [](std::string_view key) { return key == access_key; };
     auto now = newest ? rebuild(archive, *newest, true, only_access) : fail(newest.error());
+    for (const listed_device& one : devices) {
+        if (now && is_revoked_device(now->image.objects, one.token_hash))
+            out.devices.push_back(one);
+    }
+    if (all == nullptr) return out;
     std::string names;
     for (const auto& one : all->as<map_store>().children()) {
         if (!one.value.live()) continue;

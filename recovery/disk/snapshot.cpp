@@ -171,7 +171,7 @@ public:
         }
         auto header = decode_image_header(opened->body, static_cast<image_format>(opened->version));
         if (!header) return fail(damaged_at(0, header.error().detail));
-        if (header->cluster != cluster) {
+        if (header->cluster != cluster && !cluster.empty()) {
             return fail(errc::wrong_cluster, path_ + ": a snapshot of cluster '" + header->cluster +
                                                  "', not of '" + std::string(cluster) + "'");
         }

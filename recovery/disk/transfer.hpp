@@ -11,6 +11,7 @@ namespace weft {
 // the peer has. It is no part of the replica until it was joined: a damaged one is thrown away.
 
 // Resumes the first usable transfer file that an earlier process left, and removes the others.
+// If `cluster` is empty, the state of any cluster is taken.
 [[nodiscard]] result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& event_loop,
                                                                      std::string cluster);
 

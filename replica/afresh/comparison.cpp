@@ -172,8 +172,9 @@ std::optional<fork_point> fork_search::judge(const chain& one,
 
 // ---- sorting the log
 
-log_sorter::log_sorter(fork_points forks, version_vector giver_has, version_vector before)
-    : forks_(std::move(forks)), seen_(std::move(before)) {
+log_sorter::log_sorter(fork_points forks, version_vector giver_has, version_vector before,
+                       bool gives_up)
+    : forks_(std::move(forks)), seen_(std::move(before)), gives_up_(gives_up) {
     sorted_.had = std::move(giver_has);
 }
 
@@ -185,7 +186,10 @@ result<void> log_sorter::take(const shared_bytes& run) {
         return found != forks_.end() && counter > found->second.valid;
     };
     dot last{header->origin, header->end - 1};
-    if (!is_beyond_fork(last.replica, last.counter) && !sorted_.had.covers(last)) {
+    bool is_lacked = !is_beyond_fork(last.replica, last.counter) && !sorted_.had.covers(last);
+    if (is_lacked && gives_up_) {
+        forks_[last.replica] = {header->first - 1, header->first, true};
+    } else if (is_lacked) {
         auto decoded = decode_run(*header, run.view);
         if (!decoded) return fail(decoded.error());
         for (const change_view& change : (*decoded)->changes) {
@@ -202,6 +206,7 @@ result<void> log_sorter::take(const shared_bytes& run) {
         if (branch == sorted_.branches.end()) {
             branch = sorted_.branches.insert(
                 branch, {last.replica, {}, false, point.valid + 1, point.proved, {}, 0, seen_});
+            branch->is_lacked = point.is_lacked;
         }
         if (branch->hash == run_hash{} && last.counter >= point.proved) {
             branch->hash = hash_of(run.view);

@@ -14,6 +14,7 @@ namespace weft {
 struct fork_point {
     std::uint64_t valid = 0;           // op counter up to which both have the same
     std::uint64_t proved = UINT64_MAX; // from here on the giver surely has another history
+    bool is_lacked = false;            // as in void_branch
 };
 using fork_points = std::map<replica_id, fork_point>;
 
@@ -76,8 +77,8 @@ private:
 // Sorts the runs of a log, in order, into what the giver has, what is valid, and what is void.
 class log_sorter {
 public:
-    // `before` covers what is here only as state.
-    log_sorter(fork_points forks, version_vector giver_has, version_vector before);
+    // `before` covers what is here only as state. With `gives_up`, all that the giver lacks is void.
+    log_sorter(fork_points forks, version_vector giver_has, version_vector before, bool gives_up);
 
     [[nodiscard]] result<void> take(const shared_bytes& run);
     // Its branches lack `member`, `own` and `verdict`.
@@ -89,6 +90,7 @@ public:
 private:
     fork_points forks_;
     version_vector seen_;
+    bool gives_up_;
     set_aside sorted_;
 };
 

@@ -96,8 +96,11 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
                 moments[std::string(op.path.front())] = sets ? moment_in(op) : op.moment;
         }
     });
+    const version_vector is_here = arrived(all);
     for_each_void_change(all, [&](const old_change& old) {
-        if (written_changes(history_.state(), old.branch.name()).has(old.change.stamp)) return;
+        if (is_here.covers(old.id()) ||
+            written_changes(history_.state(), old.branch.name()).has(old.change.stamp))
+            return;
         bool wanted = which != nullptr ? which->contains(old.id())
                                        : old.branch.own && old.change.first >= old.branch.proved &&
                                              !all.refused.contains(old.id());
@@ -130,6 +133,25 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
     return out;
 }
 
+// How far the lacked branches are in this history again.
+version_vector rejoin_replay::arrived(const set_aside& all) const {
+    constexpr std::size_t runs_compared_max = 256;
+    version_vector out;
+    std::set<replica_id> ended;
+    for (const shared_bytes& run : all.void_runs) {
+        run_header header = *read_run_header(run.view);
+        if (!all.branch_of(header.origin)->is_lacked || ended.contains(header.origin)) continue;
+        finding found =
+            history_.find({header.origin, header.end - 1, hash_of(run.view)}, runs_compared_max);
+        if (found == finding::same || found == finding::dropped) {
+            out.advance(header.origin, header.end - 1);
+        } else {
+            ended.insert(header.origin);
+        }
+    }
+    return out;
+}
+
 // The stamps of one replica id must grow.
 bool rejoin_replay::may_keep(hlc stamp) const {
     dot last = history_.last_operation();
@@ -148,8 +170,10 @@ std::vector<void_change> rejoin_replay::listed(const set_aside& all) {
                        "it is valid, and waits for changes that were lost here",
                        described((*decoded)->operations, false)});
     }
+    const version_vector is_here = arrived(all);
     for_each_void_change(all, [&](const old_change& old) {
-        if (all.dropped.contains(old.id()) ||
+        if (options_.is_device() && !old.branch.own) return;
+        if (all.dropped.contains(old.id()) || is_here.covers(old.id()) ||
             written_changes(history_.state(), old.branch.name()).has(old.change.stamp))
             return;
         auto refused = all.refused.find(old.id());

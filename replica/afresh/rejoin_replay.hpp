@@ -37,7 +37,8 @@ public:
     outcome write_own(set_aside& all, std::uint64_t wall_ms);
     // Writes these changes, of any member. Their removes take what is there now.
     outcome retry(set_aside& all, const std::set<dot>& which, std::uint64_t wall_ms);
-    // The changes that nobody has written again or dropped.
+    // The changes that nobody has written again or dropped, and that have not arrived after all. A device
+    // lists only its own.
     [[nodiscard]] std::vector<void_change> listed(const set_aside& all);
 
 private:
@@ -52,6 +53,7 @@ private:
         bool is_retry = false;
     };
     outcome write_some(set_aside& all, const std::set<dot>* which, std::uint64_t wall_ms);
+    [[nodiscard]] version_vector arrived(const set_aside& all) const;
     [[nodiscard]] bool may_keep(hlc stamp) const;
     [[nodiscard]] result<void> write_again(const attempt& at);
     [[nodiscard]] bool was_seen(const attempt& at, std::string_view key, dot operation) const;

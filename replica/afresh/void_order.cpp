@@ -15,7 +15,7 @@ void_order::void_order(const set_aside& all, const keyspace& state) {
     for_each_void_change(all, [this](const old_change& old) {
         known_branch& of = branches_.at(old.branch.origin);
         of.newest = old.change.stamp;
-        if (old.branch.own) return;
+        if (old.branch.own || old.branch.is_lacked) return; // nobody writes a lacked one again
         for (const operation& op : old.change.operations) {
             if (is_reserved(op.path.front())) continue;
             std::vector<key_change>& changes = of.by_key[std::string(op.path.front())];

@@ -13,6 +13,8 @@ namespace weft {
 namespace {
 
 constexpr std::size_t aside_text_bytes_max = 1U << 20U;
+constexpr std::uint8_t own_branch = 1;
+constexpr std::uint8_t lacked_branch = 2;
 
 std::uint64_t items_inserted(const operation& op, author_id by) {
     byte_reader in(*op.argument.as_binary());
@@ -127,7 +129,7 @@ bytes encode(const set_aside& all) {
     for (const void_branch& one : all.branches) {
         encode_aside_dot(out, {one.origin, one.first});
         out.text(one.member);
-        out.u8(one.own ? 1 : 0);
+        out.u8((one.own ? own_branch : 0) | (one.is_lacked ? lacked_branch : 0));
         out.varint(one.proved);
         out.u64(static_cast<std::uint64_t>(one.hash));
         out.varint(one.verdict);
@@ -167,9 +169,11 @@ result<set_aside> decode_set_aside(const shared_bytes& content) {
     out.had = decode_vector(in);
     for (std::size_t left = in.count(22); left > 0 && in.good(); --left) {
         dot first = read_dot();
-        out.branches.push_back({first.replica, std::string(in.text(aside_text_bytes_max)),
-                                in.u8() != 0, first.counter, in.varint(), run_hash{in.u64()},
-                                in.varint(), decode_vector(in), in.varint()});
+        std::string member(in.text(aside_text_bytes_max));
+        std::uint8_t flags = in.u8();
+        out.branches.push_back({first.replica, std::move(member), (flags & own_branch) != 0,
+                                first.counter, in.varint(), run_hash{in.u64()}, in.varint(),
+                                decode_vector(in), in.varint(), (flags & lacked_branch) != 0});
     }
     for (std::size_t left = in.count(10); left > 0 && in.good(); --left) {
         std::string where(as_text(in.raw(in.varint())));

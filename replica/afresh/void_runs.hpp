@@ -25,6 +25,8 @@ struct void_branch {
     std::uint64_t verdict = 0;     // the number of the verdict to be written; 0 for none
     version_vector seen = {};      // by its writer, before the first
     std::uint64_t proved_last = 0; // where the run with that hash ends
+    // A device has set it aside only because the giver lacks it. Another member may still bring it.
+    bool is_lacked = false;
 
     [[nodiscard]] std::string name() const; // as in fork_notes
 };

@@ -1,11 +1,13 @@
-// The calls of `replica` that invite, change, revoke and list devices.
+// The calls of `replica` about devices.
 #include "base/host_name.hpp"
 #include "base/sha256.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/links/own_address.hpp"
+#include "replica/runtime/waited_for.hpp"
 #include "replica/state/device_list.hpp"
+#include "replica/state/device_pause.hpp"
 #include "replica/state/device_text.hpp"
 
 #include <algorithm>
@@ -85,6 +87,27 @@ result<void> check_new_writes(const core& c, const device_grants& before,
     return c.data.changes.check_readable(devices_level, "a grant to write");
 }
 
+result<std::vector<device_status>> described_devices(
+    driver& common,
+    const std::function<result<std::vector<listed_device>>(const keyspace&)>& choose) {
+    if (auto may = check_not_device(common); !may) return fail(may.error());
+    if (holds_an_area_lock(common))
+        return fail(errc::nested_transaction,
+                    "devices cannot be listed inside a transaction: list them outside of it");
+    auto listed = common.with_open_core([&](core& c) { return choose(c.state()); });
+    if (!listed) return fail(listed.error());
+    std::vector<device_status> out;
+    for (listed_device& one : *listed)
+        out.push_back(
+            {std::move(one.name), std::move(one.settings), one.made_ms, std::move(one.made_at)});
+    auto described = on_loop_of<void>(common, [&](area_set& all) {
+        if (device_door* door = all.door()) door->describe(out);
+        return result<void>();
+    });
+    if (!described) return fail(described.error());
+    return out;
+}
+
 } // namespace
 
 result<replica::invited> replica::add_device(std::string_view name, device_settings allowed,
@@ -162,26 +185,41 @@ result<commit> replica::revoke_device(std::string_view name) {
     });
 }
 
+result<commit> replica::resume_devices() {
+    if (auto may = check_not_device(*driver_); !may) return fail(may.error());
+    return change_access([](core& c) -> access_writes {
+        std::vector<catalogue_write> out = writes_of_resume(c.state());
+        if (!out.empty()) return out;
+        return fail(errc::not_found, "devices are not paused: only a restore pauses them");
+    });
+}
+
 result<std::vector<device_status>> replica::devices(std::string_view name) const {
-    std::shared_ptr<driver> common = member();
-    if (auto may = check_not_device(*common); !may) return fail(may.error());
-    if (holds_an_area_lock(*common))
-        return fail(errc::nested_transaction,
-                    "devices cannot be listed inside a transaction: list them outside of it");
-    auto listed = common->with_open_core([&](core& c) -> result<std::vector<listed_device>> {
-        return name.empty() ? all_devices(c.state()) : existing_devices(c.state(), name);
+    if (name.empty()) return list_devices({});
+    return described_devices(*member(),
+                             [&](const keyspace& state) { return existing_devices(state, name); });
+}
+
+result<std::vector<device_status>> replica::list_devices(const device_range& range) const {
+    return described_devices(*member(),
+                             [&](const keyspace& state) { return devices_in(state, range); });
+}
+
+void replica::discard(std::string_view area, std::function<void(result<void>)> done) {
+    constexpr std::int64_t snapshot_ms_max = 30'000; // one that is being written has to end first
+    member()->post_while_open(std::move(done), [name = std::string(area)](const auto& self,
+                                                                          const auto& answer) {
+        if (auto good = check_area_name(name); !good) return answer(good);
+        if (!self->options().is_device())
+            return answer(fail(errc::invalid_argument,
+                               "only a device can erase changes that nobody has confirmed"));
+        self->ties().all->release(name, snapshot_ms_max, answer, area_set::unconfirmed::is_erased);
     });
-    if (!listed) return fail(listed.error());
-    std::vector<device_status> out;
-    for (listed_device& one : *listed)
-        out.push_back(
-            {std::move(one.name), std::move(one.settings), one.made_ms, std::move(one.made_at)});
-    auto described = on_loop_of<void>(*common, [&](area_set& all) {
-        if (device_door* door = all.door()) door->describe(out);
-        return result<void>();
-    });
-    if (!described) return fail(described.error());
-    return out;
+}
+
+result<void> replica::discard(std::string_view area) {
+    if (auto possible = member()->may_wait(); !possible) return possible;
+    return waited_for<result<void>>([&](auto answer) { discard(area, std::move(answer)); });
 }
 
 } // namespace weft

@@ -7,6 +7,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
+#include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/elector.hpp"
@@ -280,6 +281,17 @@ result<subscription_id> replica::on_area(area_callback callback) {
     return subscribe(std::move(callback),
                      [&](core&, area_callback pass) -> result<subscription_id> {
                          return driver_->ties().all->subscribe(std::move(pass));
+                     });
+}
+
+result<subscription_id> replica::on_waiting(waiting_callback callback) {
+    if (!driver_->is_common()) return fail(refusal_at_area());
+    if (!driver_->options().is_device())
+        return fail(errc::invalid_argument,
+                    "this is no device, and the changes of a member never wait");
+    return subscribe(std::move(callback),
+                     [&](core&, waiting_callback pass) -> result<subscription_id> {
+                         return driver_->ties().all->waits().subscribe(std::move(pass));
                      });
 }
 
@@ -570,12 +582,13 @@ result<replica_status> replica::status() const {
             out->links = progress_of_links(*driver_);
             add_lags_in_areas(*driver_, *out);
             out->usage = driver_->links().usage();
-            const area_set& all = *driver_->ties().all;
-            out->devices.enrolled =
-                driver_->with_core([](core& c) { return count_devices(c.state()); });
-            if (const device_door* door = all.door())
-                out->devices = {door->listening(), out->devices.enrolled, door->linked()};
-            if (all.device() != nullptr) out->device = driver_->ties().all->status_of_device();
+            area_set& all = *driver_->ties().all;
+            if (const device_door* door = all.door()) out->devices = door->totals();
+            driver_->with_core([&](core& c) {
+                out->devices.enrolled = count_devices(c.state());
+                out->devices.paused = pauses_devices(c);
+            });
+            if (all.device() != nullptr) out->device = all.status_of_device(*driver_);
         }
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {

@@ -414,6 +414,7 @@ public:
     // the remedy for a fork, and for states that differ. Changes that only this replica has are kept. Those
     // on this side of a fork are void: this member's are written again, and other members that have them
     // follow by themselves. The replica takes a new id, and inherits no rights on bounded counters.
+    // On a device nothing stays that the member lacks: its own such changes are listed as void.
     //
     //   unreachable    that member is not linked. incompatible: its release is too old
     //   outdated       something would be lost (reset_options::accept_loss), or a reset is in progress
@@ -483,6 +484,17 @@ public:
     result<commit> revoke_device(std::string_view name);
     // The devices of the cluster, sorted by name. With `name`, only that one, or not_found.
     [[nodiscard]] result<std::vector<device_status>> devices(std::string_view name = "") const;
+    // A part of that list, for large fleets.
+    [[nodiscard]] result<std::vector<device_status>> list_devices(const device_range& range) const;
+    // A restore may bring back devices that were revoked, so members then serve none. This ends that pause.
+    // not_found if there is none.
+    result<commit> resume_devices();
+    // On a device: calls back when changes begin to wait, when the reason changes, and when they go on. The
+    // first call comes at once if something waits. `reset` gives such changes up.
+    [[nodiscard]] result<subscription_id> on_waiting(waiting_callback callback);
+    // On a device: as `release`, but the changes that no member has confirmed are erased, too.
+    result<void> discard(std::string_view area);
+    void discard(std::string_view area, std::function<void(result<void>)> done);
 
     // Every replica takes writes. A primary is for work that may happen in one place only: docs/failover.md.
     // Call enable_primary at one member. It bootstraps a group of up to limits::voters_max members, which

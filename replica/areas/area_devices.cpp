@@ -1,12 +1,32 @@
 // What an area_set does on a device, and for the door of a member that serves devices.
+#include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
+#include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/device_pause.hpp"
 
 namespace weft {
+namespace {
+
+// Why a device is not let in, unless some member serves it.
+std::optional<error> refusal_by_members(const core& common) {
+    std::optional<error> out;
+    for (const auto& [id, s] : common.links.sessions) {
+        if (s.open) return out;
+    }
+    for (const peer_entry& p : common.links.peers) {
+        if (p.last_error &&
+            (p.last_error->code == errc::forbidden || p.last_error->code == errc::unauthenticated))
+            out = p.last_error;
+    }
+    return out;
+}
+
+} // namespace
 
 result<void> area_set::start_devices(device_entrance entrance) {
     const replica_options& options = member_->options();
@@ -14,16 +34,51 @@ result<void> area_set::start_devices(device_entrance entrance) {
         auto given = read_invitation(options.invitation);
         if (!given) return fail(given.error());
         devices_.own = std::make_shared<own_device>(std::move(*given));
+        devices_.waits = std::make_shared<wait_watch>(
+            *member_, [this] { return status_of_device(*member_).waits; });
         member_->ties().awaits = true; // so reads of the common area are refused
         return devices_.own->store(member_->files());
     }
-    if (options.listen_devices.empty()) return {};
+    auto paused = take_pause();
+    if (options.listen_devices.empty()) return {}; // after an error, the next start tries again
+    if (!paused) return paused;
     devices_.door = std::make_shared<device_door>(*this, *member_, *entrance.transports,
                                                   std::move(entrance.pin));
     return devices_.door->start();
 }
 
+void area_set::unsubscribe(subscription_id id) {
+    subscribers_.remove(id);
+    if (devices_.waits) devices_.waits->unsubscribe(id);
+}
+
 // ---- at a member
+
+// Moves the pause that a restore has left into the common area, so that it holds at members that join, too.
+result<void> area_set::take_pause() {
+    auto text = read_file(member_->files(), device_pause_file);
+    if (!text) return text.error().code == errc::not_found ? result<void>() : fail(text.error());
+    auto written = member_->with_core([&](core& c) -> result<dot> {
+        auto made = c.data.changes.make(member_->wall_ms(), [&] {
+            return c.data.changes.write_reserved(access_key, write_of_pause(as_text(*text)));
+        });
+        if (!made)
+            return fail(made.error().code, "the restore cannot be noted: " + made.error().detail);
+        c.data.history.seal();
+        c.data.durability.ask_for_sync();
+        return c.data.history.last_operation();
+    });
+    if (!written) return fail(written.error());
+    auto is_durable = [this, last = *written] {
+        return member_->with_core(
+            [&](core& c) { return c.data.durability.durable().covers(last); });
+    };
+    wait({is_durable, instant::never(), [this](bool durable) {
+              if (durable && member_->files().remove(device_pause_file))
+                  (void)member_->files().sync_directory();
+          }});
+    return {};
+}
 
 std::uint64_t area_set::state_hash_of(const std::string& name) {
     held_area* area = find(name);
@@ -52,9 +107,13 @@ void area_set::shut_out(const std::string& device, const std::string& why) {
 
 // ---- on a device
 
-own_device_status area_set::status_of_device() {
+own_device_status area_set::status_of_device(driver& common) {
     own_device_status out = devices_.own->status();
     const std::vector<device_wait> told = std::exchange(out.waits, {});
+    if (auto why = common.with_core([](core& c) { return refusal_by_members(c); })) {
+        out.waits.push_back({"", std::move(*why)});
+        return out;
+    }
     for (const area_status& one : status(false)) {
         auto why = std::ranges::find(told, one.name, &device_wait::area);
         if (auto granted = check_write(one.name); !granted && one.only_here > 0) {
@@ -109,6 +168,7 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
             events.on({severity::warning, "device.waits",
                        "at '" + member + "', area '" + one.area + "' waits: " + one.why.detail});
     }
+    devices_.waits->look_soon();
     if (!devices_.own->take(member, terms)) return;
     if (auto stored = devices_.own->store(member_->files()); !stored)
         events.on({severity::warning, "device.not_stored",

@@ -98,7 +98,8 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
 
 } // namespace
 
-void area_set::release(const std::string& name, std::int64_t timeout_ms, answer done) {
+void area_set::release(const std::string& name, std::int64_t timeout_ms, answer done,
+                       unconfirmed own) {
     if (member_ != nullptr && !partial_) {
         return done(
             fail(errc::invalid_argument,
@@ -115,7 +116,8 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));
     std::shared_ptr<driver> engine = engine_of(name);
-    if (engine->with_core([](core& c) { return c.links.forks.void_changes() > 0; })) {
+    const bool keeps_own = own == unconfirmed::is_waited_for;
+    if (keeps_own && engine->with_core([](core& c) { return c.links.forks.void_changes() > 0; })) {
         return done(fail(errc::outdated, "area '" + name +
                                              "' has void changes that only this member has: retry "
                                              "or drop them first, with 'weft void --area " +
@@ -130,13 +132,14 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         std::optional<std::string> waits_for;
     };
     auto so_far = std::make_shared<progress>();
-    auto is_handed_over = [this, name, engine, so_far] {
+    auto is_handed_over = [this, name, engine, so_far, keeps_own] {
         if (engine->closed()) return true;
         link_now(name);
         so_far->waits_for = engine->with_core(
             [&](core& c) { return release_waits_for(c, so_far->target, engine->wall_ms()); });
-        if (devices_.own && summary_now(*find(name)).only_here > 0)
-            so_far->waits_for = "no member has confirmed all of this device's changes there";
+        if (devices_.own && keeps_own && summary_now(*find(name)).only_here > 0)
+            so_far->waits_for = "no member has confirmed all of this device's changes there. With "
+                                "--accept-loss they are erased, too";
         return !so_far->waits_for;
     };
     auto end = [this, name, engine, so_far, done = std::move(done)](bool handed_over) {

@@ -6,6 +6,7 @@
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
+#include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -633,6 +634,7 @@ void area_set::stop() {
     auto keep = shared_from_this();
     member_ = nullptr;
     if (devices_.door) devices_.door->stop();
+    if (devices_.waits) devices_.waits->stop();
     pace_.next.reset();
     channels_.reset();
     std::vector<std::unique_ptr<held_area::in_memory>> were_open;

@@ -25,6 +25,7 @@ namespace weft {
 class device_door;
 class own_device;
 class transport_registry;
+class wait_watch;
 struct device_account;
 
 // The transports of a member's listeners for devices, and the pin of their key.
@@ -89,7 +90,8 @@ public:
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
     [[nodiscard]] std::vector<area_status> status(bool with_holders = true);
     // On a device. It names only waits that hold up some change, and histories that differ.
-    [[nodiscard]] own_device_status status_of_device();
+    [[nodiscard]] own_device_status status_of_device(driver& common);
+    [[nodiscard]] wait_watch& waits() const { return *devices_.waits; }
     // At a member: that device is not served until an operator allows it.
     void shut_out(const std::string& device, const std::string& why);
     [[nodiscard]] std::size_t held_count() const { return held_.size(); }
@@ -101,7 +103,7 @@ public:
     [[nodiscard]] subscription_id subscribe(area_callback callback) {
         return subscribers_.add(std::move(callback));
     }
-    void unsubscribe(subscription_id id) { subscribers_.remove(id); }
+    void unsubscribe(subscription_id id);
     [[nodiscard]] joint_changes& joints() { return joints_; }
     // Null unless the member serves devices.
     [[nodiscard]] device_door* door() const { return devices_.door.get(); }
@@ -116,7 +118,12 @@ public:
     [[nodiscard]] result<std::shared_ptr<replica>> open(const std::string& name);
     [[nodiscard]] result<void> hold(const std::string& name);
     using answer = std::function<void(result<void>)>;
-    void release(const std::string& name, std::int64_t timeout_ms, answer done);
+    enum class unconfirmed : std::uint8_t {
+        is_waited_for,
+        is_erased
+    }; // the second only on a device
+    void release(const std::string& name, std::int64_t timeout_ms, answer done,
+                 unconfirmed own = unconfirmed::is_waited_for);
     void when_synced(const std::string& name, std::int64_t timeout_ms, answer done);
     // Waits only while a peer may bring the first state of the common area. It never fails.
     void when_no_state_comes(std::int64_t timeout_ms, answer done);
@@ -232,6 +239,7 @@ private:
 
     // area_devices.cpp
     [[nodiscard]] result<void> start_devices(device_entrance entrance);
+    [[nodiscard]] result<void> take_pause();
     [[nodiscard]] bool may_read(const std::string& name) const;
     [[nodiscard]] result<void> check_hold(const std::string& name) const;
     void hold_granted();
@@ -300,6 +308,7 @@ private:
     struct {
         std::shared_ptr<device_door> door;
         std::shared_ptr<own_device> own;
+        std::shared_ptr<wait_watch> waits;
     } devices_; // set by `start`
 };
 

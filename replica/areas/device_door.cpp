@@ -9,6 +9,7 @@
 #include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/device_list.hpp"
+#include "replica/state/device_pause.hpp"
 #include "replica/state/device_text.hpp"
 #include "transport/pieces/packed_link.hpp"
 
@@ -25,6 +26,13 @@ constexpr std::int64_t device_keep_alive_ms_max = 3'600'000;
 constexpr std::int64_t device_silence_ms = 3 * std::int64_t{limits::silence_ms_max};
 
 } // namespace
+
+bool pauses_devices(core& common) {
+    const own_ids& ids = common.data.ids;
+    return are_devices_paused(common.state(), common.name(), [&](replica_id id) {
+        return id == ids.id() || std::ranges::count(ids.past(), id) > 0;
+    });
+}
 
 device_door::device_door(area_set& areas, driver& member, transport_registry& transports,
                          std::function<std::string()> pin)
@@ -54,7 +62,7 @@ result<void> device_door::start() {
                 self->on_link(std::move(fresh));
         });
         if (!made) return fail(made.error().code, "--listen-devices: " + made.error().detail);
-        listening_.push_back((*made)->url());
+        totals_.listening.push_back((*made)->url());
         listeners_.push_back(std::move(*made));
     }
     return {};
@@ -66,7 +74,12 @@ void device_door::stop() {
     listeners_.clear();
     links_.close_all();
     for (const auto& [id, one] : std::exchange(guests_, {})) channels_.remove_link(id);
-    linked_ = 0;
+    count([](device_totals& all) { all.linked = all.waiting = 0; });
+}
+
+device_totals device_door::totals() const {
+    std::lock_guard hold(totals_mutex_);
+    return totals_;
 }
 
 void device_door::report(severity level, std::string what, const std::string& where,
@@ -97,7 +110,10 @@ void device_door::forget(session_id id, const error& why) {
     known_device& device = *gone.mapped().device;
     device.link.reset();
     device.heard = gone.mapped().heard;
-    --linked_;
+    count([&](device_totals& all) {
+        --all.linked;
+        all.waiting -= gone.mapped().told_waits.empty() ? 0 : 1;
+    });
     member_.environment().events.on(
         {severity::info, "device.unlinked",
          device.account->name + " (" + device.url + "): " + why.detail});
@@ -128,6 +144,7 @@ void device_door::on_received(const received& got) {
     if (is_stopped_) return;
     if (device == nullptr) {
         if (done) return;
+        count([](device_totals& all) { ++all.refused; });
         report(severity::warning, "device.refused", url, done.error().detail);
         return close(got.session, done.error(), true);
     }
@@ -167,8 +184,14 @@ result<device_settings> device_door::find_settings(std::string_view name,
         auto found = find_device(c.state(), name, token_hash);
         if (!found) {
             return fail(errc::unauthenticated,
-                        "the invitation is not known here: it was made at another cluster, or "
-                        "this member has not heard of it yet");
+                        "the invitation is not known here: it was made at another cluster or after "
+                        "the backup "
+                        "that this one was restored from, or this member has not heard of it yet");
+        }
+        if (pauses_devices(c)) {
+            return fail(errc::forbidden,
+                        "the member was restored from a backup, and serves no device until "
+                        "an operator has run 'weft devices resume'");
         }
         const device_settings& settings = found->settings;
         std::string set = "'weft device set " + found->name;
@@ -230,7 +253,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     one.dialed = hello.url;
     one.nonce = hello.process_nonce;
     one.heard = now;
-    ++linked_;
+    count([](device_totals& all) { ++all.linked; });
     look_at_member();
     channels_.add_link(id, one.url, device.account);
     member_.environment().events.on(
@@ -265,6 +288,10 @@ void device_door::send_terms(session_id id) {
     auto found = guests_.find(id);
     if (found == guests_.end()) return;
     const device_account& account = *found->second.device->account;
+    count([&](device_totals& all) {
+        all.waiting -= found->second.told_waits.empty() ? 0 : 1;
+        all.waiting += account.waits.empty() ? 0 : 1;
+    });
     found->second.told_waits = account.waits;
     device_terms terms{text_of_settings(account.settings), {}};
     for (const auto& [area, why] : account.waits) terms.waits.push_back({area, why});
@@ -283,7 +310,7 @@ void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
 
 void device_door::on_member_changed() {
     is_list_stale_ = true;
-    if (linked_ > 0) tick_soon();
+    if (totals_.linked > 0) tick_soon();
 }
 
 // Closes the link if it has to end, and else says what is due. `rereads`: the device's entry is read again.
@@ -301,6 +328,7 @@ void device_door::watch(session_id id, instant now, bool rereads) {
     }
     if (auto offence = std::exchange(account.offence, std::nullopt)) {
         one.device->refused_until = now.after_ms(offence_pause_ms);
+        count([](device_totals& all) { ++all.offences; });
         report(severity::warning, "device.misbehaved", account.name,
                one_line(offence->detail) +
                    ". Its link is closed. If that repeats, revoke the device");
@@ -335,6 +363,9 @@ void device_door::look_at_member() {
         commons_->why_all_wait = {errc::disk_full,
                                   "the member's disk has too little space for changes of devices"};
     }
+    count([this](device_totals& all) {
+        all.why_all_wait = commons_->why_all_wait.value_or(error{}).detail;
+    });
     commons_->has_room_for_areas = areas_.held_count() < limits::areas_max / 4 * 3;
 }
 

@@ -3,15 +3,19 @@
 #include "replica/runtime/connections.hpp"
 #include "transport/registry.hpp"
 
-#include <atomic>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
 namespace weft {
 
+class core;
 class driver;
+
+// Whether the member with this common area serves no device, because its state comes from a restore.
+[[nodiscard]] bool pauses_devices(core& common);
 
 // Owns a member's listeners for devices, and their links. Decides which device is let in, and for how long.
 //
@@ -35,8 +39,8 @@ public:
     void describe(std::vector<device_status>& all);
 
     // From any thread.
-    [[nodiscard]] const std::vector<std::string>& listening() const { return listening_; }
-    [[nodiscard]] std::uint64_t linked() const { return linked_; }
+    [[nodiscard]] const std::vector<std::string>& listening() const { return totals_.listening; }
+    [[nodiscard]] device_totals totals() const; // but for `enrolled` and `paused`
     [[nodiscard]] std::string pin() const { return pin_(); }
     [[nodiscard]] result<void> check_address(std::string_view url) const {
         return transports_.check(url);
@@ -79,6 +83,11 @@ private:
     void report(severity level, std::string what, const std::string& where,
                 const std::string& text);
     void look_at_member();
+    template <class Change>
+    void count(Change change) {
+        std::lock_guard hold(totals_mutex_);
+        change(totals_);
+    }
     void tick_soon();
     void tick();
 
@@ -87,13 +96,13 @@ private:
     transport_registry& transports_;
     std::function<std::string()> pin_;
     std::vector<std::unique_ptr<listener>> listeners_;
-    std::vector<std::string> listening_;
     connections links_;
     device_channels channels_;
     std::map<session_id, guest> guests_;
     std::map<std::string, known_device, std::less<>> known_; // by the name of its replica
     std::shared_ptr<device_commons> commons_;
-    std::atomic<std::uint64_t> linked_ = 0;
+    mutable std::mutex totals_mutex_; // the loop reads them without it
+    device_totals totals_;
     std::uint64_t nonce_;
     std::unique_ptr<timer> timer_;
     instant next_watch_;

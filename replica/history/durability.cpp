@@ -33,7 +33,7 @@ result<dot> durability::waited_for(dot last) const {
     if (found == void_.end() || last.counter < found->second.first) return last;
     if (found->second.instead) return waited_for(*found->second.instead);
     return fail(errc::dot_reused, "change " + to_string(last) +
-                                      " was made on the wrong side of a fork, and not all such "
+                                      " was set aside by a reset, and not all such "
                                       "changes were written again: 'weft void' lists the others");
 }
 

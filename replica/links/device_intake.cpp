@@ -26,6 +26,11 @@ constexpr std::size_t duplicates_compared_max = 256;
 
 } // namespace
 
+std::string remedy_for_lost_changes(const std::string& area) {
+    return "If the cluster has lost that in a restore, run 'weft reset --area " + area +
+           "' on the device";
+}
+
 // ---- what comes
 
 result<void> device_intake::on_runs(session& s, runs_message runs, std::size_t frame_bytes) {
@@ -58,6 +63,13 @@ result<void> device_intake::on_runs(session& s, runs_message runs, std::size_t f
 void device_intake::release(device_account& account, const queued_frame& frame) {
     account.queued_bytes -= frame.charged;
     account.commons->queued_bytes -= frame.charged;
+}
+
+void device_intake::drop_sent(session& s) {
+    auto found = inflows_.find(s.id);
+    if (found == inflows_.end() || found->second.frames.empty()) return;
+    drop_queue(s, found->second);
+    tell_to_stop(s, found->second, {stop::until::queue_is_empty});
 }
 
 void device_intake::forget(const session& s) {
@@ -169,8 +181,9 @@ std::optional<replica_id> device_intake::take_one(session& s, inflow& from,
             return one.rule != admission_rule::causes;
         });
         if (lasting == judged.broken.end()) {
-            make_wait(s, from, {stop::until::cause_is_here, {}, judged.missing},
-                      judged.broken.front().why);
+            error why = judged.broken.front().why;
+            why.detail += ". " + remedy_for_lost_changes(options_.area);
+            make_wait(s, from, {stop::until::cause_is_here, {}, judged.missing}, why);
         } else {
             make_wait(s, from, {stop::until::session_ends}, lasting->why);
         }

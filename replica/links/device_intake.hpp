@@ -11,6 +11,9 @@
 
 namespace weft {
 
+// What a device is told if it has changes that the member lacks.
+[[nodiscard]] std::string remedy_for_lost_changes(const std::string& area);
+
 // Owns the runs that devices have sent in one area, until each is admitted or has to wait.
 //
 //   pace   runs are queued, and applied as the device's quota of bytes allows, a few in each step. The device
@@ -26,6 +29,8 @@ public:
 
     // An error if the device goes on sending long after it was told to stop.
     [[nodiscard]] result<void> on_runs(session& s, runs_message runs, std::size_t frame_bytes);
+    // The device is about to take the member's state. No run that it has sent is admitted after that.
+    void drop_sent(session& s);
     // The session ends.
     void forget(const session& s);
 

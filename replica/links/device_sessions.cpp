@@ -146,8 +146,6 @@ result<void> device_sessions::deliver(session& s, const message& what) {
 }
 
 result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
-    if (hello.cluster != options_.cluster)
-        return fail(errc::wrong_cluster, "its Hello is of another area");
     if (hello.formats.empty() || hello.formats.front().level < moments_level)
         return fail(errc::incompatible, "its Hello names no format level that a device can have");
     s.open = true;
@@ -247,6 +245,7 @@ result<void> device_sessions::on_fork(session& s, const fork_message& said) {
         ++s.fork.compares;
         step_.ask(compare_log{s.id, said.points, compare_log::kind::question, said.number});
     } else if (said.what == fork_message::step::wants_state) {
+        intake_.drop_sent(s);
         history_.seal();
         s.fork.gives_state = ids_.forked() == replica_id{};
         s.greeting.our_end = history_.tail().end();
@@ -308,11 +307,9 @@ void device_sessions::note_what_is_lacked(session& s) {
         next_look_ = std::min(next_look_, is_sure);
         return;
     }
-    const error why{errc::outdated, "the device has changes that the member lacks, and cannot give "
-                                    "them, so the two may show other "
-                                    "values. If the member was restored or replaced, and no other "
-                                    "member has them, save what you need "
-                                    "on the device, and start it in an empty directory"};
+    const error why{errc::outdated,
+                    "the device has changes that the member lacks, and cannot give them. " +
+                        remedy_for_lost_changes(options_.area)};
     if (waits.try_emplace(options_.area, why).second)
         step_.report_rate_limited(severity::warning, "device.waits", s.name, why.detail);
 }

@@ -1,11 +1,26 @@
 #include "replica/links/forks.hpp"
 
 #include "replica/state/fork_notes.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 #include <set>
 
 namespace weft {
+namespace {
+
+// No member wrote the two histories, so an operator has to know who did.
+error with_device_named(error why, const std::string& writer) {
+    if (!is_device_name(writer)) return why;
+    std::string name = writer.substr(device_name_prefix.size());
+    why.detail += ". The device '" + name +
+                  "' wrote both. Unless its directory was put back or copied, it "
+                  "lies: first run 'weft device revoke " +
+                  name + "'";
+    return why;
+}
+
+} // namespace
 
 forks::forks(const replica_options& options, step_context& step, own_ids& ids,
              const durability& durability, history& history, sessions& sessions,
@@ -77,7 +92,9 @@ bool forks::found_at(session& s, replica_id which) {
 
 bool forks::found(session& s, replica_id which, const error& why) {
     if (!s.fork.origins.insert(which).second) return true;
-    if (!s.forked) sessions_.block(s, why);
+    if (!s.forked)
+        sessions_.block(
+            s, options_.is_device() ? why : with_device_named(why, history_.member_of(which)));
     s.forked = true;
     s.fork.judged = false;
     history_.drop_orphans([&](session_id from) { return from == s.id; }, instant::never());

@@ -172,9 +172,11 @@ void handshake::refuse(session& s, const error& why) {
 void handshake::on_hello(session& s, const hello_message& hello) {
     agree_on_quiet(s, hello);
     if (!s.dialed) greet(s);
+    // A device knows its members by their key. A restore may have given their cluster a new name.
+    const std::string& cluster = options_.is_device() ? hello.cluster : options_.cluster;
     hello_verdict verdict =
         judge_hello(hello, s,
-                    {options_.cluster, membership_.listed().id, options_.name, ids_.id(), nonce_,
+                    {cluster, membership_.listed().id, options_.name, ids_.id(), nonce_,
                      history_.applied(), sessions_.is_named_peer(s) || is_cofounder(hello)});
     if (verdict.refused) return refuse(s, *verdict.refused);
     if (verdict.is_own && !options_.check_public(s.url))

@@ -64,6 +64,7 @@ std::optional<result<reset_summary>> fresh_start::go_on() {
     if (phase_ != phase::over) return std::nullopt;
     waits_ = engine_.with_core([this](core& c) {
         if (!c.data.transfer.end_replacing()) return true;
+        if (takes_nothing_ && !replaced_) c.data.snapshots.end_join();
         if (hold_) c.data.snapshots.release(*hold_);
         if (given_) c.basics.step.ask(release_state{std::move(given_->objects)});
         c.data.durability.hold_syncs(false);
@@ -166,6 +167,9 @@ result<void> fresh_start::ask(core& c) {
     }
     asked_at_ = engine_.now();
     session& s = c.links.sessions.at(order_.link);
+    // The member then admits none of the runs that it has queued, so its answers stay true.
+    if (order_.gives_up && question_ == 0)
+        c.links.sessions.send(s, fork_message{fork_message::step::wants_state});
     question_ = ++s.fork.questions;
     c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
                                           .points = std::move(points),
@@ -190,7 +194,8 @@ void fresh_start::begin_sorting(core& c, version_vector giver_has) {
         if (!shows_fork(c, *given_)) forks.clear();
         lacks_proof_ = false;
     }
-    sorter_.emplace(std::move(forks), std::move(giver_has), c.data.history.floor());
+    sorter_.emplace(std::move(forks), std::move(giver_has), c.data.history.floor(),
+                    order_.gives_up);
     next_ = std::max(c.data.snapshots.kept().log_first(), engine_.log().first());
     asked_at_.reset();
     phase_ = phase::sorting;
@@ -219,22 +224,20 @@ result<void> fresh_start::sort() {
 result<void> fresh_start::decide(core& c) {
     set_aside& all = sorter_->sorted();
     summary_ = {};
+    summary_.from = order_.asked.from;
     std::string left;
     for (void_branch& one : all.branches) {
         one.member = c.data.history.name_of(one.origin);
         one.own = is_of_member(c, one.origin);
-        summary_.void_ids.push_back({one.origin, one.member, one.first - 1});
+        if (!one.is_lacked) summary_.void_ids.push_back({one.origin, one.member, one.first - 1});
         bool is_proved = one.proved != UINT64_MAX;
         if (!one.own ||
             (is_proved && c.data.ids.may_have_left({one.origin, one.proved}, order_.asked.from)))
             left = one.member;
     }
     for (const shared_bytes& run : all.valid) summary_.kept += read_run_header(run.view)->changes;
-    for_each_void_change(all, [this](const old_change& old) {
-        bool goes = old.branch.own && old.change.first >= old.branch.proved;
-        ++(goes ? summary_.written_again : summary_.listed);
-    });
     summary_.lost_operations = sorter_->lost(c.data.history.floor());
+    count_void(c);
     if (order_.asked.dry_run) {
         phase_ = phase::over;
         return {};
@@ -256,9 +259,37 @@ result<void> fresh_start::decide(core& c) {
     }
     if (summary_.lost_operations == 0 || order_.asked.accept_loss) return {};
     return fail(errc::outdated, "at least " + std::to_string(summary_.lost_operations) +
-                                    " operations that '" + order_.asked.from +
-                                    "' lacks are here only as state, and would be lost; save what "
+                                    " operations that '" + order_.asked.from + "' lacks are " +
+                                    (order_.gives_up ? "of other replicas, or " : "") +
+                                    "here only as state, and would be lost; save what "
                                     "matters with 'weft export', then reset with --accept-loss");
+}
+
+// Counts the void changes by what becomes of them, and notes which ones a device gives up.
+void fresh_start::count_void(const core& c) {
+    set_aside& all = sorter_->sorted();
+    for_each_void_change(all, [&](const old_change& old) {
+        if (!old.branch.own && c.basics.options.is_device()) {
+            for (const operation& op : old.change.operations)
+                summary_.lost_operations += old.branch.is_lacked && matters(op, false) ? 1 : 0;
+            return;
+        }
+        bool goes = old.branch.own && old.change.first >= old.branch.proved;
+        auto why = goes && order_.gives_up ? why_listed(c, old) : std::nullopt;
+        if (why) all.refused[old.id()] = *why;
+        ++(goes && !why ? summary_.written_again : summary_.listed);
+    });
+}
+
+// Members cannot tell that a change was written again. So it would count twice if one of them has it.
+std::optional<std::string> fresh_start::why_listed(const core& c, const old_change& old) const {
+    bool knows_others = engine_.ties().all->engine_of("")->options().peers.size() > 1;
+    if (knows_others && old.branch.is_lacked &&
+        c.data.ids.may_have_left(old.id(), order_.asked.from))
+        return "given up. Another member may have it: retry it only if none does, or it counts "
+               "twice";
+    if (order_.asked.write_again) return std::nullopt;
+    return "given up, because '" + order_.asked.from + "' lacks it";
 }
 
 // ---- the giver's state
@@ -268,6 +299,14 @@ result<void> fresh_start::fetch(core& c) {
     const auto& incoming = c.data.transfer.incoming();
     instant now = engine_.now();
     waits_ = true;
+    if (order_.gives_up && search_.giver_has().empty()) { // an empty area has no snapshot to give
+        if (c.data.snapshots.in_progress()) return {};
+        c.data.snapshots.begin_join();
+        takes_nothing_ = true;
+        given_.emplace();
+        begin_sorting(c, {});
+        return {};
+    }
     if (!asked_at_) {
         asked_at_ = now;
         c.links.sessions.send(s, fork_message{order_.by_itself ? fork_message::step::wants_state
@@ -331,7 +370,7 @@ result<void> fresh_start::commit(core& c) {
     find_first_clocks(all, c.state(), true);
     for (void_branch& one : all.branches) {
         std::vector<origin_state> named = void_runs_of(given_->objects, one.origin);
-        if (one.hash == run_hash{} ||
+        if (one.hash == run_hash{} || c.basics.options.is_device() ||
             std::ranges::find(named, one.hash, &origin_state::last) != named.end())
             continue;
         one.verdict = 1 + std::max(verdict_on(c.state(), one.origin),

@@ -32,6 +32,8 @@ public:
         // Neither an operator nor a verdict says that the giver's history stays. Then the attempt goes on
         // only if all void changes are this replica's, and none has left it.
         bool by_itself = false;
+        // A device's user has asked: nothing stays that the giver lacks, and own changes are listed.
+        bool gives_up = false;
     };
     // Gets what was set aside and its number, under the lock, right after the state was replaced.
     using passing = std::function<void(core&, std::uint64_t, set_aside, reset_summary&)>;
@@ -69,6 +71,8 @@ private:
     void begin_sorting(core& c, version_vector giver_has);
     [[nodiscard]] result<void> sort();
     [[nodiscard]] result<void> decide(core& c);
+    void count_void(const core& c);
+    [[nodiscard]] std::optional<std::string> why_listed(const core& c, const old_change& old) const;
     [[nodiscard]] result<void> fetch(core& c);
     [[nodiscard]] result<void> commit();
     [[nodiscard]] result<void> commit(core& c);
@@ -94,6 +98,7 @@ private:
     std::optional<instant> asked_at_; // for an answer, or for the state
     std::optional<log_sorter> sorter_;
     std::optional<state_image> given_;
+    bool takes_nothing_ = false; // the giver's area is empty, and no transfer has made `given_`
     std::optional<result<snapshot_info>> written_;
     reset_summary summary_;
 };

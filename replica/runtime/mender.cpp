@@ -58,7 +58,9 @@ void mender::stop() {
     timer_.reset();
     attempt_.reset();
     store_.reset(); // a state that is being written is given up
-    if (done_) std::exchange(done_, {})(fail(errc::closed, "the replica was closed"));
+    if (done_) unanswered_.push_back(std::exchange(done_, {}));
+    for (const reset_callback& answer : std::exchange(unanswered_, {}))
+        answer(fail(errc::closed, "the replica was closed"));
 }
 
 void mender::soon(std::int64_t ms) {
@@ -141,26 +143,55 @@ void mender::reset(const reset_options& asked, reset_callback done) {
                                              attempt_->ordered().asked.from +
                                              "' already; try again when that has ended"));
     }
-    auto link = engine_.with_core([&](core& c) -> result<session_id> {
-        if (asked.from == c.name()) {
-            return fail(errc::invalid_argument,
-                        "'" + asked.from + "' is this member: name the one whose history stays");
+    // The notes of what was written again would be given up, too.
+    if (engine_.options().is_device() && !aside_.empty()) {
+        next_count_ = {};
+        tidy();
+        soon(0);
+        if (!aside_.empty()) {
+            return done(
+                fail(errc::outdated, "changes of an earlier reset are still listed or being saved: "
+                                     "retry or drop them first, with 'weft void" +
+                                         area_option_of(engine_) + "'"));
         }
-        for (const auto& [id, s] : c.links.sessions) {
-            if (!s.open || s.name != asked.from) continue;
-            if ((s.greeting.features & feature_forks) != 0) return id;
+    }
+    auto what = engine_.with_core([&](core& c) { return order_for(c, asked); });
+    if (!what) return done(fail(what.error()));
+    done_ = std::move(done);
+    begin_attempt(std::move(*what));
+    soon(0);
+}
+
+result<fresh_start::order> mender::order_for(core& c, reset_options asked) const {
+    const bool is_device = engine_.options().is_device();
+    if (is_device && engine_.is_common())
+        return fail(errc::invalid_argument,
+                    "a device resets one area at a time: name it with --area");
+    if (asked.from.empty() && !is_device)
+        return fail(errc::invalid_argument,
+                    "'from' is needed: it names the member whose history stays");
+    if (asked.from == c.name())
+        return fail(errc::invalid_argument,
+                    "'" + asked.from + "' is this member: name the one whose history stays");
+    for (const auto& [id, s] : c.links.sessions) {
+        if (!s.open || (s.name != asked.from && !asked.from.empty())) continue;
+        if ((s.greeting.features & feature_forks) == 0) {
             return fail(errc::incompatible, "the release of '" + asked.from +
                                                 "' cannot compare two histories: upgrade it first");
         }
+        asked.from = s.name;
+        return fresh_start::order{id, std::move(asked), false, is_device};
+    }
+    if (asked.from.empty()) {
         return fail(errc::unreachable,
-                    "no member '" + asked.from + "'" +
-                        (engine_.is_common() ? "" : " that holds area '" + engine_.area() + "'") +
-                        " is linked with this one; 'weft status' lists the peers");
-    });
-    if (!link) return done(fail(link.error()));
-    done_ = std::move(done);
-    begin_attempt({*link, asked, false});
-    soon(0);
+                    "no member serves area '" + engine_.area() +
+                        "' now; 'weft status' says why. "
+                        "Without a grant, 'weft release --accept-loss' erases the area");
+    }
+    return fail(errc::unreachable,
+                "no member '" + asked.from + "'" +
+                    (engine_.is_common() ? "" : " that holds area '" + engine_.area() + "'") +
+                    " is linked with this one; 'weft status' lists the peers");
 }
 
 void mender::begin_attempt(fresh_start::order what) {
@@ -200,7 +231,18 @@ void mender::end_attempt(const result<reset_summary>& outcome) {
         c.basics.step.report_rate_limited(severity::warning, "reset.failed", what.asked.from,
                                           outcome.error().detail + "; it is tried again");
     });
-    if (done_) std::exchange(done_, {})(outcome);
+    if (!done_) return;
+    if (!over->has_replaced()) return std::exchange(done_, {})(outcome);
+    // An area's files are not durable yet, and a power cut would bring back what a device has given up.
+    unanswered_.push_back(std::exchange(done_, {}));
+    engine_.environment().files.sync_directory_later(
+        [weak = weak_from_this(), outcome](const result<void>& synced) {
+            auto self = weak.lock();
+            if (!self || self->unanswered_.empty()) return;
+            reset_callback answer = std::move(self->unanswered_.front());
+            self->unanswered_.pop_front();
+            answer(synced ? outcome : fail(synced.error()));
+        });
 }
 
 // ---- what is set aside

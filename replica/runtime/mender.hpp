@@ -2,6 +2,7 @@
 #include "replica/runtime/fresh_start.hpp"
 #include "replica/step/effect.hpp"
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -39,6 +40,7 @@ private:
     void soon(std::int64_t ms);
     void tick();
     [[nodiscard]] std::optional<fresh_start::order> find_work(core& c);
+    [[nodiscard]] result<fresh_start::order> order_for(core& c, reset_options asked) const;
     void begin_attempt(fresh_start::order what);
     void end_attempt(const result<reset_summary>& outcome);
     void leave_to_operator(core& c, session& s, const std::string& why, bool has_left);
@@ -51,7 +53,9 @@ private:
     std::unique_ptr<afresh_store> store_;
     std::unique_ptr<timer> timer_;
     std::shared_ptr<fresh_start> attempt_;
-    reset_callback done_;   // of an operator's attempt
+    reset_callback done_; // of an operator's attempt
+    std::deque<reset_callback>
+        unanswered_;        // of those that have ended, until the disk has their outcome
     instant not_before_;    // after an attempt that failed
     unsigned failures_ = 0; // in a row
     std::map<std::uint64_t, set_aside> aside_;

@@ -58,12 +58,16 @@ std::vector<listed_device> devices_named(const keyspace& state, std::string_view
     return out;
 }
 
-std::vector<listed_device> all_devices(const keyspace& state) {
+std::vector<listed_device> devices_in(const keyspace& state, const device_range& range) {
     std::vector<listed_device> out;
     const map_store* all = devices_by_name(state);
     if (all == nullptr) return out;
-    for (const auto& one : all->children())
-        std::ranges::move(devices_named(state, one.key.name()), std::back_inserter(out));
+    for (const auto& one : all->children()) {
+        if (out.size() >= range.limit) break;
+        if (std::string_view name = one.key.name();
+            name > range.after && name.starts_with(range.prefix))
+            std::ranges::move(devices_named(state, name), std::back_inserter(out));
+    }
     return out;
 }
 

@@ -27,7 +27,8 @@ struct listed_device {
 [[nodiscard]] std::vector<listed_device> devices_named(const keyspace& state,
                                                        std::string_view name);
 // Sorted by name.
-[[nodiscard]] std::vector<listed_device> all_devices(const keyspace& state);
+[[nodiscard]] std::vector<listed_device> devices_in(const keyspace& state,
+                                                    const device_range& range);
 [[nodiscard]] std::uint64_t count_devices(const keyspace& state);
 [[nodiscard]] bool is_revoked_device(const keyspace& state, std::string_view token_hash);
 

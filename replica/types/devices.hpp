@@ -2,6 +2,7 @@
 #include "base/result.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,10 +54,19 @@ struct device_settings {
 
 // Why a member does not take a device's changes in an area now, or does not serve the area.
 struct device_wait {
-    std::string area;
+    std::string area; // empty if members refuse the device itself, as after a revocation
     error why;
 
     bool operator==(const device_wait&) const = default;
+};
+// The callback of replica::on_waiting. It gets all waits, and none when they have ended.
+using waiting_callback = std::function<void(const std::vector<device_wait>&)>;
+
+// Which devices replica::list_devices gives.
+struct device_range {
+    std::string prefix = {}; // of their names
+    std::string after = {};  // only names behind this one
+    std::size_t limit = SIZE_MAX;
 };
 
 // A device, as one member knows it.
@@ -80,6 +90,11 @@ struct device_totals {
     std::vector<std::string> listening = {}; // URLs with the ports really bound
     std::uint64_t enrolled = 0;              // in the cluster
     std::uint64_t linked = 0;                // with this member
+    std::uint64_t waiting = 0;               // linked ones that it makes wait
+    std::uint64_t refused = 0;               // links that it has refused since its start
+    std::uint64_t offences = 0; // links that it has closed for what a device sent, since its start
+    bool paused = false; // after a restore: it serves no device before replica::resume_devices
+    std::string why_all_wait = {}; // with their changes, such as a full disk here
 };
 
 // What a device says of itself.

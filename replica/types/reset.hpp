@@ -12,10 +12,12 @@ namespace weft {
 
 // How replica::reset replaces the state.
 struct reset_options {
-    std::string from;     // the linked member whose history stays
-    bool dry_run = false; // only says what would happen
+    std::string from = {}; // the linked member whose history stays; a device may leave it empty
+    bool dry_run = false;  // only says what would happen
     // Goes on though `reset_summary::lost_operations` is not 0. Otherwise that is refused.
     bool accept_loss = false;
+    // A device lists its changes that the member lacks. With this it writes them again instead.
+    bool write_again = false;
 };
 
 // What a reset did, or would do, with the changes that the other member lacks.
@@ -32,11 +34,14 @@ struct reset_summary {
     // Void changes of other members, those whose fork point cannot be proved, and those that were refused.
     // A dry run does not know which will be refused.
     std::uint64_t listed = 0;
-    // At least so many operations are here only as state, and are lost unless a third member has them.
+    // At least so many operations are lost unless a third member has them: those that are here only as state,
+    // and on a device those of other replicas.
     std::uint64_t lost_operations = 0;
+    std::string from = {}; // the member
 };
 
-// A change of the wrong side of a fork, or of a removed member, that was not written again.
+// A change that was not written again: of the wrong side of a fork, of a removed member, or one that a device
+// has given up.
 struct void_change {
     dot first; // as it was; the history that stays may have another operation under that dot
     hlc stamp;

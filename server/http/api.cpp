@@ -4,8 +4,10 @@
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
 #include "json/places.hpp"
+#include "json/text.hpp"
 #include "json/values.hpp"
 #include "server/http/conflict_json.hpp"
+#include "server/http/device_json.hpp"
 #include "server/http/object_pages.hpp"
 #include "server/http/presence_api.hpp"
 #include "server/http/reset_api.hpp"
@@ -184,7 +186,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
                           "claim, reset, void, conflicts, "
                           "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
-                          "devices, devices/NAME, "
+                          "devices, devices/NAME, resume/devices, "
                           "presence, presence/NAME, messages, bundle, apply, reload, stop and "
                           "link/PEER/pause or resume"}));
     }
@@ -245,7 +247,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         if (request.method == "GET") return reply(disaster_report(request.by));
         return run_runbook(request, reply);
     }
-    if (path[1] == "devices") return devices(request, reply);
+    if (path[1] == "devices" || path[1] == "resume") return devices(request, reply);
     if (path[1] == "tokens") return tokens(request, reply);
     if (path[1] == "bundle") return bundle(request, reply);
     if (path[1] == "apply") return apply_bundle(request, reply);
@@ -627,6 +629,18 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
         return watching{[kept] { kept->end(); }, nullptr, *alive_s};
     }
     std::string prefix(request.parameter("prefix"));
+    auto of_waits = flag(request, "waiting");
+    if (!of_waits) return fail(of_waits.error());
+    if (*of_waits) {
+        if (!prefix.empty())
+            return fail(errc::invalid_argument, "waits are about whole areas: watch them without a "
+                                                "prefix, and with a token that has none");
+        return until(
+            area.on_waiting([on_line = std::move(on_line)](const std::vector<device_wait>& all) {
+                on_line(to_text(boost::json::object{{"waits", json_of(all)}}) + "\n");
+            }),
+            nullptr);
+    }
     auto of_conflicts = flag(request, "conflicts");
     if (!of_conflicts) return fail(of_conflicts.error());
     if (*of_conflicts) {

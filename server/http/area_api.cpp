@@ -93,10 +93,14 @@ void api::release(const http_request& request, const reply_function& reply) {
     if (auto good = check_area_name(name); !good) return reply(refusal(good.error()));
     auto timeout_ms = wait_parameter(request, "timeout_ms", awaited{}.timeout_ms);
     if (!timeout_ms) return reply(refusal(timeout_ms.error()));
-    node_.release(name, *timeout_ms, [name, reply](const result<void>& done) {
+    auto accepts_loss = flag(request, "accept_loss");
+    if (!accepts_loss) return reply(refusal(accepts_loss.error()));
+    auto then = [name, reply](const result<void>& done) {
         reply(done ? ok(json::object{{"name", name}, {"state", to_string(area_state::released)}})
                    : refusal(done.error()));
-    });
+    };
+    if (*accepts_loss) return node_.discard(name, then);
+    node_.release(name, *timeout_ms, then);
 }
 
 void api::remove_area(const http_request& request, const reply_function& reply) {

@@ -90,19 +90,35 @@ result<device_edit> read_device_edit(std::string_view body, bool adds) {
     return out;
 }
 
+http_response page_of_devices(const replica& node, const http_request& request) {
+    constexpr std::size_t devices_listed_max = 1'000; // in one answer
+    auto most = page_limit(request, devices_listed_max);
+    if (!most) return refusal(most.error());
+    auto listed = node.list_devices(
+        {std::string(request.parameter("prefix")), std::string(request.parameter("after")), *most});
+    if (!listed) return refusal(listed.error());
+    json::array page;
+    for (const device_status& one : *listed) page.push_back(json_of(one));
+    json::value next;
+    if (listed->size() >= *most && !listed->empty()) {
+        auto more =
+            node.list_devices({std::string(request.parameter("prefix")), listed->back().name, 1});
+        if (more && !more->empty()) next = listed->back().name;
+    }
+    return ok(json::object{{"devices", std::move(page)}, {"next", std::move(next)}});
+}
+
 } // namespace
 
 void api::devices(const http_request& request, const reply_function& reply) {
     std::string name = request.path.size() == 3 ? request.path[2] : "";
-    auto listed = request.method == "POST" && name.empty() ? std::vector<device_status>()
-                                                           : node_.devices(name);
+    if (request.method == "GET" && name.empty()) return reply(page_of_devices(node_, request));
+    const bool resumes = request.path[1] == "resume";
+    if (resumes && name != "devices")
+        return reply(refusal(404, {errc::not_found, "no such path; there is /v1/resume/devices"}));
+    auto listed = name.empty() || resumes ? std::vector<device_status>() : node_.devices(name);
     if (!listed) return reply(refusal(listed.error()));
-    if (request.method == "GET") {
-        if (!name.empty()) return reply(ok(json_of(listed->front())));
-        json::array all;
-        for (const device_status& one : *listed) all.push_back(json_of(one));
-        return reply(ok(json::object{{"devices", std::move(all)}}));
-    }
+    if (request.method == "GET") return reply(ok(json_of(listed->front())));
     auto wanted = awaited_by(request);
     if (!wanted) return reply(refusal(wanted.error()));
     auto answer = [&](const result<commit>& done, const json::object& then) {
@@ -110,6 +126,7 @@ void api::devices(const http_request& request, const reply_function& reply) {
         last_ = *done;
         acknowledge(*wanted, ok(then), reply);
     };
+    if (resumes) return answer(node_.resume_devices(), {{"paused", false}});
     if (request.method == "DELETE")
         return answer(node_.revoke_device(name), {{"revoked", listed->front().name}});
 

@@ -6,10 +6,6 @@ namespace {
 
 json::object settings_and_waits(const device_settings& settings,
                                 const std::vector<device_wait>& waits) {
-    json::array waiting;
-    for (const device_wait& one : waits)
-        waiting.push_back(json::object{
-            {"area", one.area}, {"code", to_string(one.why.code)}, {"why", one.why.detail}});
     const auto& [read, write] = settings.grants;
     return {
         {"read", json::array(read.begin(), read.end())},
@@ -20,10 +16,18 @@ json::object settings_and_waits(const device_settings& settings,
         {"max_bytes_per_s", settings.quota.bytes_per_s},
         {"until_ms", settings.until_ms == 0 ? json::value() : json::value(settings.until_ms)},
         {"shut_out", settings.shut_out.empty() ? json::value() : json::value(settings.shut_out)},
-        {"waits", std::move(waiting)}};
+        {"waits", json_of(waits)}};
 }
 
 } // namespace
+
+json::array json_of(const std::vector<device_wait>& waits) {
+    json::array out;
+    for (const device_wait& one : waits)
+        out.push_back(json::object{
+            {"area", one.area}, {"code", to_string(one.why.code)}, {"why", one.why.detail}});
+    return out;
+}
 
 json::object json_of(const device_status& device) {
     json::object out{
@@ -43,7 +47,11 @@ json::object json_of(const device_status& device) {
 json::object json_of(const device_totals& totals) {
     return {{"listen", json::array(totals.listening.begin(), totals.listening.end())},
             {"enrolled", totals.enrolled},
-            {"linked", totals.linked}};
+            {"linked", totals.linked},
+            {"waiting", totals.waiting},
+            {"refused", totals.refused},
+            {"offences", totals.offences},
+            {"paused", totals.paused}};
 }
 
 json::object json_of(const own_device_status& own) {

@@ -17,7 +17,7 @@ json::object json_of_reset(const reset_options& asked, const reset_summary& summ
                                    {"member", one.member},
                                    {"last_valid", one.last_valid}});
     }
-    return {{"from", asked.from},
+    return {{"from", summary.from},
             {"dry_run", asked.dry_run},
             {"void_ids", std::move(ids)},
             {"kept", summary.kept},
@@ -71,11 +71,9 @@ json::object json_of_void(const void_change& change) {
 void answer_reset(replica& area, const http_request& request,
                   const std::function<void(http_response)>& reply) {
     reset_options asked{std::string(request.parameter("from"))};
-    if (asked.from.empty())
-        return reply(refusal(
-            {errc::invalid_argument, "'from' is needed: it names the member whose history stays"}));
     for (auto [name, into] :
-         {std::pair("dry_run", &asked.dry_run), std::pair("accept_loss", &asked.accept_loss)}) {
+         {std::pair("dry_run", &asked.dry_run), std::pair("accept_loss", &asked.accept_loss),
+          std::pair("write_again", &asked.write_again)}) {
         auto parameter = flag(request, name);
         if (!parameter) return reply(refusal(parameter.error()));
         *into = *parameter;

@@ -2,6 +2,7 @@
 import * as areas from "./areas.js";
 import "./ask.js";
 import * as conflicts from "./conflicts.js";
+import * as devices from "./devices.js";
 import {askForRights} from "./editor.js";
 import {byId, say} from "./elements.js";
 import * as keys from "./keys.js";
@@ -72,6 +73,7 @@ function show({status, cluster, primary, health, refused}) {
         showDisk(status, health);
     }
     areas.show(status?.areas);
+    devices.show(status);
     if (status) presence.look().catch(tolerate(() => {}));
     showArea(status).catch(tolerate(conflicts.showRefusal));
 }

@@ -474,6 +474,29 @@ static void the_log_comes_through_a_queue(void) {
     OK(weft_close(other));
 }
 
+static void a_device_is_invited_and_hears_of_its_revocation(void) {
+    weft_replica *device, *area;
+    weft_change* change;
+    weft_queue* waits;
+    char options[1000];
+    OK(weft_close(r));
+    OK(weft_open("hub", "name = 'hub' \n listen_devices = 'inproc:door'", &r));
+    const weft_value* added = ask("POST", N("devices"), "{\"name\": \"d\", \"write\": [\"a\"]}");
+    snprintf(options, sizeof options, "invitation = '%s'", weft_field(added, "invitation")->data);
+    OK(weft_open("d", options, &device));
+    FAILS(weft_area(device, "other", &area), FORBIDDEN, "may not read");
+    OK(weft_area(device, "a", &area));
+    weft_increment(b, N("n"), 2);
+    OK(weft_commit(area, b, &change));
+    OK(weft_wait(change, "replicated=2", -1));
+    OK(weft_area(r, "a", &area));
+    CHECK(get(area, N("n"))->integer == 2);
+    OK(weft_watch(device, N("waiting", "true"), &waits));
+    ask("DELETE", N("devices", "d"), "");
+    CHECK(is(weft_field(&weft_field(next(waits), "waits")->items[0], "code"), "forbidden"));
+    OK(weft_close(device));
+}
+
 static void a_key_is_given_as_bytes(void) {
     const unsigned char key[32] = {0, 1, 2};
     weft_replica* secret;
@@ -505,6 +528,7 @@ static const struct {
     CASE(records_are_read_written_and_found_by_a_shape),
     CASE(a_wrong_shape_is_refused_with_its_place),
     CASE(the_log_comes_through_a_queue),
+    CASE(a_device_is_invited_and_hears_of_its_revocation),
     CASE(a_key_is_given_as_bytes),
     CASE(misuse_is_an_error_and_sets_no_output),
     CASE(handles_are_freed_in_any_order),

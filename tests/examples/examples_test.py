@@ -161,6 +161,9 @@ class Examples(unittest.TestCase):
     def test_a_line_of_the_applications_own(self):
         self.assertEqual(self.output("own_line"), ["the shore counts 7 waves"])
 
+    def test_a_device_from_invitation_to_revocation(self):
+        self.assertEqual(self.output("devices"), ["milk costs 1.20", "the till hears: forbidden"])
+
     def test_readme(self):
         self.assertEqual(self.output("readme"), ["berlin counts 7, first tag red"])
 

@@ -1,5 +1,5 @@
 # What reads bytes from outside, under libFuzzer (./dev fuzz) and, for the corpora alone, in every test run.
-fuzz_targets = static_library('fuzz_targets', unit['tests/fuzz_targets'],
+fuzz_targets = static_library('fuzz_targets', unit['tests/fuzz_targets'], unit['tests/made_up'],
   link_with: [sim_world, node_parts], dependencies: [weft, tomlplusplus, precompiled['library']],
   include_directories: root, override_options: optimized)
 

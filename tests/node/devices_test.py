@@ -10,8 +10,10 @@ import socket
 import ssl
 import subprocess
 import urllib.parse
+import urllib.request
 
 from program import DATA, PATIENCE_S, USAGE, Case, Node, eventually, main, run
+from proxy import proxy_to, web_certificate
 
 
 class DeviceCase(Case):
@@ -252,6 +254,83 @@ class Writers(DeviceCase):
         self.refused(self.hub.weft(*revert), DATA, "--skip")
         self.assertIn("1 object cannot go back, and was left out:\n  grow_counter 'g'", self.hub.do(*revert, "--skip"))
         self.reads(tab, "tab:7", "k", "kept")
+
+
+class Restores(DeviceCase):
+    def metrics(self):
+        with urllib.request.urlopen(self.hub.http_url + "/metrics", timeout=PATIENCE_S) as answer:
+            return answer.read().decode()
+
+    def replace_hub(self):
+        self.hub.kill()
+        shutil.rmtree(self.hub.dir)
+        restored = run("restore", self.place / "backups", "--dir", self.hub.dir, "--replace", "hub")
+        self.assertIn("weft devices resume", restored.out, restored)
+        self.hub = self.member("hub", "--http", "127.0.0.1:0", door=self.hub.door)
+
+    def test_after_a_reset_the_changes_of_a_device_are_there_once(self):
+        self.hub.do("incr", "n", "100", "--area", "a")
+        tab = self.device("tab7", "--write", "a")
+        self.hub.do("backup", self.place / "backups")
+        self.hub.do("incr", "n", "1000", "--area", "a")
+        self.reads(tab, "a", "n", 1100)
+        tab.do("incr", "n", "--area", "a", "--ack", "replicated=2")
+        self.replace_hub()
+        self.hub.do("devices resume")
+        eventually("the device says it", lambda: re.search("WAITS.*member lacks.*weft reset", tab.do("status")))
+        self.assertRegex(tab.weft("health").out, "device.*area 'a' waits")
+        self.refused(tab.weft("reset", "--area", "a", "--yes"), DATA, "--accept-loss")
+        self.refused(self.hub.weft("reset", "--area", "a", "--yes"), USAGE, "--from")
+        done = tab.do("reset", "--area", "a", "--yes", "--accept-loss", "--write-again")
+        self.assertIn("1 void change written again", done)
+        for node in (self.hub, tab):
+            self.reads(node, "a", "n", 101)
+        eventually("nothing waits", lambda: tab.status()["device"]["waits"] == [])
+
+    def test_no_device_is_served_before_an_operator_agrees(self):
+        self.hub.do("set", "k", "1", "--area", "a")
+        tab, stolen = self.device("tab7", "--read", "a"), self.device("stolen", "--read", "a")
+        self.reads(stolen, "a", "k", 1)
+        self.hub.do("backup", self.place / "backups")
+        self.hub.do("device revoke", "stolen")
+        self.replace_hub()
+        self.hub.do("set", "k", "2", "--area", "a")
+        for node in (tab, stolen):
+            eventually("it is told why", lambda node=node: "weft devices resume" in node.do("status"))
+        self.assertIn("PAUSED", self.hub.do("devices"))
+        self.assertIn("weft devices resume", self.hub.weft("health").out)
+        self.assertIn("weft_devices_paused 1", self.metrics())
+        self.hub.do("device revoke", "stolen")
+        self.hub.do("devices resume")
+        self.reads(tab, "a", "k", 2)
+        eventually("the other is refused", lambda: "was revoked" in stolen.do("status"))
+        self.assertEqual(stolen.value("k", "--area", "a"), 1)
+        self.assertIn("weft_devices_linked 1", self.metrics())
+        self.refused(self.hub.weft("devices resume"), DATA, "not paused")
+
+
+class Lines(DeviceCase):
+    def writes_through(self, member, invitation, *options, under=()):
+        tab = Node(self, "tab7", "--invitation", invitation, "--line", "metered", *options, listen=None, under=under)
+        tab.do("incr", "n", "--area", "a", "--ack", "replicated=2")
+        member.do("incr", "n", "--area", "a")
+        self.reads(tab, "a", "n", 2)
+
+    def test_a_metered_device_behind_a_web_proxy_that_ends_tls(self):
+        tls, certificate = web_certificate(self.place)
+        self.hub = self.member("behind", door="tls+ws://127.0.0.1:0")
+        port = proxy_to(self, self.hub.door, lambda one: tls.wrap_socket(one, server_side=True))
+        invitation = self.invite("tab7", "--write", "a", "--address", f"tls+wss://localhost:{port}/weft")
+        self.writes_through(self.hub, invitation, under=("env", f"SSL_CERT_FILE={certificate}"))
+
+    def test_a_metered_device_dials_through_an_http_proxy(self):
+        def connect(near):
+            near.recv(4096)
+            near.sendall(b"HTTP/1.1 200 OK\r\n\r\n")
+            return near
+        invitation = self.invite("tab7", "--write", "a", "--address", "tls://hub.invalid:7412")
+        port = proxy_to(self, self.hub.door, connect)
+        self.writes_through(self.hub, invitation, "--proxy", f"http://127.0.0.1:{port}")
 
 
 if __name__ == "__main__":

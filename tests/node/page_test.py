@@ -18,7 +18,7 @@ import time
 import unittest
 import urllib.parse
 
-from program import PATIENCE_S, Case, Node, eventually, main
+from program import PATIENCE_S, Case, Node, eventually, main, run
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the name that WebDriver gives to references
 TAB, ENTER, SPACE = "\ue004", "\ue007", " "
@@ -327,6 +327,22 @@ class Look(Page):
         link = self.browser.element("#area-shown a")
         self.browser.call("POST", f"/element/{link[ELEMENT]}/click", {})
         self.reads("#keys-table", "greeting")
+
+    def test_devices_are_listed_and_found(self):
+        run("secret", "new", self.place / "key")
+        a = self.node("berlin", "--listen-devices", "tls://127.0.0.1:0", "--device-key", self.place / "key")
+        a.do("device add", "tab7", "--read", "prices", "--file", self.place / "invitation")
+        for number in range(20):
+            a.http("POST", "/v1/devices", json.dumps({"name": f"till:{number:02}", "write": ["a&b"]}))
+        device = Node(self, "tab7", "--invitation", self.place / "invitation", "--http", "127.0.0.1:0", listen=None)
+        self.browser.open(a.http_url, width=1000)
+        self.reads("#devices", "21 devices", "1 linked with this member", "linked, 1 area", "write a&b", "Show more")
+        self.browser.write("#device-name", "till:19")
+        self.reads("#devices-table", "till:19", "not heard here")
+        self.clean()
+        a.do("device revoke", "tab7")
+        self.browser.open(device.http_url, width=400)
+        self.reads("#devices", "This is a device: read prices", "was revoked")
 
     def test_members_links_lag_archive_and_primary(self):
         a = self.node("berlin", "--region", "eu", "--archive", self.place / "archive", "--archive-interval", "1")

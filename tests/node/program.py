@@ -78,7 +78,7 @@ class Node:
             raise AssertionError(f"not ready: {self.ready!r} {self.events()}")
         found = re.search(r"listening on ([^,]+)", self.ready).group(1)
         self.url = found if found != "nothing" else None
-        found = re.search(r"http://\S+", self.ready)
+        found = re.search(r"http://[^\s,]+", self.ready)
         self.http_url = found.group(0) if found else None
         return self
 

@@ -5,16 +5,13 @@ usage: tests/node/transports_test.py PATH_TO_WEFT [unittest arguments]"""
 import base64
 import contextlib
 import os
-import select
 import shutil
-import socket
-import ssl
 import subprocess
 import sys
-import threading
 import time
 
 from program import DONE, NO_NODE, USAGE, WEFT, Case, Node, eventually, main, run
+from proxy import proxy_to, web_certificate
 
 
 class Linked(Case):
@@ -102,35 +99,11 @@ class Proxies(Linked):
         run("secret", "new", self.place / name)
         return "--secret", self.place / name
 
-    def proxy(self, node, begin):
-        """Passes each connection on to the node, after `begin` has greeted it. Gives its port."""
-        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        port = int(node.url.rsplit(":", 1)[1])
-
-        def carry(plain):
-            with contextlib.suppress(OSError), plain, begin(plain) as near:
-                with socket.create_connection(("127.0.0.1", port)) as far:
-                    while data := (one := select.select([near, far], [], [])[0][0]).recv(1 << 16):
-                        (far if one is near else near).sendall(data)
-
-        def accept():
-            with contextlib.suppress(OSError):
-                while True:
-                    threading.Thread(target=carry, args=(server.accept()[0],), daemon=True).start()
-        threading.Thread(target=accept, daemon=True).start()
-        return server.getsockname()[1]
-
     def test_the_secret_is_proved_through_a_proxy_that_ends_tls(self):
-        certificate, key = self.place / "web.pem", self.place / "web.key"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                        "-nodes", "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost",
-                        "-keyout", key, "-out", certificate], check=True, capture_output=True)
-        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.maximum_version = ssl.TLSVersion.TLSv1_2
-        tls.load_cert_chain(certificate, key)
+        tls, certificate = web_certificate(self.place)
         secret, trusts = self.secret("secret"), ("env", f"SSL_CERT_FILE={certificate}")
         office = Node(self, "office", *secret, listen="tls+ws://127.0.0.1:0")
-        port = self.proxy(office, lambda one: tls.wrap_socket(one, server_side=True))
+        port = proxy_to(self, office.url, lambda one: tls.wrap_socket(one, server_side=True))
         url = f"tls+wss://localhost:{port}/weft"
         gateway = Node(self, "gateway", "--peer", url, *secret, under=trusts)
         self.arrives(office, gateway)
@@ -156,7 +129,7 @@ class Proxies(Linked):
             return near
         secret = self.secret("secret")
         office = Node(self, "office", *secret, listen="tls://127.0.0.1:0")
-        at, dials = f"127.0.0.1:{self.proxy(office, connect)}", ("--peer", "tls://office.invalid:7411", *secret)
+        at, dials = f"127.0.0.1:{proxy_to(self, office.url, connect)}", ("--peer", "tls://office.invalid:7411", *secret)
         self.arrives(office, Node(self, "gateway", *dials, "--proxy", f"http://me:p%40ss@{at}"))
         self.fails_with(Node(self, "stranger", *dials, "--proxy", f"http://{at}"), "status 407")
         forgetful = Node(self, "forgetful", *dials, "--proxy", f"http://me:old@{at}")
@@ -173,7 +146,7 @@ class Proxies(Linked):
             return near
         secret = self.secret("secret")
         office = Node(self, "office", *secret, listen="tls+ws://127.0.0.1:0")
-        proxy = f"http://127.0.0.1:{self.proxy(office, late_tunnel)}"
+        proxy = f"http://127.0.0.1:{proxy_to(self, office.url, late_tunnel)}"
         self.arrives(office, Node(self, "gateway", "--peer", office.url, *secret, "--proxy", proxy))
 
 

@@ -1,3 +1,4 @@
+#include "tests/sanitized.hpp"
 #include "tests/sim/device_story.hpp"
 
 // Honest devices that read.
@@ -299,6 +300,72 @@ BOOST_AUTO_TEST_CASE(no_frame_to_a_device_has_anything_of_other_areas) {
         }
     }
     s.network().on_frame = [](const std::string&, const std::string&, byte_view) {};
+}
+
+BOOST_AUTO_TEST_CASE(a_metered_device_is_quiet_and_still_hears_of_changes) {
+    device_story s;
+    host& tab = s.machine_for("tab", s.invite("tab", {{.read = {"prices"}, .write = {"a"}}}));
+    tab.options().line = line_kind::metered;
+    s.start(tab);
+    s.expect_count(tab, "a", 0);
+    s.add_in(tab, "a");
+    s.expect_count(s.hub, "a", 1);
+    auto kept = tab->open_area("a").value(); // as an application keeps it
+    s.run_ms(120'000);
+    std::size_t frame_bytes = 0;
+    s.network().on_frame = [&](const std::string& from, const std::string& to, byte_view body) {
+        if (from == "tab" || to == "tab") frame_bytes += body.size();
+    };
+    s.run_ms(3'600'000);
+    BOOST_TEST(frame_bytes < 60U * 100, "one keep-alive a minute, and its answer: " << frame_bytes);
+    BOOST_TEST(s.hub.count("device.linked") == 1U);
+    s.add_in(s.other, "prices");
+    s.expect_count(tab, "prices", 1, 1'000);
+    s.add_in(tab, "a");
+    s.expect_count(s.other, "a", 2, 1'000);
+    BOOST_REQUIRE(s.other->revoke_device("tab"));
+    s.wait_until([&] { return !tab->status()->device->waits.empty(); }, 1'000);
+}
+
+BOOST_AUTO_TEST_CASE(a_fleet_is_up_to_date_after_the_restart_of_its_member) {
+    const std::int64_t size = tests::in_parts ? 40 : 500;
+    device_story s;
+    std::vector<host*> fleet;
+    for (std::int64_t i = 0; i < size; ++i) {
+        std::string name = "d" + std::to_string(i);
+        fleet.push_back(&s.machine_for(
+            name, s.hub->add_device(name, {{.write = {"shared", name}}})->invitation));
+    }
+    auto wait_for_all = [&](const std::function<bool(host&)>& is_done) {
+        std::size_t done = 0;
+        s.wait_until(
+            [&] {
+                while (done < fleet.size() && is_done(*fleet[done])) ++done;
+                return done == fleet.size();
+            },
+            60'000);
+    };
+    for (host* one : fleet) s.start(*one);
+    wait_for_all([&](host& one) {
+        return s.count_in(one, "shared") == 0 && s.count_in(one, one.name()) == 0;
+    });
+    s.hub.kill(true);
+    for (host* one : fleet) {
+        s.add_in(*one, one->name());
+        s.add_in(s.other, one->name(), 10);
+    }
+    for (host* one : std::span(fleet).first(10)) s.add_in(*one, "shared");
+    s.run_ms(10'000);
+    s.start(s.hub);
+    wait_for_all([&](host& one) {
+        return s.count_in(one, "shared") == 10 && s.count_in(one, one.name()) == 11 &&
+               s.count_in(s.other, one.name()) == 11;
+    });
+    BOOST_TEST(s.hub->status()->devices.linked == fleet.size());
+    BOOST_TEST(s.hub->status()->devices.offences + s.hub->status()->devices.refused == 0U);
+    std::vector<device_status> page =
+        s.hub->list_devices({.prefix = "d1", .after = "d1", .limit = 1}).value();
+    BOOST_TEST((page.size() == 1U && page[0].name == "d10"));
 }
 
 BOOST_AUTO_TEST_CASE(a_directory_stays_a_member_or_one_device) {

@@ -153,6 +153,7 @@ std::string command_line(const world_options& options) {
     if (options.conflicts) out += " --conflicts";
     if (options.plans) out += " --plans";
     if (options.values) out += " --values";
+    if (options.devices) out += " --devices";
     if (options.encrypted) out += " --encrypted";
     if (options.presence) out += " --presence";
     if (options.areas) out += options.one_disk_lost ? " --one-disk-lost" : " --areas";

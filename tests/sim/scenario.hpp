@@ -52,6 +52,7 @@ struct world_options {
     bool presence = false;      // members put entries and publish messages, too
     feature_set features = {};  // with `areas`
     bool encrypted = false;     // each member's directory has a key; not with `values`
+    bool devices = false;       // a device_world
 
     // The key of a member's directory, if it has one.
     [[nodiscard]] encryption_key key_of(std::size_t member) const {

@@ -1,4 +1,5 @@
 #include "tests/sim/area_world.hpp"
+#include "tests/sim/device_world.hpp"
 #include "tests/sim/shrink.hpp"
 #include "tests/sim/speed.hpp"
 #include "tests/sim/value_world.hpp"
@@ -52,6 +53,10 @@ outcome run_here(const world_options& options) {
         area_world world(options);
         return run_and_tell(world);
     }
+    if (options.devices) {
+        device_world world(options);
+        return run_and_tell(world);
+    }
     if (options.values) {
         value_world world(options);
         return run_and_tell(world);
@@ -89,7 +94,8 @@ outcome run_apart(const world_options& options, const char* output = "") {
 }
 
 void explain(const world_options& failing, const outcome& how) {
-    if (failing.values) return; // it ends with its first problem, and --verbose tells each change
+    // These end with their first problem, and --verbose tells each change.
+    if (failing.values || failing.devices) return;
     auto fails = [&how](const world_options& smaller) {
         outcome now = run_apart(smaller, "/dev/null");
         return !now.good && now.failure == how.failure;
@@ -112,6 +118,7 @@ void choose_kind(world_options& options) {
     options.features = turn == 13 ? *parse_features("all") : feature_set();
     options.areas = turn % 8 == 0 || !options.features.empty();
     options.values = turn == 4 || turn == 11;
+    options.devices = turn == 6;
     options.encrypted = options.seed % 5 == 0 && !options.values;
 }
 
@@ -136,10 +143,12 @@ int usage(const char* wrong) {
         "documents,expiry,archive,replace,rollback,\n"
         "                   majority,guards,messages,metered,newcomers\n"
         "  --values         increments of registers, documents and expiry\n"
+        "  --devices        honest devices and a liar, with changing grants\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --encrypted      directories have keys; not with --values\n"
-        "  --mixed          of 16 seeds two have areas, two values, and one all features; every\n"
-        "                   fifth is encrypted. The default\n"
+        "  --mixed          of 16 seeds two have areas, two values, one devices, and one all "
+        "features;\n"
+        "                   every fifth is encrypted. The default\n"
         "  --verbose        prints what replicas report\n"
         "  --speed          how fast is simulated time under load and faults?\n"
         "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
@@ -191,8 +200,8 @@ int main(int count, char** words) {
             options.one_disk_lost = word != "--areas";
             continue;
         }
-        if (word == "--values") {
-            options.values = true;
+        if (word == "--values" || word == "--devices") {
+            (word == "--values" ? options.values : options.devices) = true;
             continue;
         }
         if (word == "--mixed") {

@@ -20,3 +20,4 @@
 #include "replica/areas/member_view.cpp"
 #include "replica/areas/own_device.cpp"
 #include "replica/areas/stored_discovery.cpp"
+#include "replica/areas/wait_watch.cpp"

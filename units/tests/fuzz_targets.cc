@@ -5,7 +5,6 @@
 #include "tests/fuzz/http_node.cpp"
 #include "tests/fuzz/lan.cpp"
 #include "tests/fuzz/logs.cpp"
-#include "tests/fuzz/made_up_operations.cpp"
 #include "tests/fuzz/nodes.cpp"
 #include "tests/fuzz/packed.cpp"
 #include "tests/fuzz/pieces.cpp"

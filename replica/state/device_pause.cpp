@@ -1,0 +1,62 @@
+#include "replica/state/device_pause.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/state/change_codec.hpp"
+#include "replica/state/device_text.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+// By the names of their fields.
+std::map<std::string, std::string> pauses_in(const keyspace& state) {
+    std::map<std::string, std::string> out;
+    const object* all = state.find(std::array{access_key, paused_devices_field}, {type_kind::map});
+    if (all == nullptr) return out;
+    for (const auto& one : all->as<map_store>().children()) {
+        const auto* writes = one.value.writes();
+        if (const auto* newest = writes == nullptr ? nullptr : latest(*writes))
+            out.emplace(one.key.name(), newest->payload.content.as_text().value_or(""));
+    }
+    return out;
+}
+
+} // namespace
+
+std::string text_of_pause(std::uint64_t number,
+                          const std::map<std::string, replica_id>& untouched) {
+    std::string out = "number " + to_hex(number) + "\n";
+    for (const auto& [member, id] : untouched) {
+        if (member.find('\n') == member.npos) out += "but " + to_string(id) + " " + member + "\n";
+    }
+    return out;
+}
+
+bool are_devices_paused(const keyspace& state, std::string_view member,
+                        const std::function<bool(replica_id)>& had) {
+    auto names_member = [&](std::string_view line) {
+        std::size_t space = line.find(' ');
+        auto id = parse_replica_id(line.substr(0, space));
+        return id && space != line.npos && line.substr(space + 1) == member && had(*id);
+    };
+    return std::ranges::any_of(pauses_in(state), [&](const auto& e) {
+        return std::ranges::none_of(values_in_lines(e.second, "but"), names_member);
+    });
+}
+
+catalogue_write write_of_pause(std::string_view text) {
+    return {{std::string(paused_devices_field),
+             to_hex(static_cast<std::uint64_t>(hash_of(as_bytes(text))))},
+            value(std::string(text))};
+}
+
+std::vector<catalogue_write> writes_of_resume(const keyspace& state) {
+    std::vector<catalogue_write> out;
+    for (const auto& [name, text] : pauses_in(state))
+        out.push_back({{std::string(paused_devices_field), name}, std::nullopt});
+    return out;
+}
+
+} // namespace weft

@@ -1,0 +1,49 @@
+import datetime
+import math
+
+import pytest
+import weft
+from conftest import PATIENCE_S
+
+
+@pytest.fixture
+def hub():
+    with weft.open("hub", name="hub", listen_devices="inproc:door", stop_wait_s=0, timeout=PATIENCE_S) as opened:
+        yield opened
+
+
+def test_devices_are_added_changed_listed_and_revoked(hub):
+    hub.add_device("user:1", read="prices", write=["a", "b"], lifetime=datetime.timedelta(days=1), max_areas=5)
+    for number in range(1_001):
+        hub.add_device(f"till:{number}")
+    assert len(hub.devices()) == 1_002
+    [one] = hub.devices("user:")
+    assert (one.read, one.write, one.linked) == (["prices"], ["a", "b"], False)
+    assert one.until > datetime.datetime.now(datetime.timezone.utc)
+    changed = hub.change_device("user:1", remove="b", add_read="c", lifetime=math.inf)
+    assert (changed.read, changed.write, changed.until) == (["c", "prices"], ["a"], None)
+    hub.revoke_device("user:1")
+    assert hub.devices("user:") == hub.waits() == []
+    pytest.raises(weft.NotFound, hub.revoke_device, "user:1")
+    pytest.raises(weft.NotFound, hub.resume_devices)
+    pytest.raises(weft.InvalidArgument, hub.add_device, "x", lifetime=0)
+    pytest.raises(weft.InvalidArgument, hub.add_device, "x", max_area=1)
+
+
+def test_a_device_hears_of_a_wait_and_gives_up(hub):
+    with weft.open("d", invitation=hub.add_device("d", write="a"), timeout=PATIENCE_S, stop_wait_s=0) as device:
+        area = device.area("a")
+        area.wait_until_synced(PATIENCE_S)
+        pytest.raises(weft.Forbidden, device.area, "other")
+        device.ask("POST", "link", "hub", "pause")
+        area["k"] = 1
+        hub.change_device("d", read="a")
+        with device.watch_waiting() as waits:
+            device.ask("POST", "link", "hub", "resume")
+            assert [(one.area, one.code) for one in waits.next(PATIENCE_S)] == [("a", "forbidden")]
+            assert area.reset()["listed"] == 1
+            assert waits.next(PATIENCE_S) == []
+        [change] = area.void_changes()
+        assert ("k" in area, change.keys[0]["key"]) == (False, "k")
+        pytest.raises(weft.Forbidden, area.retry_void, change)
+        assert area.drop_void(change) == 1

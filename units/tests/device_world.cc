@@ -1,0 +1,3 @@
+#include "tests/sim/device_world.cpp"
+#include "tests/sim/device_world_checks.cpp"
+#include "tests/sim/roaming_liar.cpp"

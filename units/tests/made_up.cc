@@ -1,0 +1,1 @@
+#include "tests/fuzz/made_up_operations.cpp"
