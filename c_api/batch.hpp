@@ -32,6 +32,7 @@ public:
     void add(kind what, weft_names path, const weft_value& content, std::uint64_t at = 0,
              std::uint64_t count = 0);
     void add(weft_names path, record_write record);
+    [[nodiscard]] bool empty() const { return writes_.empty() && !refused; }
     // The areas that the writes name.
     [[nodiscard]] const std::vector<std::string>& areas() const { return areas_; }
     void apply_to(transaction& change) const;

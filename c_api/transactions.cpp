@@ -3,6 +3,7 @@
 #include "c_api/batch.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/replicas.hpp"
+#include "replica/types/devices.hpp"
 
 namespace weft::c {
 namespace {
@@ -14,6 +15,12 @@ struct open_transaction {
 };
 thread_local open_transaction* inside = nullptr;
 
+weft_change* hand_out_change(commit made) {
+    auto handle = std::make_shared<change_handle>();
+    handle->made = std::move(made);
+    return static_cast<weft_change*>(hand_out(handle));
+}
+
 template <class Change>
 void make_change(replica& in, std::vector<std::string> areas, Change change, weft_change** out) {
     std::ranges::sort(areas);
@@ -23,9 +30,7 @@ void make_change(replica& in, std::vector<std::string> areas, Change change, wef
     commit made = must(is_alone ? in.transact(change) : in.transact(std::move(areas), change));
     if (out == nullptr) return;
     if (is_alone && made.end() <= made.id().counter) made = must(in.last_commit());
-    auto handle = std::make_shared<change_handle>();
-    handle->made = std::move(made);
-    *out = static_cast<weft_change*>(hand_out(handle));
+    *out = hand_out_change(std::move(made));
 }
 
 // The batch is not locked while the replica is: another thread's transaction may use it.
@@ -40,6 +45,11 @@ void commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
         return writes.apply_to(*part);
     }
     replica_call call(replica);
+    // It stands for the earlier changes, and a device needs no grant to wait for those.
+    if (writes.empty() && out != nullptr && is_device_name(call.area().name())) {
+        *out = hand_out_change(must(call.area().last_commit()));
+        return;
+    }
     make_change(call.area(), writes.areas(), [&](transaction& t) { writes.apply_to(t); }, out);
 }
 

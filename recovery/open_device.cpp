@@ -62,6 +62,8 @@ result<std::optional<invitation>> choose_invitation(disk& files, const std::stri
     }
     if (stored && *stored && (*stored)->token == given->token)
         given->settings = (*stored)->settings;
+    // Members with the same key are the same cluster, which a restore may have renamed.
+    if (stored && *stored && (*stored)->pin == given->pin) given->cluster = (*stored)->cluster;
     return std::move(*given);
 }
 

@@ -4,6 +4,8 @@
 #include "node/terminal.hpp"
 #include "replica/types/devices.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace json = boost::json;
 namespace {
@@ -61,6 +63,7 @@ result<std::uint64_t> print_void(client& node, bool as_json) {
             std::vector<std::string> keys;
             for (const json::value& key : one.at("keys").as_array())
                 keys.push_back(text_field(key, "key"));
+            keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
             if (as_json) print_content(to_text(one));
             rows.push_back({text_field(one, "change"), text_field(one, "origin"),
                             comma_list(keys, 3), text_field(one, "why")});

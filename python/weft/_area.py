@@ -16,7 +16,7 @@ from . import _native
 from ._collection import Collection
 from ._conflicts import Conflict, Sibling, conflict_from
 from ._devices import VoidChange
-from ._errors import Forbidden, InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words
+from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words
 from ._objects import MISSING, Map, Scope
 from ._sql import Connection, Cursor, stored_form
 from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation
@@ -144,8 +144,7 @@ class Area(Keys, Map):
         begun = time.monotonic()
         for store in [self._store] if self._store.name else [*self._stores.values()]:
             if store.was_written or store is self._store:
-                # A release has waited for them. A device has no common area.
-                with suppress(NotHeld) if store.name else suppress(Forbidden):
+                with suppress(NotHeld):  # a release has waited for them
                     left = None if timeout is None else timeout - (time.monotonic() - begun)
                     yield _native.commit(store.handle, (), True), left
 

@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "replica/afresh/described.hpp"
+#include "replica/afresh/given_up.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
@@ -114,10 +115,13 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
         } else if (wanted) {
             dot first{ids_.id(), history_.own().next_counter()};
             bool keeps_stamp = which == nullptr && may_keep(old.change.stamp);
+            // A change replaces concurrent work only after its user could read that it would.
+            auto why = all.refused.find(old.id());
+            bool insists = which != nullptr &&
+                           (why == all.refused.end() || !why->second.starts_with(given_up_mark));
             open_change::made made;
             auto done = changes_.make(
-                wall_ms,
-                [&] { return write_again({all, old, moments, order, first, which != nullptr}); },
+                wall_ms, [&] { return write_again({all, old, moments, order, first, insists}); },
                 &made, keeps_stamp ? old.change.stamp : any_stamp);
             if (done) {
                 newest_ = {history_.last_operation(), made.stamp};

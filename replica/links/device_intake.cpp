@@ -28,7 +28,7 @@ constexpr std::size_t duplicates_compared_max = 256;
 
 std::string remedy_for_lost_changes(const std::string& area) {
     return "If the cluster has lost that in a restore, run 'weft reset --area " + area +
-           "' on the device";
+           " --write-again' on the device";
 }
 
 // ---- what comes

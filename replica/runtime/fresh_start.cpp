@@ -1,5 +1,6 @@
 #include "replica/runtime/fresh_start.hpp"
 
+#include "replica/afresh/given_up.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -286,10 +287,11 @@ std::optional<std::string> fresh_start::why_listed(const core& c, const old_chan
     bool knows_others = engine_.ties().all->engine_of("")->options().peers.size() > 1;
     if (knows_others && old.branch.is_lacked &&
         c.data.ids.may_have_left(old.id(), order_.asked.from))
-        return "given up. Another member may have it: retry it only if none does, or it counts "
+        return std::string(given_up_mark) +
+               ". Another member may have it: retry it only if none does, or it counts "
                "twice";
     if (order_.asked.write_again) return std::nullopt;
-    return "given up, because '" + order_.asked.from + "' lacks it";
+    return std::string(given_up_mark) + ", because '" + order_.asked.from + "' lacks it";
 }
 
 // ---- the giver's state

@@ -47,3 +47,4 @@ def test_a_device_hears_of_a_wait_and_gives_up(hub):
         assert ("k" in area, change.keys[0]["key"]) == (False, "k")
         pytest.raises(weft.Forbidden, area.retry_void, change)
         assert area.drop_void(change) == 1
+        device.wait(timeout=PATIENCE_S)  # it writes nothing, so it needs no grant

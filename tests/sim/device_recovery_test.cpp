@@ -139,6 +139,41 @@ BOOST_AUTO_TEST_CASE(changes_that_are_given_up_stay_listed_until_they_are_retrie
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_retry_replaces_concurrent_work_only_after_it_has_said_so) {
+    waiting_story s;
+    s.grant("tab", {.write = {"a"}});
+    s.expect_count(s.hub, "a", 103);
+    s.partition(std::array{s.tab.name()}, sim_partition::stall);
+    BOOST_REQUIRE(s.tab->area("a").counter("n").remove());
+    s.add_in(s.hub, "a", 5);
+    s.grant("tab", {.read = {"a"}});
+    s.run_ms(10'000);
+    s.network().heal_all();
+    s.expect_count(s.tab, "a", 5);
+    BOOST_TEST(must_be(reset_in(s, s.tab)).listed == 1U);
+    s.grant("tab", {.write = {"a"}});
+    s.run_ms(5'000);
+    BOOST_TEST(settle_in(s, s.tab, void_action::retry) == 0U);
+    BOOST_TEST(listed_in(s, s.tab).at(0).why.find("others have changed") != std::string::npos);
+    BOOST_TEST(s.count_in(s.tab, "a") == 108);
+    BOOST_TEST(settle_in(s, s.tab, void_action::retry) == 1U);
+    s.expect_count(s.hub, "a", 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_device_that_the_backup_lacks_keeps_its_directory_under_a_new_cluster_name) {
+    restoring_story s;
+    s.keep_backup();
+    host& late = s.device("late");
+    s.add_in(late, "a");
+    s.wait_until([&] { return s.count_in(s.hub, "a") == 101; });
+    (void)s.restore_hub({.name = "hub"});
+    s.expect_wait(late, "", "not known here");
+    must_be(late.stop());
+    late.options().invitation = must_be(s.hub->add_device("late", {{.write = {"a"}}})).invitation;
+    s.start(late);
+    s.wait_until([&] { return s.count_in(s.hub, "a") == 101; });
+}
+
 BOOST_AUTO_TEST_CASE(a_change_that_arrives_after_all_leaves_the_list) {
     device_story s;
     host& tab = s.open_device("tab", {.write = {"a"}}, {"sim:hub-door", "sim:other-door"});
