@@ -6,7 +6,6 @@ import base64
 import contextlib
 import os
 import shutil
-import subprocess
 import sys
 import time
 

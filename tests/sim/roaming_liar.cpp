@@ -25,7 +25,7 @@ bool liar_may_read(std::string_view area) {
 } // namespace
 
 roaming_liar::roaming_liar(simulation& world, const std::string& invitation,
-                           std::vector<host*> members, std::vector<std::string> secrets)
+                           const std::vector<host*>& members, std::vector<std::string> secrets)
     : world_(world), secrets_(std::move(secrets)) {
     for (host* one : members) {
         lines_.push_back({one, std::make_unique<lying_device>(world, invitation,

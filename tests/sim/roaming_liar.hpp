@@ -14,8 +14,8 @@ public:
     static constexpr std::array<std::string_view, 3> readable{own_area, "prices", "shared"};
 
     // No frame to it may have one of the `secrets`.
-    roaming_liar(simulation& world, const std::string& invitation, std::vector<host*> members,
-                 std::vector<std::string> secrets);
+    roaming_liar(simulation& world, const std::string& invitation,
+                 const std::vector<host*>& members, std::vector<std::string> secrets);
 
     // Takes each frame of the network.
     void on_frame(const std::string& to, byte_view body);
