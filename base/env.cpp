@@ -1,5 +1,7 @@
 #include "base/env.hpp"
 
+#include "base/sha256.hpp"
+
 #include <utility>
 
 namespace weft {
@@ -16,6 +18,14 @@ void file::sync_and_note(std::function<void()> synced, std::function<void(result
         done(outcome);
     });
 }
+
+result<std::unique_ptr<disk>> disk::folder(std::string_view name, bool makes) {
+    return fail(makes ? errc::invalid_argument : errc::not_found,
+                place() + ": this disk cannot have the folder '" + std::string(name) +
+                    "': it does not implement disk::folder");
+}
+
+std::string disk::hidden_name(std::string_view text) const { return sha256_hex(text); }
 
 result<bytes> read_file(disk& files, std::string_view name) {
     auto opened = files.open(name);

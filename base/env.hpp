@@ -164,6 +164,13 @@ public:
     // that is the next sync that is asked for. Without, it is one that was asked for and has not begun. From
     // any thread.
     virtual void lend(const std::shared_ptr<idle_thread>& /*waiting*/, bool /*next*/) {}
+    // A folder in this directory, as a disk that another thread may use. It must not outlive this one. With
+    // `makes` a missing folder is made, durably; without, it is not_found. The default has no folders, and
+    // so no attachments.
+    [[nodiscard]] virtual result<std::unique_ptr<disk>> folder(std::string_view name, bool makes);
+    // 64 hexadecimal digits that stand for `text` in the name of a file. If the files are encrypted, only the
+    // key tells for which text. From any thread.
+    [[nodiscard]] virtual std::string hidden_name(std::string_view text) const;
 };
 
 // All of a file.

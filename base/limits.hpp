@@ -336,6 +336,11 @@ constexpr std::size_t buffer_share(std::uint64_t of_bytes) {
     return static_cast<std::size_t>((of_bytes - log_tail_bytes_max) / 5);
 }
 
+// Attachments.
+inline constexpr std::uint64_t attachment_bytes_max = std::uint64_t{4} << 30U;
+inline constexpr std::size_t attachment_part_bytes = 4U << 20U; // of each part but the last
+inline constexpr std::size_t media_type_bytes_max = 128;
+
 // The node's HTTP interface.
 inline constexpr std::size_t http_connections_max = 4'096; // at each entrance
 // Of these connections the last ones take only requests that are answered at once. So an operator gets

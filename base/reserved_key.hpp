@@ -46,6 +46,9 @@ inline constexpr std::string_view starts_key{"\0weft-starts", 12};
 // What a Hello would tell, for bundles: replica/bundle_facts.hpp.
 inline constexpr std::string_view bundle_facts_key{"\0weft-hello", 11};
 
+// The attachments of an area: replica/state/attachment_table.hpp.
+inline constexpr std::string_view attachments_key{"\0weft-attachments", 17};
+
 // The area was removed: replica/areas/area_removal.hpp.
 inline constexpr std::string_view removed_area_key{"\0weft-removed", 13};
 

@@ -17,10 +17,12 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/write.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <boost/url.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <charconv>
@@ -56,6 +58,7 @@ constexpr std::chrono::seconds
     quiet_stream(30); // in the place of pause_max, for an answer without end
 constexpr std::chrono::minutes reading_max(10);
 constexpr std::chrono::hours for_ever(24 * 365);
+constexpr std::size_t file_piece_bytes = 256U << 10U;
 
 bool is_url(std::string_view where) {
     return where.starts_with("http://") || where.starts_with("https://");
@@ -342,7 +345,8 @@ struct client::state {
             read_part(*other.stream, other.buffer, answer, failure);
         return !failure && !is_stuck(answer.get().body());
     }
-    result<void> send(std::string_view method, std::string_view target, std::string body) {
+    [[nodiscard]] http::request<http::string_body> request_for(std::string_view method,
+                                                               std::string_view target) const {
         std::string whole(target);
         if (!area.empty())
             whole += (whole.find('?') == whole.npos ? "?area=" : "&area=") + percent_encoded(area);
@@ -350,6 +354,40 @@ struct client::state {
         request.set(http::field::host, host);
         if (!bearer_token.empty())
             request.set(http::field::authorization, "Bearer " + bearer_token);
+        return request;
+    }
+    // Reads the header of an answer. Unless its status is below 300, reads the refusal.
+    result<void> read_header(http::response_parser<http::empty_body>& header) {
+        header.body_limit(boost::none);
+        error_code failure;
+        http::read_header(*stream, buffer, header, failure);
+        if (failure) return fail(lost(failure));
+        if (header.get().result_int() < 300) return {};
+        http::response_parser<http::string_body> refused(std::move(header));
+        while (!failure && !refused.is_done()) read_part(*stream, buffer, refused, failure);
+        if (failure) return fail(lost(failure));
+        const auto& answer = refused.get();
+        return fail(
+            error_in_answer(answer.body(), answer.result_int(), answer[http::field::location]));
+    }
+    // Reads the body behind that header, until it ends or `take` says false.
+    error_code read_body(http::response_parser<http::empty_body>&& header, std::size_t piece_bytes,
+                         const std::function<bool(std::string_view)>& take) {
+        http::response_parser<http::buffer_body> parser(std::move(header));
+        std::string part(piece_bytes, '\0');
+        buffer.reserve(piece_bytes);
+        while (!parser.is_done()) {
+            parser.get().body().data = part.data();
+            parser.get().body().size = part.size();
+            error_code failure;
+            read_part(*stream, buffer, parser, failure);
+            if (failure && failure != http::error::need_buffer) return failure;
+            if (!take({part.data(), part.size() - parser.get().body().size})) break;
+        }
+        return {};
+    }
+    result<void> send(std::string_view method, std::string_view target, std::string body) {
+        auto request = request_for(method, target);
         request.body() = std::move(body);
         request.prepare_payload();
         error_code failure;
@@ -466,43 +504,95 @@ result<void> client::stream(std::string_view target,
     if (auto sent = state_->send("GET", target, {}); !sent)
         return fail(patience->explain(sent.error()));
     http::response_parser<http::empty_body> header;
-    header.body_limit(boost::none);
-    error_code failure;
-    http::read_header(*state_->stream, state_->buffer, header, failure);
-    if (failure) return fail(patience->explain(state_->lost(failure)));
+    if (auto begun = state_->read_header(header); !begun)
+        return fail(patience->explain(begun.error()));
     patience = state_->patience("GET", quiet_stream);
-    if (header.get().result() != http::status::ok) {
-        http::response_parser<http::string_body> refused(std::move(header));
-        while (!failure && !refused.is_done())
-            read_part(*state_->stream, state_->buffer, refused, failure);
-        if (failure) return fail(state_->lost(failure));
-        const auto& answer = refused.get();
-        return fail(
-            error_in_answer(answer.body(), answer.result_int(), answer[http::field::location]));
-    }
-    http::response_parser<http::buffer_body> parser(std::move(header));
+    constexpr std::size_t lines_bytes = 16'384;
     std::string line;
-    char part[16'384];
-    while (!parser.is_done()) {
-        parser.get().body().data = part;
-        parser.get().body().size = sizeof part;
-        failure = {};
-        read_part(*state_->stream, state_->buffer, parser, failure);
+    error_code failure =
+        state_->read_body(std::move(header), lines_bytes, [&](std::string_view fresh) {
+            patience->heard();
+            for (std::size_t end = 0; (end = fresh.find('\n')) != std::string_view::npos;
+                 fresh.remove_prefix(end + 1)) {
+                line += fresh.substr(0, end);
+                if (!take(std::exchange(line, {}))) return false;
+            }
+            line += fresh;
+            return true;
+        });
+    if (!failure) return {};
+    return fail(
+        patience->explain({errc::unreachable, "the node at " + state_->place() + " went away (" +
+                                                  failure.message() + ")"}));
+}
+
+// The node refuses before the body where it can, and else as soon as it knows.
+result<json::value> client::upload(std::string_view target, std::optional<std::uint64_t> size,
+                                   const body_source& read) {
+    if (auto ready = state_->reconnect_if_stale(); !ready) return fail(ready.error());
+    state_->last_used = {}; // an upload that is given up spoils the connection
+    auto patience = state_->patience("PUT", pause_max);
+    auto request = state_->request_for("PUT", target);
+    request.set(http::field::expect, "100-continue");
+    size ? request.content_length(*size) : request.chunked(true);
+    error_code failure;
+    http::request_serializer<http::string_body> head(request);
+    http::write_header(*state_->stream, head, failure);
+    http::response_parser<http::empty_body> go_on;
+    if (auto may = state_->read_header(go_on); !may) return fail(patience->explain(may.error()));
+
+    std::string piece(file_piece_bytes, '\0');
+    pollfd answered{state_->socket(), POLLIN, 0};
+    for (std::uint64_t left = size.value_or(UINT64_MAX);
+         !failure && left > 0 && ::poll(&answered, 1, 0) != 1;) {
+        auto got = read(
+            {piece.data(), static_cast<std::size_t>(std::min<std::uint64_t>(piece.size(), left))});
+        if (got && *got == 0 && size)
+            got = fail(errc::io_failed, "the file became shorter while it was read");
+        if (!got) return fail(got.error());
+        auto data = net::buffer(piece.data(), *got);
+        size       ? net::write(*state_->stream, data, failure)
+        : *got > 0 ? net::write(*state_->stream, http::make_chunk(data), failure)
+                   : net::write(*state_->stream, http::make_chunk_last(), failure);
+        left = *got == 0 ? 0 : left - *got;
         patience->heard();
-        if (failure && failure != http::error::need_buffer) {
-            return fail(patience->explain(
-                {errc::unreachable,
-                 "the node at " + state_->place() + " went away (" + failure.message() + ")"}));
-        }
-        std::string_view fresh(part, sizeof part - parser.get().body().size);
-        for (std::size_t end = 0; (end = fresh.find('\n')) != std::string_view::npos;
-             fresh.remove_prefix(end + 1)) {
-            line += fresh.substr(0, end);
-            if (!take(std::exchange(line, {}))) return {};
-        }
-        line += fresh;
     }
-    return {};
+    http::response_parser<http::empty_body> header;
+    if (auto taken = state_->read_header(header); !taken)
+        return fail(patience->explain(taken.error()));
+    std::string text;
+    failure = state_->read_body(std::move(header), file_piece_bytes, [&](std::string_view some) {
+        text += some;
+        return true;
+    });
+    if (failure) return fail(patience->explain(state_->lost(failure)));
+    pass_warning_on(text);
+    return parse_json(text, verbatim::values);
+}
+
+result<void> client::download(std::string_view target, std::uint64_t offset,
+                              const std::function<result<void>(std::string_view)>& take) {
+    if (auto ready = state_->reconnect_if_stale(); !ready) return ready;
+    state_->last_used = {};
+    auto patience = state_->patience("GET", quiet_stream);
+    auto request = state_->request_for("GET", target);
+    if (offset > 0) request.set(http::field::range, "bytes=" + std::to_string(offset) + "-");
+    error_code failure;
+    http::write(*state_->stream, request, failure);
+    http::response_parser<http::empty_body> header;
+    if (auto begun = state_->read_header(header); !begun)
+        return fail(patience->explain(begun.error()));
+    if ((offset > 0) != (header.get().result() == http::status::partial_content))
+        return fail(errc::bad_message,
+                    "a proxy before the node has not passed the header Range on");
+    result<void> taken;
+    failure = state_->read_body(std::move(header), file_piece_bytes, [&](std::string_view some) {
+        patience->heard();
+        taken = take(some);
+        return taken.has_value();
+    });
+    return failure ? fail(errc::link_lost, "the answer ended early (" + failure.message() + ")")
+                   : taken;
 }
 
 void client::interrupt() { ::shutdown(state_->socket(), SHUT_RDWR); }

@@ -9,6 +9,8 @@
 #include <functional>
 #include <initializer_list>
 #include <memory>
+#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -49,6 +51,14 @@ public:
     // GET; gives each line to `take` as it comes, until the node ends the answer or `take` says false.
     [[nodiscard]] result<void> stream(std::string_view target,
                                       const std::function<bool(std::string_view line)>& take);
+    // PUT with a body of any size. `read` fills the front of its argument, and gives how much; 0 at the end.
+    // With `size`, the body is that many bytes.
+    using body_source = std::function<result<std::size_t>(std::span<char>)>;
+    [[nodiscard]] result<boost::json::value>
+    upload(std::string_view target, std::optional<std::uint64_t> size, const body_source& read);
+    // GET of a body of any size, from `offset` on; `take` gets it piece by piece. link_lost if it ends early.
+    [[nodiscard]] result<void> download(std::string_view target, std::uint64_t offset,
+                                        const std::function<result<void>(std::string_view)>& take);
     // Ends a call that waits for the node; from any thread.
     void interrupt();
     // Sets how long each later call may wait for its answer. By default a call that only reads has ten

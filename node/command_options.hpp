@@ -49,6 +49,7 @@ void describe_expiry(CLI::App& app, const chosen_command& chosen);
 void describe_reload(CLI::App& app, const chosen_command& chosen);
 void describe_access(CLI::App& app, const chosen_command& chosen);
 void describe_devices(CLI::App& app, const chosen_command& chosen);
+void describe_attachments(CLI::App& app, const chosen_command& chosen);
 void describe_dr(CLI::App& app, const chosen_command& chosen);
 void describe_areas(CLI::App& app, const chosen_command& chosen);
 void describe_reset(CLI::App& app, const chosen_command& chosen);
@@ -79,6 +80,8 @@ void node_and_area(CLI::App& to, std::string& dir, std::optional<std::string>& a
 void add_hold_option(CLI::App& serve, std::vector<std::string>& into);
 // The options of 'serve' for a device, and for a member that serves devices.
 void add_device_options(CLI::App& serve, replica_options& into);
+// --attachments-on-demand of 'serve'.
+void add_attachment_options(CLI::App& serve, replica_options& into);
 // --first and --rate of 'serve'.
 void add_line_options(CLI::App& serve, replica_options& into);
 // The keys that a command is about, as an argument or by --prefix.

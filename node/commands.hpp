@@ -71,6 +71,9 @@ int run(const apply_command& args);
 int run(const secret_command& args);
 int run(const token_command& args);
 int run(const device_command& args);
+int run(const attach_command& args);
+int run(const attachment_get_command& args);
+int run(const attachments_command& args);
 int run(const hold_command& args);
 int run(const release_command& args);
 int run(const areas_command& args);
@@ -144,6 +147,10 @@ void warn_of_exposed(const store_options& store);
 // without areas.
 [[nodiscard]] result<void> each_area(client& node, std::string_view prefix,
                                      const std::function<void(const boost::json::object&)>& take);
+// Warns that a backup, a bundle or an export (`what`) lacks the bytes of attachments, if that area has any.
+// Without `area`: if any area has.
+void warn_of_attachments(client& node, const std::optional<std::string>& area,
+                         const std::string& what);
 // " --area NAME" for a command that is suggested; empty for the common area.
 [[nodiscard]] std::string area_option(const std::string& area);
 

@@ -59,6 +59,7 @@ public:
         describe_dr(app_, chosen);
         describe_access(app_, chosen);
         describe_devices(app_, chosen);
+        describe_attachments(app_, chosen);
         describe_reload(app_, chosen);
         describe_bundles(app_, chosen);
         describe_texts(app_, chosen);
@@ -316,6 +317,7 @@ void command_line::describe_serve() {
     key_option(serve, "--dir-key", o.dir_key,
                "encrypt the directory with the 64 hexadecimal digits in FILE; see 'weft rekey'");
     add_hold_option(serve, o.hold);
+    add_attachment_options(serve, o);
     add_line_options(serve, o);
     add_device_options(serve, o);
     add_archive_options(serve, o.archive);
@@ -587,6 +589,7 @@ void command_line::group_commands() {
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "expire", "persist", "delete", "import"});
     group("Presence and messages", {"presence", "publish", "listen"});
+    group("Attachments", {"attach", "attachment", "attachments"});
     group("Areas", {"areas", "hold", "release", "area"});
     group("Devices", {"devices", "device"});
     group("Conflicts", {"conflicts", "audit"});

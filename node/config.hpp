@@ -166,6 +166,29 @@ struct get_command {
     bool siblings = false;
 };
 
+struct attach_command {
+    write_options to;               // `type` is the media type
+    std::vector<std::string> words; // the fields, then the file
+    std::uint32_t kept = 0;
+    bool json = false;
+};
+
+struct attachment_get_command {
+    std::string dir;
+    std::string area;
+    std::vector<std::string> words; // the key, then the fields
+    std::string sha256;
+    std::string output; // empty or "-": standard output
+    double timeout_s = 30;
+    bool json = false;
+};
+
+struct attachments_command {
+    std::string dir;
+    std::optional<std::string> area; // nothing: the totals of all areas
+    bool json = false;
+};
+
 // 'weft conflicts': what to list, or how to settle one.
 struct conflicts_command {
     enum class what : std::uint8_t { list, show, resolve, watch };
@@ -510,7 +533,7 @@ using command = std::variant<
     apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
     areas_command, area_move_command, area_remove_command, presence_command, publish_command,
     listen_command, sql_command, index_command, reset_command, void_command, stdio_command,
-    rekey_command, device_command>;
+    rekey_command, device_command, attach_command, attachment_get_command, attachments_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

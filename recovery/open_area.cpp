@@ -148,6 +148,13 @@ result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_o
         (*store)->abandon();
         return fail(settled.error());
     }
+    if (options.attachments_on_demand && !options.is_partial()) {
+        (*store)->abandon();
+        return fail(
+            errc::invalid_argument,
+            "--attachments-on-demand is for partial members and devices: a full member keeps "
+            "all attachments, and others rely on that");
+    }
     return std::make_shared<area_set>(
         std::move(*store), [home, of_areas = options_of_areas(options)](area_opening how) {
             return open_area(home, of_areas, std::move(how));

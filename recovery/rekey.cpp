@@ -7,8 +7,10 @@
 #include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/vote_file.hpp"
+#include "replica/attachments/part_files.hpp"
 
 #include <algorithm>
+#include <utility>
 
 // The steps, each durable before the next: the marker; a copy of every file under its new name; the new
 // `identity.weft`, which is the commit; the removal of the old files; the removal of the marker.
@@ -94,13 +96,10 @@ private:
         std::erase_if(*names, [](const std::string& name) {
             return !is_replica_file(name) || name == fresh_identity_file;
         });
-        report_.files = names->size();
         for (const std::string& name : *names) {
-            auto opened = from_.open(name);
-            auto size = opened ? (*opened)->size() : fail(opened.error());
-            if (!size) return fail(size.error());
-            report_.bytes += *size;
+            if (auto counted = count(from_, name); !counted) return fail(counted.error());
         }
+        if (auto planned = plan_parts(); !planned) return fail(planned.error());
         if (disk_space space = stored_.space(); space.size > 0 && space.free < report_.bytes) {
             return fail(errc::disk_full, path_text(stored_.place()) + ": a second copy needs " +
                                              std::to_string(report_.bytes) + " bytes, and " +
@@ -112,20 +111,52 @@ private:
         return names;
     }
 
+    // The names of parts depend on the key, too.
+    result<void> plan_parts() {
+        auto old = from_.folder(attachments_folder, false);
+        if (!old) return old.error().code == errc::not_found ? result<void>() : fail(old.error());
+        auto fresh = to_.folder(attachments_folder, false);
+        auto names = fresh ? (*old)->list() : fail(fresh.error());
+        if (!names) return fail(names.error());
+        old_parts_ = std::move(*old);
+        new_parts_ = std::move(*fresh);
+        for (const std::string& name : *names) {
+            auto renamed = name_with_other_key(*old_parts_, name, *new_parts_);
+            if (!renamed) return fail(renamed.error());
+            if (!*renamed) continue;
+            if (auto counted = count(*old_parts_, name); !counted) return counted;
+            part_names_.emplace_back(name, **renamed);
+        }
+        return {};
+    }
+
+    result<void> count(disk& files, const std::string& name) {
+        auto opened = files.open(name);
+        auto size = opened ? (*opened)->size() : fail(opened.error());
+        if (!size) return fail(size.error());
+        ++report_.files;
+        report_.bytes += *size;
+        return {};
+    }
+
     result<void> copy_all(const std::vector<std::string>& names) {
         if (auto marker = stored_.create(rekey_marker); !marker) return fail(marker.error());
         auto done = stored_.sync_directory();
         for (const std::string& name : names) {
-            if (done) done = copy(name);
+            if (done) done = copy(from_, name, to_, name);
         }
+        for (const auto& [old_name, new_name] : part_names_) {
+            if (done) done = copy(*old_parts_, old_name, *new_parts_, new_name);
+        }
+        if (done && new_parts_) done = new_parts_->sync_directory();
         if (done) done = carry_votes(from_, to_);
         return done ? stored_.sync_directory() : done;
     }
 
-    result<void> copy(const std::string& name) {
-        auto old = from_.open(name);
+    result<void> copy(disk& from, const std::string& name, disk& to, const std::string& new_name) {
+        auto old = from.open(name);
         auto facts = old ? (*old)->facts() : fail(old.error());
-        auto fresh = facts ? to_.create(name) : fail(facts.error());
+        auto fresh = facts ? to.create(new_name) : fail(facts.error());
         if (!fresh) return fail(fresh.error());
         for (std::uint64_t at = 0;;) {
             auto piece = (*old)->read(at, rekey_piece_bytes);
@@ -154,15 +185,32 @@ private:
             auto gone = stored_.remove(name);
             if (!gone && gone.error().code != errc::not_found) return gone;
         }
-        done = stored_.sync_directory();
+        done = remove_parts_without(found->key.value_or(""));
+        if (done) done = stored_.sync_directory();
         if (done) done = stored_.remove(rekey_marker);
         return done ? stored_.sync_directory() : done;
+    }
+
+    result<void> remove_parts_without(const std::string& key_name) {
+        auto folder = stored_.folder(attachments_folder, false);
+        if (!folder)
+            return folder.error().code == errc::not_found ? result<void>() : fail(folder.error());
+        auto names = (*folder)->list();
+        if (!names) return fail(names.error());
+        for (const std::string& name : *names) {
+            if (!is_replica_file(name) || key_in_name(name) == key_name) continue;
+            if (auto gone = (*folder)->remove(name); !gone) return gone;
+        }
+        return (*folder)->sync_directory();
     }
 
     disk& stored_;
     const rekey_options& options_;
     keyed_files from_;
     keyed_files to_;
+    std::unique_ptr<disk> old_parts_; // null if there are no attachments
+    std::unique_ptr<disk> new_parts_;
+    std::vector<std::pair<std::string, std::string>> part_names_; // old and new
     rekey_report report_;
     std::uint64_t copied_bytes_ = 0;
 };

@@ -384,13 +384,31 @@ result<directory_facts> sim_disk::facts() {
 
 result<std::vector<std::string>> sim_disk::list() {
     if (auto good = begin(sim_operations::all, "list", ""); !good) return fail(good.error());
-    return on_.names();
+    std::vector<std::string> out;
+    for (const std::string& name : on_.names()) {
+        if (name.starts_with(folder_) && name.find('/', folder_.size()) == std::string::npos)
+            out.push_back(name.substr(folder_.size()));
+    }
+    return out;
+}
+
+// A folder exists while it has files.
+result<std::unique_ptr<disk>> sim_disk::folder(std::string_view name, bool makes) {
+    if (auto good = check_name(name); !good) return fail(good.error());
+    std::string prefix = folder_ + std::string(name) + "/";
+    auto first = on_.names_.lower_bound(prefix);
+    if (!makes && (first == on_.names_.end() || !first->first.starts_with(prefix)))
+        return fail(errc::not_found, place() + "/" + prefix + ": no such folder");
+    auto out = std::make_unique<sim_disk>(on_, run_, time_, sync_ms_);
+    out->boot_ = boot_;
+    out->folder_ = std::move(prefix);
+    return out;
 }
 
 result<std::unique_ptr<file>> sim_disk::create(std::string_view name) {
     if (auto good = check_name(name); !good) return fail(good.error());
     if (auto good = begin(sim_operations::growth, "create", name); !good) return fail(good.error());
-    std::string key(name);
+    std::string key = folder_ + std::string(name);
     if (on_.names_.contains(key)) return fail(errc::io_failed, place() + "/" + key + ": exists");
     auto fresh = std::make_shared<sim_directory::inode>();
     fresh->facts.inode = on_.next_inode_++;
@@ -401,7 +419,7 @@ result<std::unique_ptr<file>> sim_disk::create(std::string_view name) {
 result<std::unique_ptr<file>> sim_disk::open(std::string_view name) {
     if (auto good = check_name(name); !good) return fail(good.error());
     if (auto good = begin(sim_operations::all, "open", name); !good) return fail(good.error());
-    auto found = on_.names_.find(std::string(name));
+    auto found = on_.names_.find(folder_ + std::string(name));
     if (found == on_.names_.end()) {
         return fail(errc::not_found, place() + "/" + std::string(name) + ": no such file");
     }
@@ -412,18 +430,18 @@ result<void> sim_disk::rename(std::string_view from, std::string_view to) {
     if (auto good = check_name(from); !good) return good;
     if (auto good = check_name(to); !good) return good;
     if (auto good = begin(sim_operations::all, "rename", from); !good) return good;
-    auto found = on_.names_.find(std::string(from));
+    auto found = on_.names_.find(folder_ + std::string(from));
     if (found == on_.names_.end()) {
         return fail(errc::not_found, place() + "/" + std::string(from) + ": no such file");
     }
-    on_.change({std::string(from), std::string(to), found->second});
+    on_.change({found->first, folder_ + std::string(to), found->second});
     return {};
 }
 
 result<void> sim_disk::remove(std::string_view name) {
     if (auto good = check_name(name); !good) return good;
     if (auto good = begin(sim_operations::all, "remove", name); !good) return good;
-    std::string key(name);
+    std::string key = folder_ + std::string(name);
     if (!on_.names_.contains(key)) {
         return fail(errc::not_found, place() + "/" + key + ": no such file");
     }
@@ -433,7 +451,7 @@ result<void> sim_disk::remove(std::string_view name) {
     };
     auto first = std::find_if(on_.names_.begin(), on_.names_.end(), alike);
     bool more = std::find_if(std::next(first), on_.names_.end(), alike) != on_.names_.end();
-    if (first->first == key && more) on_.removed_[key] = first->second->written;
+    if (first->first == key && more && folder_.empty()) on_.removed_[key] = first->second->written;
     on_.change({key, {}, nullptr});
     return {};
 }

@@ -183,6 +183,8 @@ public:
     disk_space space() override { return on_.space(); }
     // As disk::place.
     std::string place() const override { return on_.place_; }
+    // As disk::folder. To the sim_directory, the names of a folder's files are "FOLDER/NAME".
+    result<std::unique_ptr<disk>> folder(std::string_view name, bool makes) override;
 
 private:
     friend class sim_file;
@@ -198,6 +200,7 @@ private:
     time_source& time_;
     std::function<std::int64_t()> sync_ms_;
     std::uint64_t boot_;
+    std::string folder_; // with its '/'; empty for the directory itself
     std::shared_ptr<pending_syncs> pending_;
     std::unique_ptr<timer> alarm_;
     result<void> sync_outcome_; // of the directory; a failure stays for ever

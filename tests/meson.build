@@ -27,7 +27,8 @@ programs = {
   'crdt': [unit['tests/crdt'], types_doc_test],
   'find': [unit['tests/find'], sqlite.found() ? 'find/sql_test.cpp' : []],
   'recovery': [unit['tests/recovery_disk'], unit['tests/recovery_archive']],
-  'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_devices'], unit['tests/sim_recovery']],
+  'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_devices'], unit['tests/sim_recovery'],
+    unit['tests/sim_attachments']],
 }
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
     'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
@@ -48,7 +49,7 @@ foreach folder, sources : programs
     suites = {
       'sim_worlds': 'simulated_worlds',
       'sim_disks': 'simulated_archive,crash_images_of_a_life,disk_faults_in_a_life',
-      'sim_areas': 'simulated_areas,simulated_bootstrap',
+      'sim_areas': 'simulated_areas,simulated_bootstrap,simulated_attachments,attachments_of_devices',
     }
     apart = []
     parts = {}
@@ -70,7 +71,7 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
-    'encryption', 'lan', 'devices']
+    'encryption', 'lan', 'devices', 'attachments']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])

@@ -54,7 +54,7 @@ for folder in ("include/weft", "tests", "bench", "examples"):
 
 # The folders of replica/, lowest first; "." is the core itself. A folder includes only those before it.
 ENGINE_FOLDERS = ["types", "state", "difference", "storage", "step", "history", "presence", "links", "cluster",
-                  "primary", "afresh", ".", "runtime", "areas", "structs", "api"]
+                  "primary", "afresh", ".", "runtime", "attachments", "areas", "structs", "api"]
 # The exceptions: the headers of higher folders that a folder may include.
 UPWARDS = {
     # The common area's driver owns the other areas, and each of them has a driver.

@@ -50,6 +50,7 @@ inline constexpr std::uint64_t feature_offers = 65'536;          // bit 16: offe
 inline constexpr std::uint64_t feature_is_new = 131'072; // bit 17: it may lack what its cluster has
 inline constexpr std::uint64_t feature_state_comes =
     262'144; // bit 18: it awaits data that it knows of
+inline constexpr std::uint64_t feature_attachments = 524'288; // bit 19: parts of attachments
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;

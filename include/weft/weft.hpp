@@ -22,6 +22,7 @@
 #include "find/sql.hpp"
 #include "health/health.hpp"
 #include "include/weft/version.hpp"
+#include "recovery/attach.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/rekey.hpp"
 #include "replica/api/area_move.hpp"

@@ -94,6 +94,7 @@ int run(const bundle_command& args) {
                                     word_for_shell(args.file) + area_option(args.area)));
     }
     if (args.area.empty()) warn_of_other_areas(*node, "bundle");
+    warn_of_attachments(*node, args.area, "bundle");
     return done;
 }
 

@@ -45,6 +45,7 @@ int run(const export_command& args) {
                     "'. To export into a file, write: weft export > FILE");
     }
     if (args.area.empty() && args.prefix.empty()) warn_of_other_areas(*node, "export");
+    warn_of_attachments(*node, args.area, "export");
     return left_out == 0 ? done : data_problem;
 }
 

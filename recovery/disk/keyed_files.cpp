@@ -14,7 +14,24 @@ keyed_files::keyed_files(disk& stored, const encryption_key& key, random_source*
     auto secret = secret_of(key);
     WEFT_CHECK(secret.has_value());
     file_key_ = derived_key(*secret, "weft directory");
+    name_key_ = to_hex(derived_key(*secret, "weft file names"));
     key_name_ = to_hex(name_of_key(*secret));
+}
+
+result<std::unique_ptr<disk>> keyed_files::folder(std::string_view name, bool makes) {
+    auto stored = stored_.folder(name, makes);
+    if (!stored) return stored;
+    auto out = std::make_unique<keyed_files>(**stored, encryption_key(), seeded_);
+    out->owned_folder_ = std::move(*stored);
+    out->file_key_ = file_key_;
+    out->name_key_ = name_key_;
+    out->key_name_ = key_name_;
+    return out;
+}
+
+// The key has a fixed length, and callers show only a part of the hash. So no name leads to another one.
+std::string keyed_files::hidden_name(std::string_view text) const {
+    return disk::hidden_name(name_key_ + std::string(text));
 }
 
 result<std::vector<std::string>> keyed_files::list() {

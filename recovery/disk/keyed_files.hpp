@@ -22,6 +22,8 @@ public:
     result<void> rename(std::string_view from, std::string_view to) override;
     result<void> remove(std::string_view name) override;
     std::string key_name() const override { return key_name_; }
+    result<std::unique_ptr<disk>> folder(std::string_view name, bool makes) override;
+    std::string hidden_name(std::string_view text) const override;
 
     result<std::unique_ptr<directory_lock>> lock() override { return stored_.lock(); }
     result<directory_facts> facts() override { return stored_.facts(); }
@@ -40,8 +42,10 @@ private:
     [[nodiscard]] result<std::unique_ptr<file>> keyed(result<std::unique_ptr<file>> opened) const;
 
     disk& stored_;
+    std::unique_ptr<disk> owned_folder_; // `stored_`, in a folder
     random_source* seeded_;
     std::optional<store_key> file_key_;
+    std::string name_key_;
     std::string key_name_;
 };
 

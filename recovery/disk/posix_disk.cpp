@@ -319,7 +319,7 @@ private:
 class posix_disk final : public disk {
 public:
     posix_disk(shared_descriptor directory, std::string path, loop& event_loop)
-        : directory_(std::move(directory)), path_(std::move(path)),
+        : directory_(std::move(directory)), path_(std::move(path)), loop_(event_loop),
           worker_(new sync_worker(event_loop), [home = home_process()](sync_worker* one) {
               if (!home.left()) delete one; // else its thread is not here
           }) {}
@@ -436,6 +436,22 @@ public:
         worker_->lend(waiting, next);
     }
 
+    result<std::unique_ptr<disk>> folder(std::string_view name, bool makes) override {
+        if (auto good = check_name(name); !good) return fail(good.error());
+        std::string text(name);
+        bool is_new = makes && ::mkdirat(directory_->number, text.c_str(), 0750) == 0;
+        if (makes && !is_new && errno != EEXIST) return refused("mkdir", at(name), errno, path_);
+        int number = spares_.open([&] {
+            return ::openat(directory_->number, text.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        });
+        if (number < 0) return refused("open", at(name), errno, path_);
+        auto opened = std::make_shared<descriptor>(number, true);
+        if (is_new) give_to_owner_of(directory_->number, number);
+        if (auto synced = makes ? sync_directory() : result<void>(); !synced)
+            return fail(synced.error());
+        return std::make_unique<posix_disk>(std::move(opened), at(name), loop_);
+    }
+
 private:
     std::string at(std::string_view name) const { return path_ + "/" + std::string(name); }
 
@@ -479,6 +495,7 @@ private:
     shared_descriptor directory_;
     first_directory started_in_;
     std::string path_;
+    loop& loop_;
     home_process home_;
     std::shared_ptr<sync_worker> worker_;
     spare_descriptors spares_;

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/vector_codec.hpp"
@@ -71,7 +72,7 @@ void find_first_clocks(set_aside& all, const keyspace& state, bool has_them) {
 bool matters(const operation& op, bool of_removed_member) {
     std::string_view key = op.path.front();
     if (!is_reserved(key)) return op.what != action::forget;
-    if (key == expiry_reports_key || key == starts_key) return false;
+    if (key == expiry_reports_key || key == starts_key || is_attachment_note(op)) return false;
     if (key == forks_key) return written_changes::is_at(op.path);
     // What a removed member decided for the cluster does not count.
     return !of_removed_member && key != holders_key && key != primary_key && key != archive_key;

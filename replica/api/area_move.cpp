@@ -2,9 +2,11 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace {
@@ -177,6 +179,14 @@ bool may_lose_unseen_edits(const keyspace& state, std::string_view key) {
     return state.moment_of(key) != never_ms;
 }
 
+bool names_an_attachment(const keyspace& state, std::string_view key) {
+    std::set<std::string> hashes;
+    if (has_attachment_table(state)) add_referenced_hashes(state, key, hashes);
+    return std::ranges::any_of(hashes, [&](const std::string& one) {
+        return find_attachment_entry(state, one).has_value();
+    });
+}
+
 // The holders of both areas whose newest edits may not be here.
 struct unheard_holders {
     std::vector<std::string> of_old;
@@ -261,6 +271,10 @@ private:
                 out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
                 out = {errc::wrong_type, "a bounded counter cannot be removed"};
+            if (names_an_attachment(state.objects, key))
+                out = {errc::wrong_type,
+                       "it names an attachment, whose bytes belong to this area: "
+                       "attach the file in the other area, and write the rest there"};
         });
         if (out) return out;
         if (new_key(key).empty())

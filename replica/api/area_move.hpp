@@ -49,7 +49,8 @@ struct moved_batch {
 //   }
 //
 //   left     bounded counters, which are never removed; keys that the other area has; keys with a conflict
-//            that waits for a person, or with several values in a register; keys larger than one change
+//            that waits for a person, or with several values in a register; keys larger than one change;
+//            keys that name an attachment
 //   errors   not_held, not_here_yet: of either area. Else as `transact`
 [[nodiscard]] result<moved_batch> move_to_area(replica& from, const area_move& what);
 

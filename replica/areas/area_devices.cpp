@@ -2,6 +2,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/attachment_keeper.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
 #include "replica/areas/wait_watch.hpp"
@@ -187,7 +188,10 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
     }
     if (member_ != nullptr) hold_granted();
     if (member_ == nullptr) return;
-    for (const auto& [id, peer] : offers_.links()) offer(id, all_held(), true);
+    for (const auto& [id, peer] : offers_.links()) {
+        offer(id, all_held(), true);
+        attachments_->on_offer(id);
+    }
 }
 
 } // namespace weft

@@ -113,7 +113,8 @@ void area_set::add_exposure(const std::string& name,
 region_exposure area_set::exposure_of(held_area& area, const region_exposure& lost,
                                       bool archive_stays) {
     area_summary summary = summary_now(area);
-    if (summary.hash == 0 || (archive_stays && archive_ != 0 && summary.archived_at == archive_))
+    if (summary.hash == 0 ||
+        (archive_stays && archive_.hash != 0 && summary.archived_at == archive_.hash))
         return {};
     // Whether those who confirmed the area before it was opened are outside of the region.
     bool confirmed_outside = lost.members.size() == 1 && archive_stays;

@@ -4,6 +4,8 @@
 #include "replica/types/area_status.hpp"
 #include "transport/message.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
@@ -47,6 +49,16 @@ void write_fields(byte_writer& out, const device_terms& what) {
         out.text(std::string_view(one.why.detail).substr(0, notice_bytes_max));
     }
 }
+void write_fields(byte_writer& out, const part_frame& what) {
+    constexpr std::size_t fields_bytes_max = 48;
+    out.reserve(fields_bytes_max + what.part.area.size() + what.data.size());
+    out.u8(static_cast<std::uint8_t>(what.what));
+    out.text(what.part.area);
+    out.raw(what.part.hash);
+    out.u32(what.part.size);
+    out.u32(what.offset);
+    out.raw(what.data);
+}
 
 std::string read_area_name(byte_reader& in, bool may_be_common = false) {
     std::string_view name = in.text(limits::name_bytes_max);
@@ -89,7 +101,29 @@ device_terms read_device_terms(byte_reader& in) {
     return out;
 }
 
+constexpr std::uint8_t part_frame_index = 8;
+
+// A step of a later release is passed over.
+area_frame read_part_frame(byte_reader& in) {
+    part_frame out{part_frame::step{in.u8()}, {}};
+    if (out.what > part_frame::step::is_here) return {};
+    out.part.area = read_area_name(in, true);
+    std::ranges::copy(in.raw(out.part.hash.size()), out.part.hash.begin());
+    out.part.size = in.u32();
+    out.offset = in.u32();
+    if (out.part.size > limits::attachment_part_bytes ||
+        std::uint64_t{out.offset} + in.left() > out.part.size)
+        in.reject("more bytes than a part has");
+    byte_view data = in.raw(in.left());
+    out.data.assign(data.begin(), data.end());
+    return out;
+}
+
 } // namespace
+
+bool is_part_frame(byte_view content) {
+    return !content.empty() && content.front() == std::byte{part_frame_index};
+}
 
 // The first byte is the frame's place in area_frame.
 bytes encode_area_frame(const area_frame& what) {
@@ -115,6 +149,7 @@ result<area_frame> decode_area_frame(byte_view content) {
         case 5: out = area_withdrawal{read_area_name(in)}; break;
         case 6: out = read_change_parts(in); break;
         case 7: out = read_device_terms(in); break;
+        case part_frame_index: out = read_part_frame(in); break;
         default: break;
     }
     if (!in.good()) return fail(errc::bad_message, "a frame about an area: " + in.problem());

@@ -2,6 +2,7 @@
 #include "base/bytes.hpp"
 #include "base/codec.hpp"
 #include "clock/dot.hpp"
+#include "replica/attachments/part_link.hpp"
 #include "replica/types/devices.hpp"
 
 #include <string>
@@ -83,11 +84,14 @@ struct device_terms {
 };
 
 // std::monostate is a frame of a later release. It is passed over, and never sent.
-using area_frame = std::variant<std::monostate, channel_open, channel_data, channel_close,
-                                area_offer, area_withdrawal, change_parts, device_terms>;
+using area_frame =
+    std::variant<std::monostate, channel_open, channel_data, channel_close, area_offer,
+                 area_withdrawal, change_parts, device_terms, part_frame>;
 
 inline constexpr std::size_t offered_areas_max = 1'000; // in one frame
 
+// Whether it is a part_frame, if it decodes at all.
+[[nodiscard]] bool is_part_frame(byte_view content);
 [[nodiscard]] bytes encode_area_frame(const area_frame& what);
 // bad_message for what is cut short or names no area. Bytes behind the known fields are passed over.
 [[nodiscard]] result<area_frame> decode_area_frame(byte_view content);

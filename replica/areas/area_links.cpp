@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/attachment_keeper.hpp"
 #include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -196,6 +197,7 @@ void area_set::on_drained() {
 void area_set::on_frame(session_id over, const area_message& incoming) {
     auto keep = shared_from_this();
     if (member_ == nullptr) return;
+    if (is_part_frame(incoming.content.view)) return on_part_frame(over, incoming.content.view);
     in_use_ = true;
     if (view_.is_stale() || offers_.find(over) == nullptr) follow_member();
     area_offers::peer* from = member_ == nullptr ? nullptr : offers_.find(over);
@@ -288,6 +290,7 @@ void area_set::on_offer(session_id from, const area_offer& incoming) {
         if (own.hash != hash || own.awaits_state || own.only_here > 0) offers_.want(from, name);
         if (area->wants_links()) offers_.want(from, name);
     }
+    if (!peer.full) attachments_->on_offer(from);
     discovery_.on_offer(from, incoming.ends, std::move(lacking), now());
     if (incoming.ends == offers_end::more || peer.full) return;
     peer.named_all = true;
@@ -366,7 +369,9 @@ void area_set::open_channels() {
 void area_set::on_asked(session_id from, const area_standing& theirs) {
     area_offers::peer& peer = *offers_.find(from);
     if (!holds(theirs.area)) return channels_->send(from, area_withdrawal{theirs.area});
-    if (!peer.full && peer.holds.size() < limits::areas_max) peer.holds.insert(theirs.area);
+    if (!peer.full && peer.holds.size() < limits::areas_max &&
+        peer.holds.insert(theirs.area).second)
+        attachments_->on_offer(from);
     if (view_.awaits()) return;
     bool is_new = find(theirs.area) == nullptr;
     auto area = add(theirs.area);

@@ -3,6 +3,7 @@
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/attachment_keeper.hpp"
 #include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -140,9 +141,12 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         if (devices_.own && keeps_own && summary_now(*find(name)).only_here > 0)
             so_far->waits_for = "no member has confirmed all of this device's changes there. With "
                                 "--accept-loss they are erased, too";
+        if (!so_far->waits_for)
+            so_far->waits_for = attachments_->release_waits_for(*engine, keeps_own);
         return !so_far->waits_for;
     };
     auto end = [this, name, engine, so_far, done = std::move(done)](bool handed_over) {
+        attachments_->end_release(name);
         if (engine->closed()) return done(fail(engine->why_closed()));
         if (handed_over) return erase(name, done);
         engine->ties().releasing = false;

@@ -12,7 +12,7 @@ namespace weft {
 area_summary area_set::summary_now(held_area& area) {
     if (!area.open || area.open->closing) return area.summary;
     area_summary out = area.open->engine->with_core(
-        [&](core& c) { return summary_of(c, area.open->confirmed, archive_); });
+        [&](core& c) { return summary_of(c, area.open->confirmed, archive_.hash); });
     out.doubted = area.summary.doubted;
     return out;
 }
@@ -48,7 +48,7 @@ std::vector<area_status> area_set::status(bool with_holders) {
             shown.open = true;
             shown.disk_bytes = engine->log_bytes();
             engine->with_core([&](core& c) {
-                summary = summary_of(c, each.confirmed, archive_);
+                summary = summary_of(c, each.confirmed, archive_.hash);
                 if (auto why = why_stopped(c)) shown.error = to_string(*why);
                 shown.void_changes = c.links.forks.void_changes();
                 for (const snapshot_info& one : c.data.snapshots.kept().snapshots())

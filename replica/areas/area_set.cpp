@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/areas/attachment_keeper.hpp"
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
@@ -36,14 +37,15 @@ area_set::~area_set() = default;
 
 instant area_set::now() const { return member_->now(); }
 
-result<void> area_set::start(const std::shared_ptr<driver>& member, device_entrance entrance) {
+result<void> area_set::start(const std::shared_ptr<driver>& member, device_entrance entrance,
+                             std::function<std::unique_ptr<worker>(loop&)> make_worker) {
     member_ = member.get();
     const replica_options& options = member->options();
     partial_ = options.is_partial();
     in_use_ = partial_;
     member_name_ = options.name;
     if (const std::string& url = options.archive.url; !url.empty())
-        archive_ = XXH3_64bits(url.data(), url.size()) | 1U;
+        archive_.hash = XXH3_64bits(url.data(), url.size()) | 1U;
     channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
     pace_.next = member->run().make_timer([this] { tick(); });
     store_->set_listener({.before_record = [this] { joints_.before_record_ends(); },
@@ -63,6 +65,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member, device_entra
         count_closed(area, area.summary.state_bytes);
         in_use_ = true;
     }
+    start_attachments(std::move(make_worker));
     if (auto started = start_devices(std::move(entrance)); !started) return started;
     if (!partial_) discovery_.resume(*store_);
     if (discovery_.is_active()) in_use_ = true;
@@ -75,8 +78,8 @@ result<void> area_set::start(const std::shared_ptr<driver>& member, device_entra
         held_area& area = *find(name);
         if (!area.summary.closed || area.summary.state_bytes > limits::area_stays_bytes) {
             (void)open_area(area); // a damaged area stops alone
-        } else if (area.summary.archived_at != archive_ && archive_ != 0) {
-            unarchived_.push_back(name);
+        } else if (area.summary.archived_at != archive_.hash && archive_.hash != 0) {
+            archive_.lacks.push_back(name);
         }
     }
     if (devices_.own) hold_granted();
@@ -233,6 +236,7 @@ result<void> area_set::open_area(held_area& area) {
     if (disk_.published) (*engine)->happened(disk_state{true});
     publish_circle(area);
     if (area.open->last.awaits) link(area, false);
+    if (area.open->last.has_attachment_news) attachments_->look_at(area.name);
     pace_.next_idle_check =
         std::min(pace_.next_idle_check, now().after_ms(limits::area_idle_ms_min));
     tick_soon();
@@ -344,11 +348,14 @@ void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, ans
 
 void area_set::stepped(driver& engine, const core_glance& glance) {
     if (member_ == nullptr) return;
+    if (glance.has_attachment_news) [[unlikely]]
+        attachments_->look_at(engine.area());
     if (&engine == member_) {
         if (joints_.depends())
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
+        if (changed) attachments_->on_member_changed();
         if (changed && devices_.door) devices_.door->on_member_changed();
         bool discovers = discovery_.is_active() || discovery_.has_news(glance);
         if (!awaiting_writes_.empty() || (changed && (in_use() || discovers || !waiters_.empty())))
@@ -463,10 +470,10 @@ void area_set::tick() {
         then(over);
     }
     if (member_ == nullptr) return;
-    for (std::size_t i = 0; i < opened_at_once && !unarchived_.empty(); ++i) {
+    for (std::size_t i = 0; i < opened_at_once && !archive_.lacks.empty(); ++i) {
         if (open_.size() >= limits::areas_open_max * 7 / 8) break;
-        if (held_area* area = find(unarchived_.back())) (void)open_area(*area);
-        unarchived_.pop_back();
+        if (held_area* area = find(archive_.lacks.back())) (void)open_area(*area);
+        archive_.lacks.pop_back();
     }
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
@@ -494,7 +501,7 @@ bool area_set::begin_closing(held_area& area, bool must) {
     bool has_channel =
         std::any_of(offers_.links().begin(), offers_.links().end(),
                     [&](const auto& e) { return channels_->has(e.first, area.name); });
-    bool owes = (summary.only_here > 0 && has_channel) || summary.archived_at != archive_;
+    bool owes = (summary.only_here > 0 && has_channel) || summary.archived_at != archive_.hash;
     if (!must && (owes || open.last.stopped)) return false;
     // From here on no caller gets the area. One may have written, or subscribed, just before.
     std::lock_guard hold(mutex_);
@@ -525,9 +532,9 @@ void area_set::close_idle(instant when) {
         // The store reports a failure to its listener.
         (void)std::shared_ptr(area->open->engine)->close();
     }
-    bool hurries = open_.size() > limits::areas_open_many || !unarchived_.empty();
+    bool hurries = open_.size() > limits::areas_open_many || !archive_.lacks.empty();
     pace_.next_idle_check =
-        open_.empty() && retired_.empty() && unarchived_.empty()
+        open_.empty() && retired_.empty() && archive_.lacks.empty()
             ? instant::never()
             : when.after_ms(hurries ? limits::area_idle_ms_min / 2 : limits::area_idle_ms / 3);
 }
@@ -569,9 +576,10 @@ void area_set::before_close(driver& engine) {
     if (area == nullptr) return;
     area_summary summary = engine.with_core([&](core& c) {
         c.data.history.seal();
-        return summary_of(c, area->open->confirmed, archive_);
+        return summary_of(c, area->open->confirmed, archive_.hash);
     });
     summary.doubted = area->summary.doubted;
+    summary.attachments = attachments_->totals_of(engine);
     if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);
     bool lists_void = engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
     summary.closed = !engine.ties().opens_at_start && !lists_void;
@@ -604,8 +612,8 @@ void area_set::after_close(driver& engine, result<void>& outcome) {
     if (is_void) return store_->remove(name);
     count_closed(*area, area->summary.state_bytes);
     if (outcome) outcome = write_summary(*store_->directory(name), area->summary);
-    if (area->summary.archived_at != archive_ && archive_ != 0)
-        unarchived_.insert(unarchived_.begin(), name);
+    if (area->summary.archived_at != archive_.hash && archive_.hash != 0)
+        archive_.lacks.insert(archive_.lacks.begin(), name);
 }
 
 void area_set::abandon(const std::optional<error>& why) {
@@ -635,6 +643,7 @@ void area_set::stop() {
     member_ = nullptr;
     if (devices_.door) devices_.door->stop();
     if (devices_.waits) devices_.waits->stop();
+    if (attachments_) attachments_->stop();
     pace_.next.reset();
     channels_.reset();
     std::vector<std::unique_ptr<held_area::in_memory>> were_open;

@@ -1,4 +1,5 @@
 #pragma once
+#include "base/worker.hpp"
 #include "clock/wall_correction.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
@@ -22,6 +23,7 @@
 
 namespace weft {
 
+class attachment_keeper;
 class device_door;
 class own_device;
 class transport_registry;
@@ -56,6 +58,12 @@ struct area_pace {
     instant next_expiry_check;                  // never while no area has an object that expires
 };
 
+// What an area_set knows of its member's archive.
+struct archive_of_areas {
+    std::uint64_t hash = 0;         // as in area_summary::archived_at; 0 without an archive
+    std::vector<std::string> lacks; // closed areas
+};
+
 // Owns the areas of a member beside the common one: docs/internals/decisions/0014-an-engine-for-each-area.md.
 //
 //   open      an area in use has a core and a driver of its own. Its files lie in the area_store, and its
@@ -75,7 +83,8 @@ public:
 
     // The member's driver has started. Opens the areas that must not stay closed.
     [[nodiscard]] result<void> start(const std::shared_ptr<driver>& member,
-                                     device_entrance entrance);
+                                     device_entrance entrance,
+                                     std::function<std::unique_ptr<worker>(loop&)> make_worker);
 
     // ---- for callers, from any thread
 
@@ -132,6 +141,15 @@ public:
     // As replica::when_peer, for all areas that the peer holds.
     void when_peer(const std::string& peer, peer_wait what, instant until, answer done);
 
+    [[nodiscard]] attachment_keeper& attachments() const { return *attachments_; }
+    // Of the areas that have any, the common one first. Opens none.
+    [[nodiscard]] std::vector<attachment_totals> attachments_by_area();
+    // Calls `done` when `is_over` holds, with false if it does not in time or the member closes.
+    void when(std::function<bool()> is_over, std::int64_t timeout_ms,
+              std::function<void(bool)> done) {
+        wait({std::move(is_over), now().after_ms(timeout_ms), std::move(done)});
+    }
+
     // What the common area would lose with each region. From any thread; only the loop finds the ages.
     [[nodiscard]] static std::vector<region_exposure>
     common_exposure(driver& member, const std::optional<std::string>& archive_region);
@@ -145,7 +163,7 @@ public:
     // As in area_summary; nothing if the area is open or stopped.
     [[nodiscard]] std::optional<std::uint64_t> hash_while_closed(const std::string& name);
     [[nodiscard]] bool lacks_areas() const { return circle_->lacks_areas; }
-    [[nodiscard]] bool has_unarchived() const { return !unarchived_.empty(); }
+    [[nodiscard]] bool has_unarchived() const { return !archive_.lacks.empty(); }
 
     // ---- for drivers
 
@@ -177,6 +195,14 @@ public:
     // Gives the channel to the open area, once the area's files are durable. `device` is as in link_up.
     void adopt_channel(const std::string& name, std::unique_ptr<weft::link> channel,
                        std::shared_ptr<device_account> device = {});
+
+    // ---- for attachment_keeper
+
+    [[nodiscard]] bool may_read(const std::string& name) const; // always, but on a device
+    // Whether the peer on that link is known to hold the area.
+    [[nodiscard]] bool is_held_at(session_id peer, const std::string& name);
+    // Whether the area is open, or there is room to open one that nobody waits for.
+    [[nodiscard]] bool may_open_now(const std::string& name) const;
 
     // ---- for joint_changes
 
@@ -240,10 +266,13 @@ private:
     // area_devices.cpp
     [[nodiscard]] result<void> start_devices(device_entrance entrance);
     [[nodiscard]] result<void> take_pause();
-    [[nodiscard]] bool may_read(const std::string& name) const;
     [[nodiscard]] result<void> check_hold(const std::string& name) const;
     void hold_granted();
     void on_terms(session_id from, const device_terms& terms);
+
+    // area_attachments.cpp
+    void start_attachments(std::function<std::unique_ptr<worker>(loop&)> make_worker);
+    void on_part_frame(session_id over, byte_view content);
 
     // area_report.cpp
     void report_lags();
@@ -271,7 +300,6 @@ private:
     opener open_area_;
     driver* member_ = nullptr; // from `start` until the member closes
     bool partial_ = false;
-    std::uint64_t archive_ = 0; // as in area_summary::archived_at; 0 without an archive
     std::atomic<bool> in_use_{false};
     std::atomic<bool> finishing_{false};
     std::string member_name_;
@@ -284,7 +312,7 @@ private:
     std::shared_ptr<const member_circle> circle_ = std::make_shared<member_circle>();
 
     std::set<std::string> open_;
-    std::vector<std::string> unarchived_; // closed areas that the archive lacks
+    archive_of_areas archive_;
     // Closed drivers. The loop destroys each once nobody else holds it.
     std::vector<std::shared_ptr<driver>> retired_;
 
@@ -309,7 +337,8 @@ private:
         std::shared_ptr<device_door> door;
         std::shared_ptr<own_device> own;
         std::shared_ptr<wait_watch> waits;
-    } devices_; // set by `start`
+    } devices_;                                      // set by `start`
+    std::shared_ptr<attachment_keeper> attachments_; // the same
 };
 
 } // namespace weft

@@ -25,6 +25,11 @@ auto warnings_of(Summary& what) {
                       &what.unclaimed_counters};
 }
 
+template <class Totals>
+auto attachment_numbers_of(Totals& what) {
+    return std::array{&what.count, &what.bytes, &what.missing, &what.only_here};
+}
+
 } // namespace
 
 result<void> write_whole(disk& files, std::string_view name, byte_view content) {
@@ -53,6 +58,10 @@ std::optional<area_summary> read_summary(disk& files) {
         for (std::uint64_t* number : warnings_of(out)) *number = in.varint();
     }
     if (!in.at_end()) out.removed = in.u8() != 0;
+    if (!in.at_end()) {
+        for (std::uint64_t* number : attachment_numbers_of(out.attachments.emplace()))
+            *number = in.varint();
+    }
     if (!in.good()) return std::nullopt;
     return out;
 }
@@ -65,7 +74,7 @@ result<void> write_summary(disk& files, const area_summary& what) {
     for (const std::uint64_t* number : numbers_of(what)) out.varint(*number);
     out.varint(what.partial_holders.size());
     for (const std::string& name : what.partial_holders) out.text(name);
-    bool warns = what.removed ||
+    bool warns = what.removed || what.attachments ||
                  std::ranges::any_of(warnings_of(what), [](auto* number) { return *number > 0; });
     if (what.first_moment_ms != 0 || warns) {
         out.varint(what.first_moment_ms);
@@ -74,7 +83,11 @@ result<void> write_summary(disk& files, const area_summary& what) {
     if (warns) {
         for (const std::uint64_t* number : warnings_of(what)) out.varint(*number);
     }
-    if (what.removed) out.u8(1);
+    if (what.removed || what.attachments) out.u8(what.removed ? 1 : 0);
+    if (what.attachments) {
+        for (const std::uint64_t* number : attachment_numbers_of(*what.attachments))
+            out.varint(*number);
+    }
     return write_whole(files, summary_name, out.view());
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/areas/area_store.hpp"
 #include "replica/history/expiry_reports.hpp"
+#include "replica/types/attachment.hpp"
 
 #include <optional>
 #include <string>
@@ -32,6 +33,8 @@ struct area_summary {
     std::uint64_t conflicts_out_of_bounds = 0;
     std::uint64_t unclaimed_counters = 0;
     bool removed = false; // as is_removed_area
+    // As they were when the area was closed, without `area` and `wanted`. Nothing if nobody counted them.
+    std::optional<attachment_totals> attachments;
     // The file does not have the rest. An area with expired objects is opened after a start.
     std::uint64_t expired_objects = 0;
     expiry_outlook expiry;

@@ -41,6 +41,7 @@ struct core_glance {
     bool wants_links = false;       // for presence, messages or a report of expiry
     // Of all.
     std::uint64_t awaited_writes = 0; // earlier_writes::revision
+    bool has_attachment_news = false;
     bool awaits = false;
     // Of the common area.
     std::uint64_t member_news = 0; // membership::news

@@ -4,6 +4,7 @@
 #include "base/one_line.hpp"
 #include "base/sha256.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/links/device_gate.hpp"
 #include "replica/links/device_sessions.hpp"
@@ -73,7 +74,10 @@ void device_door::stop() {
     timer_.reset();
     listeners_.clear();
     links_.close_all();
-    for (const auto& [id, one] : std::exchange(guests_, {})) channels_.remove_link(id);
+    for (const auto& [id, one] : std::exchange(guests_, {})) {
+        channels_.remove_link(id);
+        areas_.attachments().remove_device(id);
+    }
     count([](device_totals& all) { all.linked = all.waiting = 0; });
 }
 
@@ -118,6 +122,7 @@ void device_door::forget(session_id id, const error& why) {
         {severity::info, "device.unlinked",
          device.account->name + " (" + device.url + "): " + why.detail});
     channels_.remove_link(id);
+    areas_.attachments().remove_device(id);
     if (!device.account->held_up.empty())
         areas_.shut_out(device.account->name, std::exchange(device.account->held_up, {}));
 }
@@ -164,6 +169,10 @@ result<void> device_door::deliver(session_id id, const message& what) {
     if (const auto* offer = std::get_if<area_offer>(&*frame)) // each area in it counts as a frame
         (void)guests_.at(id).device->account->frames.take(
             offer->areas.size(), limits::device_frames_per_s, frames_saved_ms, member_.now());
+    if (const auto* part = std::get_if<part_frame>(&*frame)) {
+        areas_.attachments().on_frame_of_device(id, *part);
+        return {};
+    }
     return channels_.take(id, std::move(*frame), member_.now());
 }
 
@@ -259,6 +268,8 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     member_.environment().events.on(
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
     greet(id, hello);
+    if ((hello.features & feature_attachments) != 0)
+        areas_.attachments().add_device(id, device.account, [this, id] { return links_.line(id); });
     return {};
 }
 
@@ -276,7 +287,8 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.name = member_.options().name;
     ours.id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(ours.name))) | 1U};
     ours.process_nonce = nonce_;
-    ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet;
+    ours.features =
+        feature_areas | feature_forks | feature_pieces | feature_quiet | feature_attachments;
     ours.formats = {{ours.name, format_level, 1}};
     ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));

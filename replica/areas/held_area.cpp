@@ -24,6 +24,7 @@ core_glance glance_at(const core& decisions) {
     core_glance out;
     out.awaits = decisions.data.initial_sync.awaits();
     out.awaited_writes = decisions.links.presence_channel.waiting().revision();
+    out.has_attachment_news = decisions.data.history.has_attachment_news();
     if (!decisions.is_area()) {
         out.format_news = decisions.basics.formats.revision();
         out.area_givers = decisions.data.initial_sync.area_givers();

@@ -17,8 +17,8 @@ class core;
 // core's lock. Loop thread only, except where a comment says otherwise.
 class member_view {
 public:
-    // After each step of the common area. Returns whether anything but `awaited_writes` has changed; then the
-    // view is stale.
+    // After each step of the common area. Returns whether anything has changed but `awaited_writes` and
+    // attachments; then the view is stale.
     [[nodiscard]] bool on_step(const core_glance& glance, time_source& time);
     // A partial member has offered all its areas.
     void on_all_offered(const std::string& name);

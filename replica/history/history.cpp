@@ -15,9 +15,6 @@ constexpr std::size_t runs_counted_max = 1'000;
 constexpr std::size_t stamps_kept_max = 2'048;
 constexpr std::size_t runs_compared_max = 256; // with a run that comes a second time
 
-// Reports of expiry come every second, and no part has to read the other reserved keys again for them.
-bool is_setting(std::string_view key) { return is_reserved(key) && key != expiry_reports_key; }
-
 } // namespace
 
 history::history(const replica_options& options, random_generator& random, step_context& step,
@@ -89,6 +86,7 @@ void history::start(const replica_identity& who, const version_vector& log_floor
             known->second.newest = one;
     }
     base_ = who.base;
+    reserved_.start(state_);
     floor_.join(log_floor);
     arbiter_.start(tail_.end());
     durability_.start(tail_.end(), applied_);
@@ -168,6 +166,8 @@ result<void> history::apply_own(const operation& op) {
     dot at{ids_.id(), own_.next_counter()};
     readers_.close(); // until the change ends or is rolled back
     note_sums(op);
+    if (op.path.front() == attachments_key) [[unlikely]]
+        reserved_.note(op);
     contested found = own_.apply(op, state_, applied_);
     own_.note_key(at, found);
     if (found.dropped) [[unlikely]]
@@ -187,7 +187,8 @@ void history::apply_pending(bool at_end) {
     own_.apply_pending(
         state_, applied_, at_end, readers,
         [this](const operation& op, dot at, hlc stamp, contested where) {
-            reserved_changed_ = reserved_changed_ || is_setting(op.path.front());
+            if (is_reserved(op.path.front())) [[unlikely]]
+                reserved_.note(op);
             note_for_followers(op, where);
             own_.note_key(at, where);
             arbiter_.note(state_, op, at, stamp, where);
@@ -395,7 +396,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         std::size_t entry = 0; // of `said`
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
-            reserved_changed_ = reserved_changed_ || is_setting(op.path.front());
+            if (is_reserved(op.path.front())) [[unlikely]]
+                reserved_.note(op);
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
                 rights_came_ = true;
             note_sums(op);
@@ -530,8 +532,9 @@ state_image history::image() const {
 
 void history::replace(state_image&& joined, const version_vector& durable) {
     read_gate::change meanwhile(readers_);
+    reserved_.note_other_state(state_, joined.objects);
     step_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
-    reserved_changed_ = rights_came_ = taken_sums_.anywhere = true;
+    rights_came_ = taken_sums_.anywhere = true;
     formats_.hold_other_state();
     subscribers_.following().note_all();
     for (const image_origin& o : joined.header.origins) {

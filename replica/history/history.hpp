@@ -8,6 +8,7 @@
 #include "replica/history/open_change.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/part_gate.hpp"
+#include "replica/history/reserved_news.hpp"
 #include "replica/state/admission.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/read_gate.hpp"
@@ -219,10 +220,17 @@ public:
     // What a replica that has `has` lacks of the log. Beyond 1,000 runs, changes and bytes are estimated.
     [[nodiscard]] missing_part lacked_by(const version_vector& has) const;
 
-    // Whether a reserved key other than `expiry_reports_key` may have changed since the last
-    // `take_reserved_change`.
-    [[nodiscard]] bool reserved_changed() const { return reserved_changed_; }
-    bool take_reserved_change() { return std::exchange(reserved_changed_, false); }
+    // Whether a reserved key other than `expiry_reports_key` and `attachments_key` may have changed since the
+    // last `take_reserved_change`.
+    [[nodiscard]] bool reserved_changed() const { return reserved_.has_settings(); }
+    bool take_reserved_change() { return reserved_.take_settings(); }
+    // The entries of attachments that may have changed since the last take_attachment_news.
+    [[nodiscard]] bool has_attachment_news() const { return reserved_.has_attachments(); }
+    [[nodiscard]] attachment_news take_attachment_news() { return reserved_.take_attachments(); }
+    // As attached_bytes_in, without what is pending.
+    [[nodiscard]] std::uint64_t attached_bytes() {
+        return own_.is_open() ? attached_bytes_in(state_) : reserved_.attached_bytes(state_);
+    }
     // Whether somebody may have sent rights to this replica since the last call.
     [[nodiscard]] bool take_rights_came() { return std::exchange(rights_came_, false); }
 
@@ -289,7 +297,7 @@ private:
     held_back held_back_;
     part_gate parts_;
     bool retries_ = false;
-    bool reserved_changed_ = true;
+    reserved_news reserved_;
     bool rights_came_ = true; // at the start: the log and snapshots may hold some
 };
 

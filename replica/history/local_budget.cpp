@@ -40,6 +40,18 @@ result<void> local_changes::check_on_device(const operation& op) const {
     return {};
 }
 
+result<void> local_changes::check_attaching_on_device(const operation& op) {
+    const keyspace& state = history_.state();
+    if (!is_attaching_of_device(op, options_.name, state)) {
+        return fail(errc::forbidden, "a device cannot change what the area lists about an "
+                                     "attachment: attach this file at a member");
+    }
+    std::uint64_t added = newly_attached_bytes(op, state);
+    if (added == 0 || allowed_bytes_ == UINT64_MAX) return {};
+    return check_attachment_quota(begun_bytes_ + history_.attached_bytes(), added,
+                                  device_.quota_bytes);
+}
+
 error local_changes::note_refusal(std::uint64_t held_bytes) {
     if (allowed_bytes_ >= options_.state_bytes_max) {
         has_refused_ = true;

@@ -506,9 +506,12 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     op.type = {type_kind::lww_register};
     op.what = what.content ? action::write : action::remove;
     if (what.content) op.argument = *what.content;
-    if (device_.is_one && key != starts_key && !is_note_of_device(op, options_.name))
+    if (device_.is_one && key == attachments_key) {
+        if (auto may = check_attaching_on_device(op); !may) return may;
+    } else if (device_.is_one && key != starts_key && !is_note_of_device(op, options_.name)) {
         return fail(errc::forbidden, "a device cannot change the settings of an area or of the "
                                      "cluster: do that at a member");
+    }
     bool outer = std::exchange(writes_reserved_, true);
     result<void> done = apply(std::move(op));
     writes_reserved_ = outer;

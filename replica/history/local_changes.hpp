@@ -90,6 +90,7 @@ private:
     [[nodiscard]] bool make_room();
     [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
     [[nodiscard]] result<void> check_on_device(const operation& op) const;
+    [[nodiscard]] result<void> check_attaching_on_device(const operation& op);
     [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
 
     // local_values.cpp

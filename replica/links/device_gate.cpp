@@ -8,7 +8,8 @@ namespace {
 // The features that count between a member and a device.
 constexpr std::uint64_t features_of_devices =
     feature_bare_runs | feature_areas | feature_forks | feature_pieces | feature_differences |
-    feature_metered | feature_wants_log | feature_wants_difference | feature_quiet;
+    feature_metered | feature_wants_log | feature_wants_difference | feature_quiet |
+    feature_attachments;
 
 // Of all that the sender knows of formats, only its own.
 std::vector<member_format> own_format_in(const hello_message& hello) {

@@ -189,7 +189,7 @@ std::optional<replica_id> device_intake::take_one(session& s, inflow& from,
         }
         return std::nullopt;
     }
-    const run_demand demand = demand_of(*judged.run);
+    const run_demand demand = demand_of(*judged.run, history_.state());
     if (auto why = why_no_room(s, demand)) {
         make_wait(s, from, {stop::until::there_is_room, demand}, *why);
         return std::nullopt;
@@ -224,6 +224,11 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
         (demand.adds ? size : size / 2) > quota.area_bytes)
         return over_quota(size, quota.area_bytes,
                           "remove something at a member: removals on the device wait, too");
+    if (demand.attached_bytes > 0) {
+        auto fits = check_attachment_quota(history_.state_bytes() + history_.attached_bytes(),
+                                           demand.attached_bytes, quota.area_bytes);
+        if (!fits) return fits.error();
+    }
     if (const memory_budget* all = options_.memory.get();
         all != nullptr && all->shown_limit_bytes() > 0 &&
         all->shown_bytes() + demand.memory_bytes > all->shown_limit_bytes() / 4 * 3) {

@@ -1,12 +1,14 @@
 #include "replica/state/admission.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/limits.hpp"
 #include "replica/state/operation_checks.hpp"
 #include "replica/state/start_marks.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace {
@@ -182,7 +184,8 @@ private:
             if (!is_plain || !keeps_start_marks(op, at))
                 refuse(rule::start_marks, errc::forbidden,
                        "it writes or removes a start mark out of turn");
-        } else if (!is_plain || !is_note_of_device(op, here_.device)) {
+        } else if (!is_plain || !(is_note_of_device(op, here_.device) ||
+                                  is_attaching_of_device(op, here_.device, here_.state))) {
             refuse(rule::reserved_key, errc::forbidden, "a device cannot change weft's own keys");
         }
     }
@@ -232,12 +235,16 @@ admission admit(const run_header& header, byte_view run, const admission_view& h
     return out;
 }
 
-run_demand demand_of(const decoded_run& run) {
+run_demand demand_of(const decoded_run& run, const keyspace& state) {
     constexpr std::uint64_t operation_bytes = 200;
     constexpr std::uint64_t name_bytes = 160; // of its entry in a map, and of that map
     run_demand out{false, 2 * run.header.raw_bytes + run.path_parts.size() * name_bytes};
+    std::set<std::pair<std::string_view, std::uint64_t>> attached;
     for (const operation& op : run.operations) {
         out.adds = out.adds || needs_quota(op);
+        if (std::uint64_t size = newly_attached_bytes(op, state);
+            size > 0 && attached.emplace(op.path[1], size).second)
+            out.attached_bytes += size;
         out.memory_bytes += operation_bytes;
         for (std::string_view name : op.path) out.memory_bytes += name.size();
         if (op.what == action::insert)
@@ -252,6 +259,16 @@ error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes, std::stri
                 " bytes, and this device's quota is " + std::to_string(quota_bytes) +
                 ". At a member, 'weft device set' with --max-area-bytes allows more. Or " +
                 std::string(removal)};
+}
+
+result<void> check_attachment_quota(std::uint64_t held_bytes, std::uint64_t added_bytes,
+                                    std::uint64_t quota_bytes) {
+    if (held_bytes + added_bytes <= quota_bytes) return {};
+    return fail(errc::over_budget,
+                "the area holds " + std::to_string(held_bytes) +
+                    " bytes with its attachments, so " + std::to_string(added_bytes) +
+                    " more would be over this device's quota of " + std::to_string(quota_bytes) +
+                    ". At a member, 'weft device set' with --max-area-bytes allows more");
 }
 
 result<void> remove_count::add(const operation& op) {

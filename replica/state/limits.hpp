@@ -36,4 +36,14 @@ inline constexpr std::uint64_t device_disk_reserve_bytes = 1U << 30U;
 // While an area keeps so many snapshots, devices get the newest, and no other is taken for them.
 inline constexpr std::size_t device_snapshots_max = 4;
 
+// Attachments leave this much of the disk to the log, or a tenth of a small disk.
+inline constexpr std::uint64_t attachment_disk_reserve_bytes = 256U << 20U;
+inline constexpr std::size_t parts_asked_max = 16; // on one link at a time
+// Parts that a member takes from all its devices at a time.
+inline constexpr std::size_t parts_from_devices_max = 64;
+// Requests for parts between a device and a member, in each direction.
+inline constexpr std::uint64_t device_part_requests_per_s = 400;
+// After so long without a byte of the parts that a peer was asked for, other peers are asked.
+inline constexpr std::int64_t part_stall_ms = 120'000;
+
 } // namespace weft::limits

@@ -170,6 +170,8 @@ struct replica_options {
     std::string invitation = {};
     // Set by weft in the options of a device.
     std::string device_token = {};
+    // A partial member or a device fetches an attachment only when somebody reads it: docs/attachments.md.
+    bool attachments_on_demand = false;
     // For tests: every step ends with a check of the invariants of sessions and links.
     bool checks_steps = false;
 

@@ -186,7 +186,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
                           "claim, reset, void, conflicts, "
                           "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                           "members, members/NAME, topology, primary, health, rights, dr, tokens, "
-                          "devices, devices/NAME, resume/devices, "
+                          "devices, devices/NAME, resume/devices, attachments, attachments/KEY, "
                           "presence, presence/NAME, messages, bundle, apply, reload, stop and "
                           "link/PEER/pause or resume"}));
     }
@@ -248,6 +248,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return run_runbook(request, reply);
     }
     if (path[1] == "devices" || path[1] == "resume") return devices(request, reply);
+    if (path[1] == "attachments") return attachments(request, reply);
     if (path[1] == "tokens") return tokens(request, reply);
     if (path[1] == "bundle") return bundle(request, reply);
     if (path[1] == "apply") return apply_bundle(request, reply);

@@ -20,6 +20,7 @@
 #include <stop_token>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace weft {
@@ -29,6 +30,14 @@ struct http_response {
     std::string body; // JSON, one line
     std::string type = "application/json";
     std::string location = {}; // of a redirection
+    std::vector<std::pair<std::string, std::string>> headers = {};
+    // If set, `body` is only the first piece of `length` bytes. Each call answers with the next piece as a
+    // body, or with a refusal.
+    std::function<void(std::function<void(http_response)>)> more = {};
+    std::uint64_t length = 0;
+    // With status 100, the route wants the request's body, which it gets piece by piece; an empty piece is
+    // its end. Each call answers with status 100 to be called again, or with the response.
+    std::function<void(std::string piece, std::function<void(http_response)>)> take = {};
 };
 
 [[nodiscard]] http_response ok(const boost::json::value& content);
@@ -186,6 +195,8 @@ private:
     void apply_bundle(const http_request& request, const reply_function& reply);
     void stop(const http_request& request, const reply_function& reply);
     void devices(const http_request& request, const reply_function& reply);
+    void attachments(const http_request& request, const reply_function& reply);
+    [[nodiscard]] http_response begin_upload(const http_request& request);
     void tokens(const http_request& request, const reply_function& reply);
     [[nodiscard]] http_response disaster_report(const grant& by) const;
     void run_runbook(const http_request& request, const reply_function& reply);

@@ -24,6 +24,9 @@ namespace {
 
 constexpr auto silence = std::chrono::milliseconds(limits::http_silence_ms_max);
 constexpr std::size_t read_bytes = 64U << 10U;
+constexpr std::size_t upload_piece_bytes = 1U << 20U;
+constexpr std::size_t sent_piece_bytes = 128U << 10U; // a client has http_idle for each
+constexpr unsigned wants_body = 100;
 
 } // namespace
 
@@ -36,9 +39,14 @@ string_response wire_response(http_response from, bool keep_alive) {
     out.set("X-Content-Type-Options", "nosniff");
     if (from.type.starts_with("text/html")) // nothing on the page comes from elsewhere
         out.set("Content-Security-Policy", page_policy);
+    for (const auto& [name, content] : from.headers) out.set(name, content);
     out.keep_alive(keep_alive);
     out.body() = std::move(from.body);
-    out.prepare_payload();
+    if (from.more) {
+        out.content_length(from.length);
+    } else if (out.result() != http::status::not_modified) {
+        out.prepare_payload();
+    }
     return out;
 }
 
@@ -98,13 +106,9 @@ net::awaitable<void> http_connection::talk() {
         more = !thrown && reader_->is_whole() && reader_->stays_open() && !server_.leaving;
         asked_before_ = true;
         find_room_for(*response);
-        string_response out = wire_response(std::move(*response), more);
-        if (reader_->wants_only_header())
-            out.body().clear(); // the header still says how long it is
-        stream_->expires_after(http_idle);
-        auto [unsent, size] = co_await http::async_write(*stream_, out, no_throw);
+        bool is_sent = co_await send(std::move(*response), more);
         done_with_answer();
-        if (unsent) break;
+        if (!is_sent) break;
         unread = !reader_->is_whole();
     }
     error_code ignored;
@@ -113,7 +117,77 @@ net::awaitable<void> http_connection::talk() {
     stream_->below().socket().shutdown(net::socket_base::shutdown_both, ignored);
 }
 
-// Reads a request into `reader_`: as a whole, or up to where it is refused. False: the client is gone.
+// False if the connection has to end. A body whose later piece is refused stays shorter than its header says.
+net::awaitable<bool> http_connection::send(http_response response, bool keep_alive) {
+    auto more = response.more;
+    std::uint64_t left = more && !reader_->wants_only_header() ? response.length : 0;
+    std::string piece = more ? std::move(response.body) : std::string();
+    string_response out = wire_response(std::move(response), keep_alive);
+    if (more || reader_->wants_only_header())
+        out.body().clear(); // the header still says how long it is
+    stream_->expires_after(http_idle);
+    auto [unsent, size] = co_await http::async_write(*stream_, out, no_throw);
+    if (unsent) co_return false;
+    while (left > 0) {
+        for (std::size_t at = 0; at < piece.size(); at += sent_piece_bytes) {
+            auto some =
+                net::buffer(piece.data() + at, std::min(sent_piece_bytes, piece.size() - at));
+            stream_->expires_after(http_idle);
+            auto [failure, sent] = co_await net::async_write(*stream_, some, no_throw);
+            if (failure) co_return false;
+        }
+        left -= piece.size();
+        if (left == 0) break;
+        std::string().swap(piece);
+        http_response next = co_await next_step(more);
+        if (next.status != 200 || next.body.empty()) co_return false;
+        piece = std::move(next.body);
+    }
+    co_return true;
+}
+
+// Tells a client that waits for it to send its body. False: the client is gone.
+net::awaitable<bool> http_connection::allow_body() {
+    stream_->expires_after(http_idle);
+    if (!reader_->waits_to_go_on()) co_return true;
+    static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
+    auto text = net::buffer(go_on);
+    auto [unsent, size] = co_await net::async_write(*stream_, text, no_throw);
+    co_return !unsent;
+}
+
+// Gives an upload to its route, and returns the route's response. Nothing: the client is gone.
+net::awaitable<std::optional<http_response>> http_connection::pass_body(http_response wanting) {
+    if (reader_->body_bytes() > upload_piece_bytes) {
+        net::steady_timer pause(context_);
+        while (buffers_->large_uploads >= buffers_->large_bodies_max()) {
+            pause.expires_after(std::chrono::milliseconds(10));
+            co_await pause.async_wait(no_throw);
+        }
+        ++buffers_->large_uploads;
+        large_upload_ = true;
+    }
+    body_bytes_ = reader_->body_bytes();
+    *buffers_->bytes += body_bytes_;
+    buffer_.reserve(read_bytes);
+    for (bool lives = co_await allow_body(); lives;) {
+        if (reader_->refused()) co_return reader_->refused();
+        if (!reader_->is_whole() && reader_->body().size() < upload_piece_bytes) {
+            stream_->expires_after(http_idle);
+            lives = co_await read_some();
+            continue;
+        }
+        std::function<void(api::reply_function)> step = [&](api::reply_function reply) {
+            wanting.take(std::exchange(reader_->body(), {}), std::move(reply));
+        };
+        http_response next = co_await next_step(step);
+        if (next.status != wants_body) co_return next;
+    }
+    co_return std::nullopt;
+}
+
+// Reads a request into `reader_`: as a whole, up to where it is refused, or up to the body of an upload.
+// False: the client is gone.
 net::awaitable<bool> http_connection::read() {
     refused_.reset();
     reader_ = std::make_unique<http_reader>();
@@ -122,7 +196,7 @@ net::awaitable<bool> http_connection::read() {
         bool lives = co_await read_some();
         if (!lives) co_return false;
     }
-    if (reader_->is_whole() || reader_->refused()) co_return true;
+    if (reader_->is_whole() || reader_->refused() || reader_->is_upload()) co_return true;
     // The access token is checked before a large body is read.
     if (entrance_.open && reader_->body_bytes() > limits::http_large_body_bytes) {
         auto admitted = routes_.admit(reader_->authorization());
@@ -131,13 +205,8 @@ net::awaitable<bool> http_connection::read() {
     }
     stream_->expires_never(); // other clients' bodies may take long
     co_await room_for_body();
-    stream_->expires_after(http_idle);
-    if (reader_->waits_to_go_on()) {
-        static constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
-        auto text = net::buffer(go_on);
-        auto [unsent, size] = co_await net::async_write(*stream_, text, no_throw);
-        if (unsent) co_return false;
-    }
+    bool is_there = co_await allow_body();
+    if (!is_there) co_return false;
     // A slow sender may take as long as it likes, if only something comes. But a large body takes one of few
     // places, and has to come at some rate while all are taken.
     constexpr std::size_t bytes_a_second_min = 8'000;
@@ -179,7 +248,7 @@ net::awaitable<void> http_connection::discard_rest() {
     }
 }
 
-// The answer to what was read. Nothing if the connection went over to the watchers.
+// The answer to what was read. Nothing if the client is gone, or went over to the watchers.
 net::awaitable<std::optional<http_response>> http_connection::respond() {
     if (reader_->refused()) co_return reader_->refused();
     if (refused_) co_return std::move(refused_);
@@ -227,7 +296,9 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
         co_return co_await answer(std::move(*request), true);
     }
     counted_in answers(server_.answering);
-    co_return co_await answer(std::move(*request), false);
+    http_response response = co_await answer(std::move(*request), false);
+    if (!response.take) co_return response;
+    co_return co_await pass_body(std::move(response));
 }
 
 // A large body waits until the budget has room for it. Meanwhile it is not read, and so stays with its
@@ -249,6 +320,7 @@ net::awaitable<void> http_connection::room_for_body() {
 
 void http_connection::done_with_body() {
     if (std::exchange(large_body_, false)) --buffers_->large_bodies;
+    if (std::exchange(large_upload_, false)) --buffers_->large_uploads;
     *buffers_->bytes -= std::exchange(body_bytes_, 0);
 }
 
@@ -306,6 +378,17 @@ private:
 };
 
 } // namespace
+
+net::awaitable<http_response>
+http_connection::next_step(std::function<void(api::reply_function)> step) {
+    stream_->expires_never();
+    rented<answer_box> box(context_);
+    step([promised = std::make_shared<promised_answer>(box.shared())](http_response response) {
+        promised->give(std::move(response));
+    });
+    while (!box->arrived) co_await box->woken();
+    co_return std::move(box->response);
+}
 
 net::awaitable<http_response> http_connection::answer(http_request request, bool probe) {
     rented<answer_box> box(context_);

@@ -107,6 +107,10 @@ private:
     void done_with_body();
     void done_with_answer();
     net::awaitable<http_response> answer(http_request request, bool probe);
+    net::awaitable<http_response> next_step(std::function<void(api::reply_function)> step);
+    net::awaitable<std::optional<http_response>> pass_body(http_response wanting);
+    net::awaitable<bool> send(http_response response, bool keep_alive);
+    net::awaitable<bool> allow_body();
     void find_room_for(http_response& response);
     net::awaitable<bool> catch_up(watcher* to);
     net::awaitable<bool> send_keepalive(watcher* to);
@@ -122,6 +126,7 @@ private:
     std::shared_ptr<newest_change> newest_;
     bool asked_before_ = false;           // this connection has had a request
     bool large_body_ = false;             // the body counts in buffers::large_bodies
+    bool large_upload_ = false;           // the same for buffers::large_uploads
     std::size_t body_bytes_ = 0;          // counted for the body in buffers::bytes
     std::size_t answer_bytes_ = 0;        // counted for a large answer, until it is sent
     boost::beast::flat_buffer buffer_;    // what has arrived and was not taken yet

@@ -43,7 +43,8 @@ std::size_t http_reader::take(std::string_view arrived) {
     // The line before a chunk and the headers behind the last one have no limit of their own.
     bool endless = !failure && size == 0 && arrived.size() >= limits::http_header_bytes_max;
     // The client of a HEAD takes no body, whatever is wrong with the request.
-    if (request_.method.empty() && arrived.starts_with("HEAD ")) wants_only_header_ = true;
+    if (!has_header() && request_.method.empty() && arrived.starts_with("HEAD "))
+        wants_only_header_ = true;
     if (endless || failure == http::error::header_limit) {
         refused_ = refusal(
             431, {errc::over_limit, "the request's header is too large: it may have at most " +
@@ -91,6 +92,10 @@ void http_reader::on_field_impl(field known, text name, text content, error_code
     if (known == field::host) keep_first(request_.host, content);
     if (known == field::origin) keep_first(request_.origin, content);
     if (known == field::authorization) keep_first(authorization_, content);
+    if (known == field::content_type) keep_first(request_.content.type, content);
+    if (known == field::range) keep_first(request_.content.range, content);
+    if (known == field::if_range) keep_first(request_.content.if_range, content);
+    if (known == field::if_none_match) keep_first(request_.content.if_none_match, content);
     if (known == field::content_encoding)
         encoding_ += (encoding_.empty() ? "" : ", ") + std::string(content);
     if (boost::beast::iequals(name, "X-Forwarded-Host"))
@@ -100,8 +105,17 @@ void http_reader::on_field_impl(field known, text name, text content, error_code
     if (known == field::expect) waits_to_go_on_ = boost::beast::iequals(content, "100-continue");
 }
 
-// Only a bundle may be larger than a transaction.
+// Only a bundle and an attachment may be larger than a transaction.
 void http_reader::on_header_impl(error_code& failure) {
+    is_upload_ = request_.method == "PUT" && request_.target.starts_with("/v1/attachments/");
+    if (is_upload_) {
+        if (auto stated = content_length()) request_.content.length = *stated;
+        if (encoding_.empty() || boost::beast::iequals(encoding_, "identity")) return;
+        return refuse(
+            refusal(400, {errc::invalid_argument, "an attachment is stored as it is sent: "
+                                                  "send it without Content-Encoding"}),
+            failure);
+    }
     if (request_.target.starts_with("/v1/apply")) body_bytes_max_ = limits::frame_bytes_max;
     body_limit(body_bytes_max_);
     bool has_body = chunked() || content_length().value_or(0) > 0;
@@ -119,7 +133,7 @@ void http_reader::on_header_impl(error_code& failure) {
 
 void http_reader::on_body_init_impl(const boost::optional<std::uint64_t>& length,
                                     error_code& /*failure*/) {
-    request_.body.reserve(static_cast<std::size_t>(length.value_or(0)));
+    if (!is_upload_) request_.body.reserve(static_cast<std::size_t>(length.value_or(0)));
 }
 
 std::size_t http_reader::take_body(text part, error_code& failure) {

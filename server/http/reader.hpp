@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace weft {
 
@@ -38,7 +39,11 @@ public:
     [[nodiscard]] const std::string& authorization() const { return authorization_; }
     // How long the body is, unpacked, or the most that it may have if that is not known yet.
     [[nodiscard]] std::size_t body_bytes() const;
-    [[nodiscard]] raw_request release() { return std::move(request_); }
+    [[nodiscard]] raw_request release() { return std::exchange(request_, {}); }
+    // Whether the body is an attachment. It has no limit here: the request is released after its header, and
+    // the caller takes the body away as it comes.
+    [[nodiscard]] bool is_upload() const { return is_upload_; }
+    [[nodiscard]] std::string& body() { return request_.body; }
 
 private:
     using verb = boost::beast::http::verb;
@@ -72,6 +77,7 @@ private:
     std::unique_ptr<gzip_text> unpack_; // null where it is not packed
     bool waits_to_go_on_ = false;
     bool wants_only_header_ = false;
+    bool is_upload_ = false;
     std::size_t body_bytes_max_ = limits::http_body_bytes_max;
     std::size_t late_bytes_ = 0; // of headers behind the body
     std::optional<http_response> refused_;

@@ -48,6 +48,7 @@ result<http_request> taken_apart(raw_request from) {
         return fail(errc::invalid_argument, "the parameter '" + parameter.key + "' is given twice");
     }
     out.body = std::move(from.body);
+    out.content = std::move(from.content);
     return out;
 }
 

@@ -2,6 +2,7 @@
 #include "base/result.hpp"
 #include "replica/types/access.hpp"
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -23,6 +24,15 @@ struct grant {
     [[nodiscard]] bool sees_all() const { return role == access_role::operate && prefix.empty(); }
 };
 
+// The headers of a request that are about content.
+struct content_headers {
+    std::string type = {};
+    std::optional<std::uint64_t> length = {};
+    std::string range = {};
+    std::string if_range = {};
+    std::string if_none_match = {};
+};
+
 // One request, with its URL taken apart and decoded.
 struct http_request {
     std::string method;
@@ -34,6 +44,7 @@ struct http_request {
     // The area that the parameter `area` names, once the request is permitted. Null for the common one.
     std::shared_ptr<replica> area = {};
     std::stop_token left = {}; // for a long read: its client has left
+    content_headers content = {};
 
     [[nodiscard]] std::string_view parameter(std::string_view name) const; // empty if absent
     [[nodiscard]] std::optional<std::string_view> find_parameter(std::string_view name) const;
@@ -54,6 +65,7 @@ struct raw_request {
     std::string forwarded_host = {}; // X-Forwarded-Host
     std::string fetch_site = {};     // Sec-Fetch-Site
     std::string fetch_mode = {};     // Sec-Fetch-Mode
+    content_headers content = {};
 };
 
 // invalid_argument: the target is not a path with a query.

@@ -164,6 +164,9 @@ class Examples(unittest.TestCase):
     def test_a_device_from_invitation_to_revocation(self):
         self.assertEqual(self.output("devices"), ["milk costs 1.20", "the till hears: forbidden"])
 
+    def test_attachments(self):
+        self.assertEqual(self.output("attachments"), ["The pump leaks."])
+
     def test_readme(self):
         self.assertEqual(self.output("readme"), ["berlin counts 7, first tag red"])
 

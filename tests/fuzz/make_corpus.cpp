@@ -163,6 +163,7 @@ int main(int count, char** words) {
     out.keep("message", "digests", encode_message(digests));
     for (const area_frame& frame :
          std::vector<area_frame>{area_offer{{{"a", 7}}, offers_end::last},
+                                 part_frame{part_frame::step::data, {"a", {}, 9}, 3, bytes(4)},
                                  change_parts{9, {{"a", {replica_id{2}, 1}}}}})
         out.keep("message", "area",
                  encode_message(area_message{shared_bytes(encode_area_frame(frame))}));

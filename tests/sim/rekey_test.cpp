@@ -1,10 +1,11 @@
-// `rekey` on the directory of a member that has areas, a vote, and rights on a bounded counter.
+// `rekey` at a member that has areas, an attachment, a vote, and rights on a bounded counter.
 #include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/vote_file.hpp"
 #include "recovery/rekey.hpp"
 #include "tests/recovery/test_loop.hpp"
 #include "tests/sanitized.hpp"
+#include "tests/sim/attaching.hpp"
 #include "tests/sim/crash_images.hpp"
 #include "tests/sim/electing_story.hpp"
 
@@ -36,6 +37,7 @@ struct stocked_member : electing {
         wait_until([&] { return primary() == &a; });
         BOOST_REQUIRE(a->bounded_counter("stock").create_at_least(0, 10));
         BOOST_REQUIRE(a->area("site").counter("n").increment(7));
+        photo = attach_in(*this, a, "site", "photo", noise_of(300, 1));
         run_ms(2'000);
         id = a->id();
         if (killed) {
@@ -61,6 +63,7 @@ struct stocked_member : electing {
         BOOST_REQUIRE(opened->id() == id);
         BOOST_REQUIRE(opened->bounded_counter("stock").rights().value() == 10U);
         BOOST_REQUIRE(opened->area("site").counter("n").read().value() == 7);
+        BOOST_REQUIRE(read_in(aside, opened, "site", photo).value_or(bytes()) == noise_of(300, 1));
         BOOST_REQUIRE(
             encode_hard_state(votes_in(*image.copy(image.facts()), opened.options().dir_key)) ==
             encode_hard_state(votes));
@@ -79,6 +82,7 @@ struct stocked_member : electing {
     host& a;
     replica_id id{};
     hard_state votes;
+    attachment photo;
 };
 
 } // namespace

@@ -11,6 +11,7 @@ namespace {
 
 // Asking leaves the line idle for a round trip. That is little beside a frame of so many windows.
 constexpr std::size_t unasked_windows = 4;
+constexpr std::string_view bulk_lane{"\0", 1}; // no area has this name
 
 std::vector<shared_bytes> piece_of(std::span<const shared_bytes> body, std::uint32_t id,
                                    std::size_t offset, std::size_t size) {
@@ -35,8 +36,11 @@ std::size_t size_of_parts(std::span<const shared_bytes> parts) {
 
 void piece_sender::add(queued_frame frame) {
     bool is_control = frame.what == queued_frame::kind::control;
+    bool is_bulk = frame.what == queued_frame::kind::bulk;
+    if (is_bulk) frame.area = bulk_lane;
     lane& to = is_control ? control_ : areas_[frame.area];
     tier& in = tiers_[is_control                        ? control
+                      : is_bulk                         ? background
                       : preferred_.contains(frame.area) ? preferred
                                                         : ordinary];
     std::size_t size = size_of_parts(frame.body);
@@ -66,7 +70,7 @@ void piece_sender::schedule(tier& in, lane& which, std::uint64_t not_before) {
 std::vector<shared_bytes> piece_sender::next(std::size_t piece_bytes, std::size_t window_bytes) {
     piece_bytes_ = piece_bytes;
     for (tier& one : tiers_) one.turn = std::max(one.turn, turn_); // an idle one saves nothing up
-    std::array order{preferred, control, ordinary};
+    std::array order{preferred, control, ordinary, background};
     std::ranges::sort(order, {}, [this](tier_index at) { return std::pair(tiers_[at].turn, at); });
     for (tier_index at : order) {
         std::vector<shared_bytes> out = next_in(tiers_[at], window_bytes);
@@ -81,7 +85,7 @@ std::vector<shared_bytes> piece_sender::next(std::size_t piece_bytes, std::size_
 std::vector<shared_bytes> piece_sender::next_in(tier& from, std::size_t window_bytes) {
     for (auto at = from.lanes.begin(); at != from.lanes.end(); ++at) {
         auto [due, which] = *at;
-        std::vector<shared_bytes> out = next_of(*which, &from == &tiers_[ordinary], window_bytes);
+        std::vector<shared_bytes> out = next_of(*which, &from >= &tiers_[ordinary], window_bytes);
         if (out.empty()) continue;
         if (which->offset == 0) return out; // it has only begun a frame, and keeps its turn
         // The clock must not lag behind the lanes, or a new lane would have the line for itself.

@@ -18,6 +18,7 @@ struct queued_frame {
         control, // stays in order with all other control frames, and may pass data
         data,    // stays in order within its area, and behind earlier control frames
         end,     // as data, but it is not dropped with the area's data
+        bulk,    // stays in order with all other bulk frames, and gives way to all the rest
     };
     std::vector<shared_bytes> body;
     kind what = kind::control;
@@ -29,8 +30,8 @@ struct queued_frame {
 // Holds the frames that wait for one link, decides whose turn it is, and cuts large frames into pieces.
 //
 // Each area has a lane, and the control frames have one. Lanes of one tier get equal shares of the bytes.
-// While all tiers have something to send, areas with priority, control frames and other areas share the line
-// as 16 : 4 : 1. So nothing waits for ever.
+// While all tiers have something to send, areas with priority, control frames, other areas and bulk frames
+// share the line as 256 : 64 : 16 : 1. So nothing waits for ever.
 class piece_sender {
 public:
     void add(queued_frame frame);
@@ -47,7 +48,7 @@ public:
     void check_invariants() const;
 
 private:
-    enum tier_index : std::uint8_t { preferred, control, ordinary };
+    enum tier_index : std::uint8_t { preferred, control, ordinary, background };
     struct entry {
         queued_frame frame;
         std::size_t size = 0;
@@ -77,7 +78,7 @@ private:
     void advance(lane& which, std::size_t size);
     void close_frame(lane& which);
 
-    std::array<tier, 3> tiers_{{{.cost = 1}, {.cost = 4}, {.cost = 16}}};
+    std::array<tier, 4> tiers_{{{.cost = 1}, {.cost = 4}, {.cost = 16}, {.cost = 256}}};
     std::uint64_t turn_ = 0; // of the tier that sent last
     lane control_;
     std::map<std::string, lane> areas_; // that have frames

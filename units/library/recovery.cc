@@ -1,3 +1,4 @@
+#include "recovery/attach.cpp"
 #include "recovery/durable_replica.cpp"
 #include "recovery/keys.cpp"
 #include "recovery/open_area.cpp"
@@ -19,4 +20,5 @@
 #include "recovery/stores/s3_signature.cpp"
 #include "recovery/stores/s3_store.cpp"
 #include "recovery/stores/store_url.cpp"
+#include "recovery/whole_file.cpp"
 #include "recovery/working_memory.cpp"

@@ -3,6 +3,7 @@
 #include "replica/difference/lookup_table.cpp"
 #include "replica/difference/taker.cpp"
 #include "replica/state/admission.cpp"
+#include "replica/state/attachment_table.cpp"
 #include "replica/state/catalogue.cpp"
 #include "replica/state/change_codec.cpp"
 #include "replica/state/change_events.cpp"
@@ -32,4 +33,5 @@
 #include "replica/state/state_image.cpp"
 #include "replica/state/state_join.cpp"
 #include "replica/state/state_release.cpp"
+#include "replica/types/attachment.cpp"
 #include "replica/types/devices.cpp"

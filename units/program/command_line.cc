@@ -2,6 +2,7 @@
 #include "node/access_commands.cpp"
 #include "node/archive_commands.cpp"
 #include "node/area_commands.cpp"
+#include "node/attachment_commands.cpp"
 #include "node/cluster_commands.cpp"
 #include "node/config.cpp"
 #include "node/conflict_commands.cpp"

@@ -1,4 +1,5 @@
 #include "tests/replica/api/application_test.cpp"
+#include "tests/replica/api/attachments_test.cpp"
 #include "tests/replica/api/durations_test.cpp"
 #include "tests/replica/api/first_programs_test.cpp"
 #include "tests/replica/api/frozen_state_test.cpp"

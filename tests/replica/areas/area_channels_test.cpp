@@ -148,6 +148,7 @@ BOOST_AUTO_TEST_CASE(frames_read_as_they_were_written_and_no_shorter) {
         area_offer{{{"a", 0}, {"b", UINT64_MAX}}, offers_end::last},
         area_offer{{}, offers_end::whole},
         area_withdrawal{"a"},
+        part_frame{part_frame::step::ask, {"", sha256_of({}), 9}, 3},
         change_parts{9, {{"", {replica_id{1}, 300}}, {"a", {replica_id{2}, 1}}}}};
     for (const area_frame& one : all) {
         bytes written = encode_area_frame(one);
@@ -157,6 +158,8 @@ BOOST_AUTO_TEST_CASE(frames_read_as_they_were_written_and_no_shorter) {
     }
     BOOST_TEST(as_text(encode_area_frame(channel_data{"ab", {std::byte{'!'}}})) == "\2\2ab!");
     BOOST_CHECK(!decode_area_frame(encode_area_frame(area_withdrawal{"no name"})));
+    BOOST_CHECK(!decode_area_frame(
+        encode_area_frame(part_frame{part_frame::step::data, {"a", {}, 9}, 3, bytes(7)})));
     BOOST_CHECK(decode_area_frame(as_bytes("\x63later")).value() == area_frame());
 }
 

@@ -2,6 +2,7 @@
 #include "crdt/sequence/object_name.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/state/admission.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/limits.hpp"
 #include "replica/state/start_marks.hpp"
@@ -94,6 +95,27 @@ struct area {
         return writes({std::string(forks_key), field, branch, "x"});
     }
 
+    static void add_to_table(run_forger& by, const catalogue_write& what) {
+        std::vector<std::string> path = what.fields;
+        path.insert(path.begin(), std::string(attachments_key));
+        by.add(std::move(path), type_kind::lww_register,
+               what.content ? action::write : action::remove, what.content.value_or(value()));
+    }
+    // The hub has attached `listed`.
+    shared_bytes writes_to_table(const std::vector<catalogue_write>& all) {
+        for (const catalogue_write& one : writes_of_attaching(listed, "hub", "k"))
+            add_to_table(hub, one);
+        take(hub.write(stamp));
+        for (const catalogue_write& one : all) add_to_table(device, one);
+        return run();
+    }
+    shared_bytes attaches(std::string sha256, std::uint64_t size, std::size_t parts,
+                          const std::string& by = "device/tab7") {
+        return writes_to_table(writes_of_attaching(
+            {std::move(sha256), size, std::vector<sha256_digest>(parts)}, by, "k"));
+    }
+
+    const attachment_entry listed{sha256_hex("listed"), 5'000'000, {{}, {}}};
     state_image state;
     run_forger hub{of_hub, "hub"};
     run_forger device;
@@ -229,6 +251,30 @@ std::vector<example> examples_of_operations() {
         {"the list of holders",
          {rule::reserved_key},
          [](area& a) { return a.writes({std::string(holders_key), "x"}); }},
+        {"a new attachment",
+         {},
+         [](area& a) { return a.attaches(sha256_hex("new"), 9'000'000, 3); }},
+        {"a listed attachment",
+         {},
+         [](area& a) { return a.attaches(a.listed.sha256, a.listed.size, 2); }},
+        {"other parts of a listed attachment",
+         {rule::reserved_key},
+         [](area& a) { return a.attaches(a.listed.sha256, 6'000'000, 2); }},
+        {"more parts than its size has",
+         {rule::reserved_key},
+         [](area& a) { return a.attaches(sha256_hex("new"), 5'000'000, 3); }},
+        {"an only part of another hash",
+         {rule::reserved_key},
+         [](area& a) { return a.attaches(sha256_hex("new"), 9, 1); }},
+        {"an attachment in another's name",
+         {rule::reserved_key},
+         [](area& a) { return a.attaches(sha256_hex("new"), 9'000'000, 3, "hub"); }},
+        {"a note that it keeps an attachment",
+         {rule::reserved_key},
+         [](area& a) { return a.writes_to_table({write_of_note(a.listed, "device/tab7", true)}); }},
+        {"the removal of an attachment",
+         {rule::reserved_key},
+         [](area& a) { return a.writes_to_table({{{a.listed.sha256, "parts"}, {}}}); }},
         {"its own note",
          {},
          [branch](area& a) { return a.notes("spans", branch_of_device("device/tab7", branch)); }},

@@ -1,0 +1,67 @@
+#include "node/command_options.hpp"
+
+#include <CLI/CLI.hpp>
+
+// The commands and options for attachments.
+namespace weft {
+
+void add_attachment_options(CLI::App& serve, replica_options& into) {
+    serve.add_flag(
+        "--attachments-on-demand", into.attachments_on_demand,
+        "a partial member or a device fetches an attachment only when somebody reads it");
+}
+
+void describe_attachments(CLI::App& app, const chosen_command& chosen) {
+    constexpr std::int64_t kept_max = 1'000;
+    auto [attach, fresh] = new_command<attach_command>(
+        app, chosen, "attach", "store a file of up to 4 GiB, and write a reference to it");
+    attach.footer("Example:\n  weft attach note:1 photo holiday.jpg --area user:7\n"
+                  "  tar c logs | weft attach report:9 logs - --kept 1\n\n"
+                  "The reference is printed. The bytes travel behind all changes.");
+    node_and_area(attach, fresh.to.dir, fresh.to.area);
+    attach.add_option("KEY", fresh.to.key, "the object's key")->required();
+    attach
+        .add_option(
+            "FIELD_AND_FILE", fresh.words,
+            "the field that gets the reference, if not the key itself; then the file, or - for "
+            "standard input")
+        ->required();
+    attach
+        .add_option("--type", fresh.to.type,
+                    "the media type; by default the file's extension decides")
+        ->type_name("TYPE/SUBTYPE");
+    attach
+        .add_option("--kept", fresh.kept,
+                    "wait until so many other full members have the bytes, at most for --timeout")
+        ->type_name("N")
+        ->transform(whole(0, kept_max));
+    ack_options(attach, fresh.to.ack, fresh.to.timeout_s);
+    attach.add_flag("--json", fresh.json, "one JSON object");
+
+    CLI::App& one = *app.add_subcommand("attachment", "read an attachment");
+    one.require_subcommand(1);
+    one.footer("Example:\n  weft attachment get note:1 photo --area user:7 --output copy.jpg");
+    auto [get, asked] = new_command<attachment_get_command>(
+        one, chosen, "get",
+        "write an attachment into a file; waits for bytes that are not here yet");
+    node_and_area(get, asked.dir, asked.area);
+    get.add_option("KEY_AND_FIELD", asked.words, "the key, and the field that holds the reference");
+    get.add_option("--sha256", asked.sha256, "the attachment with this hash, in place of a field")
+        ->type_name("HASH");
+    get.add_option("-o,--output", asked.output, "the file; by default standard output")
+        ->type_name("FILE");
+    get.add_option("--timeout", asked.timeout_s,
+                   "give up when no byte has come for so long; 30 by default")
+        ->type_name("SECONDS")
+        ->transform(seconds(1e6));
+    get.add_flag("--json", asked.json, "with --output: describe the attachment as one JSON object");
+
+    auto [list, shown] = new_command<attachments_command>(
+        app, chosen, "attachments", "what is here, what is wanted, and what only this member has");
+    list.footer("Example:\n  weft attachments\n  weft attachments --area user:7\n\n"
+                "With --area, each attachment is listed. The common area is --area ''.");
+    node_and_area(list, shown.dir, shown.area);
+    list.add_flag("--json", shown.json, "one JSON object on each line");
+}
+
+} // namespace weft

@@ -1,0 +1,92 @@
+#include "json/text.hpp"
+#include "node/client.hpp"
+#include "node/commands.hpp"
+#include "node/progress_line.hpp"
+#include "node/terminal.hpp"
+
+namespace weft {
+namespace json = boost::json;
+namespace {
+
+std::string few_names(const json::value& array) {
+    constexpr std::size_t names_shown = 3;
+    std::vector<std::string> names;
+    for (const json::value& one : array.as_array()) names.push_back(plain(one));
+    return names.empty() ? "-" : comma_list(names, names_shown);
+}
+
+std::string state_of_attachment(const json::value& one) {
+    if (one.at("state") == "here") return one.at("only_here").as_bool() ? "only here" : "here";
+    if (one.at("state") != "wanted") return "on demand";
+    auto percent = one.at("bytes_here").to_number<std::uint64_t>() * 100 /
+                   one.at("size").to_number<std::uint64_t>();
+    return "wanted, " + std::to_string(percent) + " %";
+}
+
+int list_attachments_of(client& node, const attachments_command& args) {
+    constexpr std::size_t digits_shown = 12;
+    std::vector<std::vector<std::string>> table{
+        {"SHA-256", "STATE", "KEYS", "ATTACHED BY", "KEPT BY", "SIZE"}};
+    for (std::string after;;) {
+        auto page = node.ask("GET", target_of({"attachments"}, {{"after", after}}));
+        if (!page) return complain(page.error());
+        for (const json::value& one : page->at("attachments").as_array()) {
+            if (args.json) {
+                print_content(to_text(one));
+                continue;
+            }
+            table.push_back({plain(one.at("sha256")).substr(0, digits_shown),
+                             state_of_attachment(one), few_names(one.at("keys")),
+                             few_names(one.at("attached_by")), few_names(one.at("kept_by")),
+                             bytes_text(one.at("size").to_number<double>())});
+        }
+        if (page->at("next").is_null()) break;
+        after = plain(page->at("next"));
+    }
+    if (table.size() > 1) print_table(table, 5);
+    if (table.size() == 1 && !args.json && !note_missing_area(node, *args.area))
+        print_line("the area has no attachments");
+    return done;
+}
+
+} // namespace
+
+int run(const attachments_command& args) {
+    auto node = client::connect(args.dir, args.area.value_or(""));
+    if (!node) return complain(node.error());
+    if (args.area) return list_attachments_of(*node, args);
+    auto all = node->ask("GET", target_of({"attachments"}, {{"areas", "true"}}));
+    if (!all) return complain(all.error());
+    std::vector<std::vector<std::string>> table{
+        {"AREA", "ATTACHMENTS", "SIZE", "HERE", "WANTED", "ONLY HERE"}};
+    for (const json::value& one : all->at("areas").as_array()) {
+        if (args.json) print_content(to_text(one));
+        auto here = one.at("count").to_number<std::uint64_t>() -
+                    one.at("missing").to_number<std::uint64_t>();
+        table.push_back({one.at("area") == "" ? "(common)" : plain(one.at("area")),
+                         plain(one.at("count")), bytes_text(one.at("bytes").to_number<double>()),
+                         std::to_string(here), plain(one.at("wanted")),
+                         plain(one.at("only_here"))});
+    }
+    if (args.json) return done;
+    table.size() > 1 ? print_table(table, 1) : print_line("the node has no attachments");
+    return done;
+}
+
+// A node of an earlier release refuses the request.
+void warn_of_attachments(client& node, const std::optional<std::string>& area,
+                         const std::string& what) {
+    auto all = node.ask("GET", target_of({"attachments"}, {{"areas", "true"}}));
+    if (!all) return;
+    std::uint64_t count = 0;
+    for (const json::value& one : all->at("areas").as_array()) {
+        if (!area || plain(one.at("area")) == *area)
+            count += one.at("count").to_number<std::uint64_t>();
+    }
+    if (count == 0) return;
+    print_error("weft: this " + what + " has references, and lacks the bytes of " +
+                counted(count, "attachment") +
+                ". Those travel only over links; 'weft attachment get' saves one");
+}
+
+} // namespace weft

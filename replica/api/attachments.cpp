@@ -1,0 +1,451 @@
+#include "replica/api/attachments.hpp"
+
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/api/member_loop.hpp"
+#include "replica/api/weak_replica.hpp"
+#include "replica/areas/attachment_keeper.hpp"
+#include "replica/state/object_content.hpp"
+#include "replica/state/shown_objects.hpp"
+
+#include <algorithm>
+#include <mutex>
+
+namespace weft {
+namespace {
+
+// The replica of an area, which stays in memory while the result lives.
+result<std::shared_ptr<replica>> kept_area(const replica& area) {
+    auto out = weak_replica(area).lock();
+    if (out && (*out)->engine().closed()) return fail((*out)->engine().why_closed());
+    return out;
+}
+
+// Runs `use` on the loop, with the member's keeper and `done`.
+template <class Outcome, class Use>
+void post_to_keeper(replica& area, std::function<void(result<Outcome>)> done, Use use) {
+    area.engine().post_while_open(std::move(done),
+                                  [use = std::move(use)](const auto& self, const auto& answer) {
+                                      use(self->ties().all->attachments(), answer);
+                                  });
+}
+
+// The same, waited for. `use` returns the outcome.
+template <class Outcome, class Use>
+result<Outcome> ask_area_set(replica& area, Use use) {
+    std::shared_ptr<driver> member = area.engine().member();
+    if (!member) return fail(errc::closed, "the replica is closed");
+    if (holds_an_area_lock(*member))
+        return fail(errc::nested_transaction,
+                    "attachments cannot be used inside a transaction or a read");
+    return on_loop_of<Outcome>(*member, use);
+}
+
+template <class Outcome, class Start>
+result<Outcome> wait_on(replica& area, Start start) {
+    if (auto possible = area.engine().may_wait(); !possible) return fail(possible.error());
+    return waited_for<result<Outcome>>(start);
+}
+
+untyped_handle handle_of_place(const object_scope& in, const attachment_place& where) {
+    untyped_handle out = in.untyped(where.key);
+    for (const std::string& field : where.fields) out = out.field(field);
+    return out;
+}
+
+result<attachment_entry> listed_entry(replica& area, std::string_view sha256) {
+    if (!is_sha256_hex(sha256))
+        return fail(errc::invalid_argument, "a SHA-256 has 64 hexadecimal digits in lower case");
+    std::optional<attachment_entry> out;
+    auto read =
+        area.read([&](const state_view& now) { out = find_attachment_entry(now.objects, sha256); });
+    if (out) return std::move(*out);
+    if (read) read = area.check_synced();
+    if (!read) return fail(read.error());
+    const std::string& name = area.area_name();
+    return fail(errc::not_found,
+                (name.empty() ? "the common area" : "area '" + name + "'") + " has no attachment " +
+                    std::string(sha256) +
+                    ". A reference works only in the area in which its file was attached");
+}
+
+result<attachment_entry> listed_entry(replica& area, const attachment& what) {
+    auto out = listed_entry(area, what.sha256);
+    if (!out || out->size == what.size) return out;
+    return fail(errc::not_found, "attachment " + what.sha256 + " has " + std::to_string(out->size) +
+                                     " bytes, and the reference says " + std::to_string(what.size));
+}
+
+// Inside of a transaction of that area.
+result<void> write_entry(replica& area, const std::vector<catalogue_write>& writes) {
+    core& open = area.engine().unlocked_core();
+    auto done = open.basics.formats.check_readable(2, "an attachment");
+    for (const catalogue_write& one : writes) {
+        if (done) done = open.data.changes.write_reserved(attachments_key, one);
+    }
+    return done;
+}
+
+// A text or a list would take the reference as an edit, and concurrent ones would be mixed.
+result<void> write_reference(transaction& t, const attachment_place& where,
+                             const attachment& what) {
+    transaction::blind_reads blind(t);
+    untyped_handle place = handle_of_place(t, where);
+    auto types = place.types();
+    if (!types) return fail(types.error());
+    if (!types->empty() && !is_register(types->front().kind)) {
+        return fail(errc::wrong_type, place.place() + " is a " + to_string(types->front()) +
+                                          ", and a reference needs a register: name a field");
+    }
+    return place.set(what.text());
+}
+
+result<void> check_attachment_size(std::uint64_t size) {
+    if (size <= limits::attachment_bytes_max) return {};
+    return fail(errc::over_limit, "an attachment may have at most 4 GiB (" +
+                                      std::to_string(limits::attachment_bytes_max) +
+                                      " bytes): split the file");
+}
+
+} // namespace
+
+// ---- uploads
+
+struct attachment_upload::state : std::enable_shared_from_this<state> {
+    state(std::shared_ptr<replica> of, attachment_place at, upload_options options)
+        : area(std::move(of)), where(std::move(at)), how(std::move(options)) {}
+    state(const state&) = delete;
+    state& operator=(const state&) = delete;
+    ~state() {
+        if (drafts.empty()) return;
+        auto member = area->engine().member();
+        if (!member) return;
+        member->post_while_open<void>(
+            [](const result<void>&) {},
+            [all = std::move(drafts), of = tag](const auto& self, const auto&) {
+                self->ties().all->attachments().store().discard({all.begin(), all.end()}, of);
+            });
+    }
+
+    // Writes entry and reference; with `only_tries` nothing stays.
+    result<commit> write(const attachment_entry& of, bool only_tries) const {
+        return area->transact([&](transaction& t) -> result<void> {
+            auto done = write_entry(*area, writes_of_attaching(of, area->name(), where.key));
+            if (done && how.writes_reference)
+                done = write_reference(t, where, {of.sha256, of.size, how.media_type});
+            return done && only_tries ? fail(errc::aborted, "only tried") : done;
+        });
+    }
+
+    // Stores whole parts as drafts, one after the other. On the loop.
+    void store(attachment_keeper& keeper, std::vector<shared_bytes> parts,
+               const part_store::answer<void>& done) {
+        if (failure) return done(fail(*failure));
+        if (parts.empty()) return done({});
+        const shared_bytes data = parts.front();
+        parts.erase(parts.begin());
+        if (tag == draft_tag{}) tag = keeper.new_draft_tag();
+        std::uint64_t stored = entry.parts.size() * limits::attachment_part_bytes;
+        std::uint64_t to_come = how.size.value_or(0) - std::min(how.size.value_or(0), stored);
+        if (auto room =
+                keeper.store().check_room(std::max<std::uint64_t>(data.view.size(), to_come));
+            !room) {
+            failure = room.error();
+            return done(room);
+        }
+        auto job = [name = area->area_name(), data, of = tag](disk& folder) -> result<part_id> {
+            part_id part{name, sha256_of(data.view), static_cast<std::uint32_t>(data.view.size())};
+            if (auto written = append_to_draft(folder, part, of, 0, data.view); !written)
+                return fail(written.error());
+            return part;
+        };
+        keeper.store().run<part_id>(job,
+                                    [self = shared_from_this(), &keeper, parts = std::move(parts),
+                                     done](const result<part_id>& part) {
+                                        if (part) {
+                                            self->entry.parts.push_back(part->hash);
+                                            self->drafts.insert(*part);
+                                        } else {
+                                            self->failure = part.error();
+                                        }
+                                        self->store(keeper, parts, done);
+                                    });
+    }
+
+    // Stores the last part, and gives all parts their names.
+    void seal(std::function<void(result<void>)> done) {
+        std::vector<shared_bytes> last;
+        {
+            std::lock_guard hold(mutex);
+            if (!std::exchange(is_sealed, true)) entry.sha256 = to_hex(hasher.finish());
+            if (!unstored.empty()) last.emplace_back(std::exchange(unstored, {}));
+        }
+        post_to_keeper(
+            *area, std::move(done),
+            [self = shared_from_this(), last](attachment_keeper& keeper, const auto& answer) {
+                self->store(keeper, last, [self, &keeper, answer](const result<void>& stored) {
+                    // Parts must not appear in an area that is being released.
+                    auto may = stored ? self->area->engine().takes_writes() : stored;
+                    self->failure =
+                        may ? error{errc::closed, "this upload is finished"} : may.error();
+                    if (!may || self->drafts.empty()) return answer(may);
+                    auto all = std::exchange(self->drafts, {});
+                    keeper.store().publish({all.begin(), all.end()}, self->tag, false, answer);
+                });
+            });
+    }
+
+    result<attached> commit_sealed(const result<void>& sealed) const {
+        auto made = sealed ? write(entry, false) : fail(sealed.error());
+        if (!made) return fail(made.error());
+        return attached{{entry.sha256, entry.size, how.media_type}, *made};
+    }
+
+    const std::shared_ptr<replica> area;
+    const attachment_place where;
+    const upload_options how;
+    // The caller still hashes when the loop answers, and the next call may come from there.
+    std::recursive_mutex mutex;
+    sha256_hasher hasher;
+    bytes unstored;
+    bool is_sealed = false;
+    attachment_entry entry; // the loop adds the parts
+    // Only the loop uses the rest.
+    std::set<part_id> drafts;
+    draft_tag tag{};
+    std::optional<error> failure;
+};
+
+result<attachment_upload> attachment_upload::begin(const replica& area, attachment_place where,
+                                                   upload_options how) {
+    auto kept = kept_area(area);
+    auto type = kept ? plain_media_type(how.media_type) : fail(kept.error());
+    if (!type) return fail(type.error());
+    how.media_type = std::move(*type);
+    if (auto fits = check_attachment_size(how.size.value_or(0)); !fits) return fail(fits.error());
+    attachment_entry like{to_hex(sha256_digest{}),
+                          std::max<std::uint64_t>(how.size.value_or(0), 1)};
+    like.parts.resize((like.size - 1) / limits::attachment_part_bytes + 1);
+    auto shared = std::make_shared<state>(std::move(*kept), std::move(where), std::move(how));
+    auto tried = shared->write(like, true);
+    if (!tried && tried.error().code != errc::aborted) return fail(tried.error());
+    return attachment_upload(std::move(shared));
+}
+
+void attachment_upload::append(byte_view data, std::function<void(result<void>)> done) {
+    std::shared_ptr<state> self = state_;
+    std::lock_guard hold(self->mutex);
+    result<void> takes = self->is_sealed ? fail(errc::closed, "this upload is finished")
+                                         : check_attachment_size(self->entry.size += data.size());
+    std::vector<shared_bytes> whole;
+    for (byte_view rest = data; takes && !rest.empty();) {
+        bytes& part = self->unstored;
+        byte_view some =
+            rest.first(std::min(rest.size(), limits::attachment_part_bytes - part.size()));
+        if (self->entry.size > limits::attachment_part_bytes)
+            part.reserve(limits::attachment_part_bytes);
+        part.insert(part.end(), some.begin(), some.end());
+        rest = rest.subspan(some.size());
+        if (part.size() == limits::attachment_part_bytes)
+            whole.emplace_back(std::exchange(part, {}));
+    }
+    post_to_keeper(*self->area, std::move(done),
+                   [self, takes, whole](attachment_keeper& keeper, const auto& answer) {
+                       if (!takes && !self->failure) self->failure = takes.error();
+                       self->store(keeper, whole, answer);
+                   });
+    if (takes) self->hasher.add(data); // meanwhile the worker hashes and writes the parts
+}
+
+result<void> attachment_upload::append(byte_view data) {
+    return wait_on<void>(*state_->area, [&](auto answer) { append(data, std::move(answer)); });
+}
+
+void attachment_upload::finish(std::function<void(result<attached>)> done) {
+    state_->seal([self = state_, done = std::move(done)](const result<void>& sealed) {
+        done(self->commit_sealed(sealed));
+    });
+}
+
+result<attached> attachment_upload::finish() {
+    return state_->commit_sealed(
+        wait_on<void>(*state_->area, [&](auto answer) { state_->seal(std::move(answer)); }));
+}
+
+// ---- readers
+
+struct attachment_reader::state {
+    std::shared_ptr<replica> area;
+    std::shared_ptr<const attachment_entry> entry;
+    std::uint64_t offset = 0;
+    std::shared_ptr<sha256_hasher> hasher = {}; // if the whole file is to be checked
+
+    result<bytes> take(result<bytes> part) {
+        if (!part) return part;
+        std::size_t skipped = offset % limits::attachment_part_bytes;
+        if (hasher && offset + part->size() == entry->size &&
+            to_hex(std::exchange(hasher, std::make_shared<sha256_hasher>())->finish()) !=
+                entry->sha256) {
+            return fail(errc::bad_message,
+                        "the parts that a device has listed for attachment " + entry->sha256 +
+                            " do not have that hash. Attach the file again at a member");
+        }
+        part->erase(part->begin(), part->begin() + static_cast<std::ptrdiff_t>(skipped));
+        offset += part->size();
+        return part;
+    }
+};
+
+// Members are trusted to list the right parts, and the hash of an only part is that of the file.
+result<attachment_reader> attachment_reader::open(const replica& area, const attachment& what,
+                                                  std::uint64_t offset) {
+    auto kept = kept_area(area);
+    auto entry = kept ? listed_entry(**kept, what) : fail(kept.error());
+    if (!entry) return fail(entry.error());
+    auto shared =
+        std::make_shared<state>(state{*kept, std::make_shared<attachment_entry>(*entry), offset});
+    if (offset == 0 && entry->parts.size() > 1 &&
+        (entry->attached_by.empty() || std::ranges::any_of(entry->attached_by, is_device_name)))
+        shared->hasher = std::make_shared<sha256_hasher>();
+    return attachment_reader(std::move(shared));
+}
+
+void attachment_reader::next(std::int64_t timeout_ms, std::function<void(result<bytes>)> done) {
+    post_to_keeper(
+        *state_->area, std::move(done),
+        [self = state_, timeout_ms](attachment_keeper& keeper, const auto& answer) {
+            if (self->offset >= self->entry->size) return answer(bytes());
+            keeper.read(
+                {self->area->area_name(), self->entry,
+                 static_cast<std::size_t>(self->offset / limits::attachment_part_bytes),
+                 self->area->engine().now().after_ms(timeout_ms), self->hasher,
+                 [self, answer](result<bytes> part) { answer(self->take(std::move(part))); }});
+        });
+}
+
+result<bytes> attachment_reader::next(std::int64_t timeout_ms) {
+    return wait_on<bytes>(*state_->area, [&](auto answer) { next(timeout_ms, std::move(answer)); });
+}
+
+// ---- references
+
+result<attachment> attachment_at(const replica& area, const attachment_place& where) {
+    untyped_handle place = handle_of_place(area, where);
+    bool is_there = false;
+    std::optional<value> content;
+    auto read = place.inspect([&](const state_view& now, std::span<const std::string_view> path) {
+        for (type_id type : shown_types(now, path)) {
+            is_there = true;
+            if (!content && is_register(type.kind))
+                content = one_value_in(*now.objects.find(path, type), path, type, now.conflicts);
+        }
+    });
+    if (read && !is_there) read = area.check_synced();
+    if (!read) return fail(read.error());
+    if (!is_there) return fail(errc::not_found, "nothing is under " + place.place());
+    auto out = attachment::parse(content ? content->as_text().value_or("") : "");
+    if (!out) out.error().detail = place.place() + " holds no reference to an attachment";
+    return out;
+}
+
+result<bool> names_attachment(const replica& area, std::string_view key,
+                              const std::string& sha256) {
+    std::set<std::string> hashes;
+    auto read = area.read([&](const keyspace& state) {
+        if (!is_reserved(key) && !state.is_hidden(key)) add_referenced_hashes(state, key, hashes);
+    });
+    if (!read) return fail(read.error());
+    return hashes.contains(sha256);
+}
+
+result<commit> attach_again(const replica& area, const attachment_place& where,
+                            const attachment& what) {
+    auto kept = kept_area(area);
+    if (!kept) return fail(kept.error());
+    if (auto valid = attachment::parse(what.text()); !valid) return fail(valid.error());
+    return (*kept)->transact([&](transaction& t) -> result<void> {
+        auto entry = listed_entry(**kept, what);
+        if (!entry) return fail(entry.error());
+        auto done = write_entry(**kept, writes_of_attaching(*entry, "", where.key));
+        return done ? write_reference(t, where, what) : done;
+    });
+}
+
+// ---- what is where
+
+result<attachment_status> find_attachment(const replica& area, std::string_view sha256) {
+    auto kept = kept_area(area);
+    auto entry = kept ? listed_entry(**kept, sha256) : fail(kept.error());
+    if (!entry) return fail(entry.error());
+    return ask_area_set<attachment_status>(**kept, [&](area_set& all) {
+        return all.attachments().status_of(area.area_name(), std::move(*entry));
+    });
+}
+
+result<std::vector<attachment_status>> list_attachments(const replica& area, std::string_view after,
+                                                        std::size_t limit) {
+    auto kept = kept_area(area);
+    if (!kept) return fail(kept.error());
+    std::vector<attachment_entry> entries;
+    auto read = area.read([&](const keyspace& state) {
+        for_each_attachment_entry(state, after, [&](attachment_entry one) {
+            if (entries.size() < limit) entries.push_back(std::move(one));
+            return entries.size() < limit;
+        });
+    });
+    if (!read) return fail(read.error());
+    return ask_area_set<std::vector<attachment_status>>(**kept, [&](area_set& all) {
+        std::vector<attachment_status> out;
+        out.reserve(entries.size());
+        for (attachment_entry& one : entries)
+            out.push_back(all.attachments().status_of(area.area_name(), std::move(one)));
+        return out;
+    });
+}
+
+result<std::vector<attachment_totals>> attachments_by_area(const replica& member) {
+    auto kept = kept_area(member);
+    if (!kept) return fail(kept.error());
+    return ask_area_set<std::vector<attachment_totals>>(
+        **kept, [](area_set& all) { return all.attachments_by_area(); });
+}
+
+void when_kept(const replica& area, const attachment& what, std::uint32_t members,
+               std::int64_t timeout_ms, std::function<void(result<void>)> done) {
+    auto kept = kept_area(area);
+    if (!kept) return done(fail(kept.error()));
+    auto outcome = [of = *kept, what, members]() -> result<void> {
+        auto status = find_attachment(*of, what.sha256);
+        if (!status) return fail(status.error());
+        std::erase(status->kept_by, of->name());
+        if (status->kept_by.size() >= members) return {};
+        return fail(
+            errc::timed_out,
+            "attachment " + what.sha256 + " is attached, and " +
+                std::to_string(status->kept_by.size()) + " of " + std::to_string(members) +
+                " other full members have its bytes so far. The rest goes on as links allow");
+    };
+    (*kept)->engine().post_while_open(std::move(done), [outcome, timeout_ms](const auto& self,
+                                                                             const auto& answer) {
+        self->ties().all->when(
+            [outcome] {
+                auto now = outcome();
+                return now || now.error().code != errc::timed_out;
+            },
+            timeout_ms,
+            [outcome, answer, all = self->ties().all.get()](bool) {
+                answer(all->finishing() ? fail(errc::closed, "the replica is closed") : outcome());
+            });
+    });
+}
+
+result<void> wait_until_kept(const replica& area, const attachment& what, std::uint32_t members,
+                             std::int64_t timeout_ms) {
+    auto kept = kept_area(area);
+    if (!kept) return fail(kept.error());
+    return wait_on<void>(**kept, [&](auto answer) {
+        when_kept(area, what, members, timeout_ms, std::move(answer));
+    });
+}
+
+} // namespace weft

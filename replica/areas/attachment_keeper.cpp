@@ -1,0 +1,423 @@
+#include "replica/areas/attachment_keeper.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/areas/area_set.hpp"
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
+#include "transport/pieces/paced_line.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t tables_read_at_once = 8; // in one task of the loop
+constexpr std::size_t notes_in_change_max = 1'000;
+constexpr std::int64_t note_again_ms = 5'000;
+constexpr std::int64_t crowded_pause_ms = 500; // while too many areas are open
+// The door numbers its links by itself.
+constexpr std::uint64_t first_device_link = std::uint64_t{1} << 32U;
+
+part_link_id link_of_member(session_id id) { return part_link_id{static_cast<std::uint32_t>(id)}; }
+part_link_id link_of_device(session_id id) {
+    return part_link_id{first_device_link + static_cast<std::uint32_t>(id)};
+}
+
+result<void> write_notes(core& of, std::uint64_t wall_ms, std::span<const catalogue_write> notes) {
+    while (!notes.empty()) {
+        auto some = notes.first(std::min(notes.size(), notes_in_change_max));
+        auto made = of.data.changes.make(wall_ms, [&] {
+            result<void> done;
+            for (const catalogue_write& one : some) {
+                if (done) done = of.data.changes.write_reserved(attachments_key, one);
+            }
+            return done;
+        });
+        if (!made) return made;
+        notes = notes.subspan(some.size());
+    }
+    return {};
+}
+
+} // namespace
+
+attachment_keeper::attachment_keeper(area_set& areas, driver& member, worker_maker make_worker)
+    : areas_(areas), member_(member),
+      store_(member.environment(), std::move(make_worker),
+             {.stored = [this](const part_id& part) { on_stored(part); },
+              .lost = [this](const part_id& part, const error& why) { on_lost(part, why); }}),
+      fetcher_(member.environment(), store_, links_, member.options().is_device(),
+               {.complete =
+                    [this](const std::string& area, const std::string& sha256) {
+                        unread_[area].hashes.insert(sha256);
+                        tick_soon();
+                    },
+                .has_work = [this] { tick_soon(); }}) {}
+
+void attachment_keeper::start() {
+    giver_.emplace(store_, links_, [weak = weak_from_this()] {
+        if (auto self = weak.lock()) self->tick_soon();
+    });
+    if (auto listed = store_.start(); !listed) {
+        member_.environment().events.on({severity::error, "attachment.not_stored",
+                                         "attachments cannot be read: " + listed.error().detail});
+    }
+    if (member_.with_core([](core& c) { return c.data.history.has_attachment_news(); }))
+        look_at("");
+}
+
+void attachment_keeper::stop() {
+    is_stopped_ = true;
+    timer_.reset();
+    fetcher_.clear();
+    for (const auto& [id, link] : std::exchange(links_, {})) giver_->remove_link(id);
+    store_.stop();
+    for (const reading& one : std::exchange(readers_, {}))
+        one.done(fail(errc::closed, "the replica is closed"));
+}
+
+// ---- links
+
+void attachment_keeper::add_link(part_link_id id, part_link link,
+                                 std::function<paced_line*()> line) {
+    link.send = [line](part_frame frame, std::function<void()> left) {
+        paced_line* over = line();
+        if (over == nullptr) return;
+        using kind = queued_frame::kind;
+        kind what = frame.what == part_frame::step::data ? kind::bulk : kind::control;
+        over->send({encode_area_in_parts({shared_bytes(encode_area_frame(std::move(frame)))}),
+                    what,
+                    {},
+                    std::move(left)});
+    };
+    link.piece_bytes = [line = std::move(line)] {
+        const paced_line* over = line();
+        return over == nullptr ? 0 : over->piece_bytes();
+    };
+    links_[id] = std::move(link);
+    fetcher_.on_link(id);
+}
+
+void attachment_keeper::remove_link(part_link_id id) {
+    if (links_.erase(id) == 0) return;
+    fetcher_.remove_link(id);
+    giver_->remove_link(id);
+}
+
+void attachment_keeper::add_device(session_id id, const std::shared_ptr<device_account>& account,
+                                   std::function<paced_line*()> line) {
+    if (is_stopped_) return;
+    add_link(
+        link_of_device(id),
+        {.name = account->name,
+         .is_device = true,
+         .gives = [account](
+                      const std::string& area) { return account->settings.grants.may_write(area); },
+         .takes =
+             [account](const std::string& area) {
+                 return !area.empty() && account->settings.grants.may_read(area);
+             }},
+        std::move(line));
+}
+
+void attachment_keeper::remove_device(session_id id) { remove_link(link_of_device(id)); }
+
+void attachment_keeper::on_member_changed() {
+    is_member_stale_ = true;
+    bool has_members = !links_.empty() && links_.begin()->first < part_link_id{first_device_link};
+    if (has_members || !fetcher_.empty()) tick_soon();
+}
+
+void attachment_keeper::follow_member() {
+    if (is_stopped_ || !std::exchange(is_member_stale_, false)) return;
+    std::map<session_id, part_link> open;
+    member_.with_core([&](core& c) {
+        for (const auto& [id, s] : c.links.sessions) {
+            if (s.open && s.has(feature_attachments)) open[id] = {s.name, s.is_full()};
+        }
+        const catalogue& list = c.links.membership.listed();
+        gone_.clear();
+        for (const removal& one : list.removals) {
+            if (list.is_gone(one.member)) gone_.insert(one.member);
+        }
+    });
+    for (auto at = links_.begin(); at != links_.end() && !at->second.is_device;) {
+        part_link_id id = (at++)->first;
+        if (!open.contains(session_id{static_cast<std::uint32_t>(id)})) remove_link(id);
+    }
+    for (auto& [id, link] : open) {
+        if (links_.contains(link_of_member(id))) continue;
+        link.gives = [this, over = id, is_full = link.is_full](const std::string& area) {
+            return areas_.may_read(area) &&
+                   (is_full || area.empty() || areas_.is_held_at(over, area));
+        };
+        link.takes = [](const std::string&) { return true; };
+        add_link(link_of_member(id), std::move(link),
+                 [this, over = id] { return member_.links().line(over); });
+    }
+}
+
+void attachment_keeper::on_offer(session_id from) {
+    if (links_.contains(link_of_member(from))) fetcher_.on_link(link_of_member(from));
+}
+
+void attachment_keeper::on_frame(session_id from, const part_frame& frame) {
+    follow_member();
+    take(link_of_member(from), frame);
+}
+
+void attachment_keeper::on_frame_of_device(session_id from, const part_frame& frame) {
+    take(link_of_device(from), frame);
+}
+
+void attachment_keeper::take(part_link_id from, const part_frame& frame) {
+    if (!links_.contains(from)) return;
+    if (frame.what == part_frame::step::ask || frame.what == part_frame::step::ask_checked)
+        return giver_->take(from, frame);
+    fetcher_.take(from, frame);
+}
+
+// ---- parts
+
+void attachment_keeper::on_stored(const part_id& part) {
+    fetcher_.on_stored(part);
+    giver_->on_stored(part);
+    if (!readers_.empty()) tick_soon();
+}
+
+void attachment_keeper::on_lost(const part_id& part, const error& why) {
+    member_.environment().events.on(
+        {severity::warning, "attachment.damaged",
+         (part.area.empty() ? "" : "area '" + part.area + "': ") + why.detail +
+             ". This part of an attachment is fetched again, if a peer has it"});
+    unread_[part.area].all = true;
+    tick_soon();
+}
+
+bool attachment_keeper::is_here(const std::string& area, const attachment_entry& entry) const {
+    for (std::size_t i = 0; i < entry.parts.size(); ++i) {
+        if (!store_.has(entry.part(area, i))) return false;
+    }
+    return true;
+}
+
+// ---- tables
+
+void attachment_keeper::look_at(const std::string& area) {
+    unread_.try_emplace(area);
+    tick_soon();
+}
+
+// An area that is opened has news of its whole table.
+void attachment_keeper::follow_table(const std::string& area, attachment_news news) {
+    if (!areas_.holds(area) || erased_.contains(area)) return;
+    auto engine = areas_.open_engine(area);
+    if (!engine || is_stopped_ || (*engine)->closed()) return;
+    const replica_options& options = member_.options();
+    (*engine)->with_core([&](core& c) {
+        attachment_news more = c.data.history.take_attachment_news();
+        news.hashes.merge(more.hashes);
+        if (news.all || more.all) {
+            for (std::string& sha256 : fetcher_.wanted_in(area))
+                news.hashes.insert(std::move(sha256));
+            for_each_attachment_entry(c.state(), "", [&](attachment_entry one) {
+                news.hashes.insert(news.hashes.end(), std::move(one.sha256));
+                return true;
+            });
+        }
+        std::vector<catalogue_write> notes;
+        for (const std::string& sha256 : news.hashes) {
+            auto entry = find_attachment_entry(c.state(), sha256);
+            bool has_all = entry && is_here(area, *entry);
+            if (!entry || has_all) {
+                fetcher_.drop(area, sha256);
+            } else if (!options.attachments_on_demand || fetcher_.wants(area, sha256)) {
+                fetcher_.want(area, *entry);
+            }
+            bool keeps = has_all && !options.is_partial();
+            if (entry && !options.is_device() &&
+                keeps != (std::ranges::count(entry->kept_by, options.name) > 0))
+                notes.push_back(write_of_note(*entry, options.name, keeps));
+        }
+        if (write_notes(c, (*engine)->wall_ms(), notes)) return;
+        if (unnoted_.empty()) next_note_ = member_.now().after_ms(note_again_ms);
+        for (const catalogue_write& one : notes) unnoted_[area].hashes.insert(one.fields.front());
+    });
+}
+
+std::vector<attachment_entry> attachment_keeper::entries_of(driver& engine) {
+    std::vector<attachment_entry> out;
+    engine.with_core([&](core& c) {
+        for_each_attachment_entry(c.state(), "", [&](attachment_entry one) {
+            out.push_back(std::move(one));
+            return true;
+        });
+    });
+    return out;
+}
+
+attachment_status attachment_keeper::status_of(const std::string& area, attachment_entry entry) {
+    follow_member();
+    attachment_status out{.sha256 = entry.sha256, .size = entry.size, .is_here = true};
+    for (std::size_t i = 0; i < entry.parts.size(); ++i) {
+        const part_id part = entry.part(area, i);
+        bool has = store_.has(part);
+        out.bytes_here += has ? part.size : fetcher_.received_bytes(part);
+        out.is_here = out.is_here && has;
+    }
+    const replica_options& options = member_.options();
+    out.is_wanted =
+        !out.is_here && (!options.attachments_on_demand || fetcher_.wants(area, entry.sha256));
+    std::erase_if(entry.kept_by, [this](const std::string& name) { return gone_.contains(name); });
+    out.only_here = out.is_here && std::ranges::all_of(entry.kept_by, [&](const std::string& name) {
+                        return name == options.name;
+                    });
+    out.attached_by = std::move(entry.attached_by);
+    out.kept_by = std::move(entry.kept_by);
+    out.keys = std::move(entry.keys);
+    return out;
+}
+
+attachment_totals attachment_keeper::totals_of(driver& engine) {
+    attachment_totals out{engine.area()};
+    for (attachment_entry& entry : entries_of(engine)) {
+        attachment_status one = status_of(engine.area(), std::move(entry));
+        ++out.count;
+        out.bytes += one.size;
+        out.missing += one.is_here ? 0 : 1;
+        out.wanted += one.is_wanted ? 1 : 0;
+        out.only_here += one.only_here ? 1 : 0;
+    }
+    return out;
+}
+
+// ---- readers
+
+void attachment_keeper::read(reading what) {
+    if (is_stopped_) return what.done(fail(errc::closed, "the replica is closed"));
+    if (!areas_.holds(what.area) || erased_.contains(what.area))
+        return what.done(fail(errc::not_held, "area '" + what.area + "' is released"));
+    const part_id part = what.entry->part(what.area, what.index);
+    if (store_.has(part)) {
+        return store_.read(part, what.hasher, [this, what, part](result<bytes> data) {
+            bool is_lost = !data && !is_stopped_ && !store_.has(part);
+            is_lost ? read(what) : what.done(std::move(data));
+        });
+    }
+    follow_member();
+    if (!fetcher_.wants(what.area, what.entry->sha256)) {
+        fetcher_.want(what.area, *what.entry);
+        unread_[what.area].hashes.insert(what.entry->sha256); // the reader's entry may be old
+    }
+    fetcher_.hurry(part);
+    readers_.push_back(std::move(what));
+    tick_soon();
+}
+
+error attachment_keeper::not_here_yet(const reading& what) {
+    attachment_status now = status_of(what.area, *what.entry);
+    return {errc::not_here_yet, "attachment " + now.sha256 + ": " + std::to_string(now.bytes_here) +
+                                    " of " + std::to_string(now.size) + " bytes have come to '" +
+                                    member_.options().name + "', and " +
+                                    fetcher_.why_missing(what.entry->part(what.area, what.index))};
+}
+
+// ---- releasing
+
+// The note of a member that is not linked may have outlived its disk.
+std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, bool hands_over) {
+    const std::string& area = engine.area();
+    if (auto begun = erased_.find(area); begun != erased_.end()) {
+        const std::optional<result<void>>& outcome = *begun->second;
+        if (!outcome) return "its attachments are being erased";
+        if (!*outcome) return "its attachments cannot be erased: " + outcome->error().detail;
+        return std::nullopt;
+    }
+    auto is_linked = [this](const std::string& name) {
+        follow_member();
+        return std::ranges::any_of(
+            links_, [&](const auto& e) { return e.second.is_full && e.second.name == name; });
+    };
+    auto unnoted = std::ranges::count_if(entries_of(engine), [&](const attachment_entry& one) {
+        return hands_over && is_here(area, one) && std::ranges::none_of(one.kept_by, is_linked);
+    });
+    if (unnoted > 0) {
+        return "no linked full member has the bytes of " + std::to_string(unnoted) +
+               " of its attachments yet. They go only to members of 0.4.0 or later; 'weft "
+               "attachments "
+               "--area " +
+               area + "' lists them";
+    }
+    auto outcome = erased_[area] = std::make_shared<std::optional<result<void>>>();
+    for (const std::string& sha256 : fetcher_.wanted_in(area)) fetcher_.drop(area, sha256);
+    if (store_.has_folder()) {
+        store_.erase(area, [outcome](const result<void>& done) { *outcome = done; });
+    } else {
+        outcome->emplace();
+    }
+    return release_waits_for(engine, hands_over);
+}
+
+void attachment_keeper::end_release(const std::string& area) {
+    if (erased_.erase(area) == 0) return;
+    unread_[area].all = true;
+    tick_soon();
+}
+
+// ---- turns
+
+void attachment_keeper::tick_soon() {
+    if (is_stopped_ || std::exchange(is_posted_, true)) return;
+    member_.run().post([weak = weak_from_this()] {
+        auto self = weak.lock();
+        if (!self) return;
+        self->is_posted_ = false;
+        self->tick();
+    });
+}
+
+// Opening an area, or answering a reader, may close the member.
+void attachment_keeper::tick() {
+    auto keep = shared_from_this();
+    if (is_stopped_) return;
+    follow_member();
+    const instant now = member_.now();
+    instant due = instant::never();
+    if (now >= next_note_) {
+        for (auto& [area, news] : std::exchange(unnoted_, {}))
+            unread_[area].hashes.merge(news.hashes);
+    }
+    std::size_t tables = 0;
+    for (auto at = unread_.begin(); at != unread_.end() && !is_stopped_;) {
+        if (!areas_.may_open_now(at->first)) {
+            due = now.after_ms(crowded_pause_ms);
+            ++at;
+        } else if (tables++ == tables_read_at_once) {
+            tick_soon();
+            break;
+        } else {
+            auto next = unread_.extract(at);
+            follow_table(next.key(), std::move(next.mapped()));
+            at = unread_.upper_bound(next.key());
+        }
+    }
+    for (reading& one : std::exchange(readers_, {})) {
+        if (is_stopped_ || store_.has(one.entry->part(one.area, one.index))) {
+            read(std::move(one));
+        } else if (now >= one.until) {
+            one.done(fail(not_here_yet(one)));
+        } else {
+            due = std::min(due, one.until);
+            readers_.push_back(std::move(one));
+        }
+    }
+    if (is_stopped_) return;
+    giver_->tick();
+    due = std::min({due, fetcher_.tick(), unnoted_.empty() ? instant::never() : next_note_});
+    if (member_.options().checks_steps) fetcher_.check_invariants();
+    if (!timer_ && due == instant::never()) return;
+    if (!timer_) timer_ = member_.run().make_timer([this] { tick(); });
+    due == instant::never() ? timer_->cancel() : timer_->set(due);
+}
+
+} // namespace weft

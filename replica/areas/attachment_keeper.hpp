@@ -1,0 +1,113 @@
+#pragma once
+#include "base/ids.hpp"
+#include "replica/attachments/part_fetcher.hpp"
+#include "replica/attachments/part_giver.hpp"
+#include "replica/attachments/part_store.hpp"
+#include "replica/types/attachment.hpp"
+
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace weft {
+
+class area_set;
+class driver;
+class paced_line;
+struct device_account;
+
+// Makes a member's parts follow the tables of its areas: it wants what a table lists and the disk lacks, and
+// keeps this member's notes true. It owns the store, the fetcher, the giver and the links that they use. An
+// area may close while its parts are fetched. Loop thread only.
+class attachment_keeper : public std::enable_shared_from_this<attachment_keeper> {
+public:
+    attachment_keeper(area_set& areas, driver& member, worker_maker make_worker);
+
+    void start();
+    // Answers all who wait.
+    void stop();
+
+    // That area's core has news of its table, or the area is closed and its table has to be read.
+    void look_at(const std::string& area);
+    // Links or members may have changed.
+    void on_member_changed();
+    // That peer may be asked about more areas than before.
+    void on_offer(session_id from);
+    void on_frame(session_id from, const part_frame& frame);
+
+    // For the door. `line` gives null once the link is gone.
+    void add_device(session_id id, const std::shared_ptr<device_account>& account,
+                    std::function<paced_line*()> line);
+    void remove_device(session_id id);
+    void on_frame_of_device(session_id from, const part_frame& frame);
+
+    // ---- for callers
+
+    [[nodiscard]] part_store& store() { return store_; }
+    [[nodiscard]] draft_tag new_draft_tag() { return draft_tag{next_draft_++}; }
+    // Reads one part of an attachment, as part_store::read does. One that is missing is fetched first, with
+    // all others of the attachment. not_here_yet if it has not come at `until`.
+    struct reading {
+        std::string area;
+        std::shared_ptr<const attachment_entry> entry;
+        std::size_t index = 0;
+        instant until;
+        std::shared_ptr<sha256_hasher> hasher;
+        part_store::answer<bytes> done;
+    };
+    void read(reading what);
+    // The next two read the member's core, so no core may be locked.
+    [[nodiscard]] attachment_status status_of(const std::string& area, attachment_entry entry);
+    [[nodiscard]] attachment_totals totals_of(driver& engine);
+    [[nodiscard]] std::uint64_t wanted_in(const std::string& area) const {
+        return fetcher_.wanted_in(area).size();
+    }
+
+    // ---- for the release of an area
+
+    // Erases the area's parts once a linked full member has noted each attachment that is here; without
+    // `hands_over`, at once. Call it until it gives nothing; until then it says what it waits for.
+    [[nodiscard]] std::optional<std::string> release_waits_for(driver& engine, bool hands_over);
+    // The area is gone, or stays after all.
+    void end_release(const std::string& area);
+
+private:
+    [[nodiscard]] bool is_here(const std::string& area, const attachment_entry& entry) const;
+    [[nodiscard]] std::vector<attachment_entry> entries_of(driver& engine);
+    void add_link(part_link_id id, part_link link, std::function<paced_line*()> line);
+    void remove_link(part_link_id id);
+    void follow_member();
+    void take(part_link_id from, const part_frame& frame);
+    void on_stored(const part_id& part);
+    void on_lost(const part_id& part, const error& why);
+    void follow_table(const std::string& area, attachment_news news);
+    [[nodiscard]] error not_here_yet(const reading& what);
+    void tick_soon();
+    void tick();
+
+    area_set& areas_;
+    driver& member_;
+    part_links links_;
+    part_store store_;
+    part_fetcher fetcher_;
+    std::optional<part_giver> giver_;               // from `start` on
+    std::set<std::string> gone_;                    // members that were removed for good
+    std::map<std::string, attachment_news> unread_; // by area
+    std::map<std::string, attachment_news>
+        unnoted_; // read again at `next_note_`: a note was refused
+    instant next_note_;
+    std::list<reading> readers_;
+    // Areas that are being released, and how the erasing of their parts has ended.
+    std::map<std::string, std::shared_ptr<std::optional<result<void>>>> erased_;
+    std::uint64_t next_draft_ = 1;
+    std::unique_ptr<timer> timer_;
+    bool is_member_stale_ = true;
+    bool is_posted_ = false;
+    bool is_stopped_ = false;
+};
+
+} // namespace weft

@@ -1,0 +1,155 @@
+#include "replica/attachments/part_files.hpp"
+
+#include "base/codec.hpp"
+#include "base/limits.hpp"
+#include "base/path_text.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view part_magic = "WEFTPART";
+constexpr std::uint8_t part_version = 1;
+constexpr std::size_t area_name_digits = 16;
+constexpr std::size_t part_name_digits = 32;
+constexpr std::size_t part_stem_size = area_name_digits + 1 + part_name_digits;
+constexpr std::string_view part_suffix = ".weft";
+constexpr std::string_view damaged_part_suffix = ".damaged.weft";
+constexpr std::string_view draft_mark = ".new-";
+
+bytes header_of_part(const part_id& part) {
+    byte_writer out;
+    out.raw(as_bytes(part_magic));
+    out.u8(part_version);
+    out.text(part.area);
+    out.raw(part.hash);
+    out.u32(part.size);
+    return out.take();
+}
+
+std::string stem_of_part(const disk& names, const part_id& part) {
+    return prefix_of_parts(names, part.area) +
+           names.hidden_name(as_text(header_of_part(part))).substr(0, part_name_digits);
+}
+
+std::string name_of_draft(const disk& names, const part_id& part, draft_tag tag) {
+    return stem_of_part(names, part) + std::string(draft_mark) +
+           to_hex(static_cast<std::uint64_t>(tag)) + std::string(part_suffix);
+}
+
+// Nothing unless the file holds exactly that part.
+result<std::optional<bytes>> read_if_intact(disk& folder, const std::string& name,
+                                            const part_id& part) {
+    const bytes header = header_of_part(part);
+    auto opened = folder.open(name);
+    auto stored = opened ? (*opened)->read(0, header.size()) : fail(opened.error());
+    auto data = stored ? (*opened)->read(header.size(), std::size_t{part.size} + 1) : stored;
+    if (!data) return fail(data.error());
+    if (*stored != header || data->size() != part.size || sha256_of(*data) != part.hash)
+        return std::nullopt;
+    return std::move(*data);
+}
+
+error damage_of_part(const disk& folder, const std::string& name) {
+    return {errc::log_damaged, path_text(folder.place() + "/" + name) + " is damaged"};
+}
+
+} // namespace
+
+std::string prefix_of_parts(const disk& names, const std::string& area) {
+    return names.hidden_name("area " + area).substr(0, area_name_digits) + "-";
+}
+
+std::string name_of_part(const disk& names, const part_id& part) {
+    return stem_of_part(names, part) + std::string(part_suffix);
+}
+
+bool is_name_of_part(std::string_view name) {
+    return name.size() == part_stem_size + part_suffix.size() && name.ends_with(part_suffix);
+}
+
+bool is_name_of_draft(std::string_view name) { return name.find(draft_mark) == part_stem_size; }
+
+result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag, std::uint32_t offset,
+                             byte_view data) {
+    const std::string name = name_of_draft(folder, part, tag);
+    if (offset == 0) (void)folder.remove(name); // if it is there
+    auto opened = offset == 0 ? folder.create(name) : folder.open(name);
+    if (!opened) return fail(opened.error());
+    auto written = offset == 0 ? (*opened)->append(header_of_part(part)) : result<void>();
+    if (written) written = (*opened)->append(data);
+    if (written && offset + data.size() == part.size) written = (*opened)->sync();
+    if (!written) (void)folder.remove(name);
+    return written;
+}
+
+result<void> check_draft(disk& folder, const part_id& part, draft_tag tag) {
+    auto data = read_if_intact(folder, name_of_draft(folder, part, tag), part);
+    if (!data) return fail(data.error());
+    if (!*data) return fail(errc::bad_message, "a part does not have the hash that its area lists");
+    return {};
+}
+
+result<void> publish_drafts(disk& folder, std::span<const part_id> parts, draft_tag tag) {
+    for (const part_id& part : parts) {
+        auto named = folder.rename(name_of_draft(folder, part, tag), name_of_part(folder, part));
+        if (!named) return named;
+        (void)folder.remove(stem_of_part(folder, part) + std::string(damaged_part_suffix));
+    }
+    return folder.sync_directory();
+}
+
+// What stays is removed at the next start.
+void remove_drafts(disk& folder, std::span<const part_id> parts, draft_tag tag) {
+    for (const part_id& part : parts) (void)folder.remove(name_of_draft(folder, part, tag));
+}
+
+result<bytes> read_part_slice(disk& folder, const part_id& part, std::uint32_t offset,
+                              std::size_t size) {
+    const std::string name = name_of_part(folder, part);
+    auto opened = folder.open(name);
+    if (!opened) return fail(opened.error());
+    auto data = (*opened)->read(header_of_part(part).size() + offset, size);
+    if (data && data->size() != size) return fail(damage_of_part(folder, name));
+    return data;
+}
+
+// The damaged file may be the only copy, and most of it may be good. So it is not removed.
+result<bytes> read_whole_part(disk& folder, const part_id& part) {
+    const std::string name = name_of_part(folder, part);
+    auto data = read_if_intact(folder, name, part);
+    if (!data) return fail(data.error());
+    if (*data) return std::move(**data);
+    (void)folder.rename(name, stem_of_part(folder, part) + std::string(damaged_part_suffix));
+    return fail(damage_of_part(folder, name));
+}
+
+result<void> erase_parts(disk& folder, const std::string& area) {
+    const std::string prefix = prefix_of_parts(folder, area);
+    auto names = folder.list();
+    if (!names) return fail(names.error());
+    for (const std::string& name : *names) {
+        if (!name.starts_with(prefix)) continue;
+        if (auto removed = folder.remove(name); !removed) return removed;
+    }
+    return folder.sync_directory();
+}
+
+result<std::optional<std::string>> name_with_other_key(disk& from, std::string_view name,
+                                                       const disk& to) {
+    constexpr std::size_t header_bytes_max = 64 + limits::name_bytes_max;
+    if (name.size() <= part_stem_size || is_name_of_draft(name)) return std::nullopt;
+    auto opened = from.open(name);
+    auto header = opened ? (*opened)->read(0, header_bytes_max) : fail(opened.error());
+    if (!header) return fail(header.error());
+    byte_reader in(*header);
+    (void)in.raw(part_magic.size() + 1);
+    part_id part{std::string(in.text(limits::name_bytes_max))};
+    std::ranges::copy(in.raw(part.hash.size()), part.hash.begin());
+    part.size = in.u32();
+    if (!in.good() || !name.starts_with(stem_of_part(from, part))) return std::nullopt;
+    return stem_of_part(to, part) + std::string(name.substr(part_stem_size));
+}
+
+} // namespace weft

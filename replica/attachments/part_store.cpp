@@ -1,0 +1,148 @@
+#include "replica/attachments/part_store.hpp"
+
+#include "base/path_text.hpp"
+#include "replica/state/limits.hpp"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+namespace weft {
+
+// The worker's thread may outlive the store.
+struct part_store::shared_folder {
+    std::mutex in_job;
+    std::unique_ptr<disk> folder; // the loop changes it under the mutex
+};
+
+part_store::part_store(const env& environment, worker_maker make_worker, listener callback)
+    : environment_(environment), make_worker_(std::move(make_worker)),
+      listener_(std::move(callback)), shared_(std::make_shared<shared_folder>()) {}
+
+result<void> part_store::start() {
+    auto opened = open_folder(false);
+    return opened || opened.error().code == errc::not_found ? result<void>() : opened;
+}
+
+result<void> part_store::open_folder(bool makes) {
+    auto folder = environment_.files.folder(attachments_folder, makes);
+    auto names = folder ? (*folder)->list() : fail(folder.error());
+    if (!names) return fail(names.error());
+    for (const std::string& name : *names) {
+        if (is_name_of_draft(name)) (void)(*folder)->remove(name);
+    }
+    // A process that was killed may have left names that are not durable yet.
+    if (auto synced = (*folder)->sync_directory(); !synced) return synced;
+    for (std::string& name : *names) {
+        if (is_name_of_part(name)) names_.insert(names_.end(), std::move(name));
+    }
+    std::lock_guard hold(shared_->in_job);
+    shared_->folder = std::move(*folder);
+    return {};
+}
+
+void part_store::stop() {
+    is_stopped_ = true;
+    names_.clear();
+    worker_.reset();
+    {
+        std::lock_guard hold(shared_->in_job);
+        shared_->folder.reset();
+    }
+    for (const auto& [number, done] : std::exchange(unanswered_, {}))
+        done(error{errc::closed, "the replica is closed"});
+}
+
+bool part_store::has(const part_id& part) const {
+    return !names_.empty() && names_.contains(name_of_part(environment_.files, part));
+}
+
+bool part_store::has_folder() const { return shared_->folder != nullptr; }
+
+result<void> part_store::check_room(std::uint64_t size) const {
+    if (is_stopped_) return fail(errc::closed, "the replica is closed");
+    disk_space space = environment_.files.space();
+    std::uint64_t reserve = std::min(space.size / 10, limits::attachment_disk_reserve_bytes);
+    if (space.size == 0 || space.free >= reserve + size) return {};
+    return fail(errc::disk_full,
+                path_text(environment_.files.place()) + ": no space for " + std::to_string(size) +
+                    " bytes of an attachment: " + std::to_string(space.free) + " are free, and " +
+                    std::to_string(reserve) + " stay free for the log. Free some space");
+}
+
+void part_store::run_erased(std::function<void(disk&)> job, erased_answer done) {
+    if (is_stopped_) return done(error{errc::closed, "the replica is closed"});
+    if (!worker_) worker_ = make_worker_(environment_.run);
+    std::uint64_t number = next_job_++;
+    unanswered_.emplace(number, std::move(done));
+    if (auto opened = has_folder() ? result<void>() : open_folder(true); !opened)
+        return worker_->run([] {}, [this, number, opened] { answer_job(number, opened.error()); });
+    worker_->run(
+        [shared = shared_, job = std::move(job)] {
+            std::lock_guard hold(shared->in_job);
+            if (shared->folder) job(*shared->folder);
+        },
+        [this, number] { answer_job(number, std::nullopt); });
+}
+
+void part_store::answer_job(std::uint64_t number, const std::optional<error>& unrun) {
+    if (auto done = unanswered_.extract(number)) done.mapped()(unrun);
+}
+
+void part_store::publish(std::vector<part_id> parts, draft_tag tag, bool checks,
+                         answer<void> done) {
+    auto job = [parts, tag, checks](disk& folder) {
+        result<void> out;
+        for (const part_id& part : parts) {
+            if (out && checks) out = check_draft(folder, part, tag);
+        }
+        if (out) out = publish_drafts(folder, parts, tag);
+        if (!out) remove_drafts(folder, parts, tag);
+        return out;
+    };
+    run<void>(std::move(job), [this, parts = std::move(parts),
+                               done = std::move(done)](const result<void>& published) {
+        for (const part_id& part : parts) {
+            if (published && !is_stopped_ &&
+                names_.insert(name_of_part(environment_.files, part)).second)
+                listener_.stored(part);
+        }
+        done(published);
+    });
+}
+
+void part_store::discard(std::vector<part_id> drafts, draft_tag tag) {
+    if (drafts.empty()) return;
+    run_erased(
+        [drafts = std::move(drafts), tag](disk& folder) { remove_drafts(folder, drafts, tag); },
+        [](const std::optional<error>&) {});
+}
+
+void part_store::read(const part_id& part, std::shared_ptr<sha256_hasher> into,
+                      answer<bytes> done) {
+    auto job = [part, into = std::move(into)](disk& folder) {
+        auto data = read_whole_part(folder, part);
+        if (data && into) into->add(*data);
+        return data;
+    };
+    run<bytes>(std::move(job), [this, part, done = std::move(done)](result<bytes> data) {
+        bool is_lost = !data && (data.error().code == errc::log_damaged ||
+                                 data.error().code == errc::not_found);
+        if (is_lost && names_.erase(name_of_part(environment_.files, part)) > 0)
+            listener_.lost(part, data.error());
+        done(std::move(data));
+    });
+}
+
+void part_store::erase(const std::string& area, answer<void> done) {
+    auto forget = [this, area, done = std::move(done)](const result<void>& erased) {
+        if (!is_stopped_) {
+            std::string prefix = prefix_of_parts(environment_.files, area);
+            names_.erase(names_.lower_bound(prefix), names_.lower_bound(prefix + "\x7f"));
+        }
+        done(erased);
+    };
+    run<void>([area](disk& folder) { return erase_parts(folder, area); }, std::move(forget));
+}
+
+} // namespace weft

@@ -1,0 +1,80 @@
+#pragma once
+#include "base/env.hpp"
+#include "base/worker.hpp"
+#include "replica/attachments/part_files.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+using worker_maker = std::function<std::unique_ptr<worker>(loop&)>;
+
+// Owns the folder of a member's attachments, and knows which parts are in it. Files are read and written by
+// a worker, one job after the other. Folder and worker are made when they are first needed. Loop thread only.
+//
+//   answers   each `done` is called once, in a later task of the loop; with `closed` if the store stops
+class part_store {
+public:
+    template <class Outcome>
+    using answer = std::function<void(result<Outcome>)>;
+    struct listener {
+        std::function<void(const part_id&)> stored;
+        std::function<void(const part_id&, const error& why)> lost; // it is damaged, or gone
+    };
+
+    // `environment` must live until `stop`.
+    part_store(const env& environment, worker_maker make_worker, listener callback);
+
+    // Lists the parts, and removes drafts. After an error the store has no parts, and each job tries again.
+    [[nodiscard]] result<void> start();
+    // Waits for the job in progress. No file is touched afterwards.
+    void stop();
+
+    // Whether the part is durable here. Damage shows only when it is read.
+    [[nodiscard]] bool has(const part_id& part) const;
+    [[nodiscard]] bool has_folder() const;
+    // disk_full unless so many bytes fit beside the space that is left to the log.
+    [[nodiscard]] result<void> check_room(std::uint64_t size) const;
+
+    // Runs a job that changes no part. It may work on drafts.
+    template <class Outcome>
+    void run(std::function<result<Outcome>(disk& folder)> job, answer<Outcome> done) {
+        auto outcome = std::make_shared<result<Outcome>>();
+        run_erased([outcome, job = std::move(job)](disk& folder) { *outcome = job(folder); },
+                   [outcome, done = std::move(done)](const std::optional<error>& unrun) {
+                       unrun ? done(fail(*unrun)) : done(std::move(*outcome));
+                   });
+    }
+    // With `checks`, drafts that do not have their hashes are bad_message. After an error they are removed.
+    void publish(std::vector<part_id> parts, draft_tag tag, bool checks, answer<void> done);
+    void discard(std::vector<part_id> drafts, draft_tag tag);
+    // A whole part, checked. It is also added to `into`, if that is given.
+    void read(const part_id& part, std::shared_ptr<sha256_hasher> into, answer<bytes> done);
+    void erase(const std::string& area, answer<void> done);
+
+private:
+    struct shared_folder;
+    using erased_answer = std::function<void(const std::optional<error>& unrun)>;
+
+    [[nodiscard]] result<void> open_folder(bool makes);
+    void run_erased(std::function<void(disk&)> job, erased_answer done);
+    void answer_job(std::uint64_t number, const std::optional<error>& unrun);
+
+    env environment_;
+    worker_maker make_worker_;
+    listener listener_;
+    std::shared_ptr<shared_folder> shared_;
+    std::unique_ptr<worker> worker_;
+    std::set<std::string> names_; // of the parts
+    std::map<std::uint64_t, erased_answer> unanswered_;
+    std::uint64_t next_job_ = 0;
+    bool is_stopped_ = false;
+};
+
+} // namespace weft

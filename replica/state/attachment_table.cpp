@@ -1,0 +1,214 @@
+#include "replica/state/attachment_table.hpp"
+
+#include "base/limits.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/state/field_value.hpp"
+#include "replica/state/object_content.hpp"
+#include "replica/types/attachment.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view attachment_parts_field = "parts";
+constexpr std::string_view attached_by_field = "by";
+constexpr std::string_view attached_keys_field = "keys";
+constexpr std::string_view kept_by_field = "kept";
+
+bytes encode_parts(const attachment_entry& entry) {
+    byte_writer out;
+    out.varint(entry.size);
+    for (const sha256_digest& one : entry.parts) out.raw(one);
+    return out.take();
+}
+
+std::optional<attachment_entry> decode_parts(std::string_view sha256,
+                                             std::optional<byte_view> content) {
+    if (!content || !is_sha256_hex(sha256)) return std::nullopt;
+    byte_reader in(*content);
+    attachment_entry out{std::string(sha256), in.varint()};
+    if (!in.good() || out.size > limits::attachment_bytes_max) return std::nullopt;
+    out.parts.resize((out.size + limits::attachment_part_bytes - 1) /
+                     limits::attachment_part_bytes);
+    if (in.left() != out.parts.size() * sizeof(sha256_digest)) return std::nullopt;
+    for (sha256_digest& one : out.parts) std::ranges::copy(in.raw(one.size()), one.begin());
+    if (out.parts.size() == 1 && to_hex(out.parts.front()) != sha256) return std::nullopt;
+    if (out.parts.empty() && sha256_hex("") != sha256) return std::nullopt;
+    return out;
+}
+
+value note_about(byte_view parts) { return static_cast<std::int64_t>(hash_of(as_text(parts))); }
+
+const map_store* attachment_table_in(const keyspace& state) {
+    const object* all = state.find({&attachments_key, 1}, {type_kind::map});
+    return all == nullptr ? nullptr : &all->as<map_store>();
+}
+
+std::optional<byte_view> stored_parts(const object* entry) {
+    if (entry == nullptr) return std::nullopt;
+    return newest_bytes_in(
+        entry->as<map_store>().find({attachment_parts_field, {type_kind::lww_register}}));
+}
+
+// The names in one map of an entry whose registers hold `content`.
+std::vector<std::string> names_holding(const object& entry, std::string_view field,
+                                       const value& content) {
+    std::vector<std::string> out;
+    const object* all = entry.as<map_store>().find({field, {type_kind::map}});
+    if (all == nullptr) return out;
+    for (const auto& one : all->as<map_store>().children()) {
+        const auto* newest = one.value.writes() == nullptr ? nullptr : latest(*one.value.writes());
+        if (newest != nullptr && newest->payload.content == content)
+            out.emplace_back(one.key.name());
+    }
+    return out;
+}
+
+std::optional<attachment_entry> read_attachment_entry(std::string_view sha256,
+                                                      const object* entry) {
+    auto parts = stored_parts(entry);
+    auto out = decode_parts(sha256, parts);
+    if (!out) return out;
+    out->attached_by = names_holding(*entry, attached_by_field, true);
+    out->keys = names_holding(*entry, attached_keys_field, true);
+    out->kept_by = names_holding(*entry, kept_by_field, note_about(*parts));
+    return out;
+}
+
+const object* stored_entry(const keyspace& state, std::string_view sha256) {
+    const map_store* all = attachment_table_in(state);
+    return all == nullptr ? nullptr : all->find({sha256, {type_kind::map}});
+}
+
+bool writes_parts(const operation& op) {
+    return op.what == action::write && op.path.size() == 3 && op.path[0] == attachments_key &&
+           op.path[2] == attachment_parts_field;
+}
+
+void add_hashes_in(std::string_view text, std::set<std::string>& into) {
+    for (std::size_t at = 0; (at = text.find(attachment_reference_prefix, at)) != text.npos;) {
+        at += attachment_reference_prefix.size();
+        if (auto hash = text.substr(at, 2 * sizeof(sha256_digest)); is_sha256_hex(hash))
+            into.emplace(hash);
+    }
+}
+
+void add_hashes_in(const value& content, std::set<std::string>& into) {
+    if (auto text = content.as_text()) add_hashes_in(*text, into);
+    if (auto text = content.as_json()) add_hashes_in(*text, into);
+    if (auto data = content.as_binary()) add_hashes_in(as_text(*data), into);
+}
+
+void add_hashes_in(const child_entry& child, std::set<std::string>& into) {
+    const object& here = child.value.unhidden();
+    add_hashes_in(child.key.name(), into);
+    if (const auto* writes = here.writes()) {
+        for (const auto& one : *writes) add_hashes_in(one.payload.content, into);
+    } else if (const auto* map = std::get_if<map_store>(&here.data())) {
+        for (const child_entry& one : map->children()) add_hashes_in(one, into);
+    } else if (is_set(child.key.type().kind)) {
+        for_each_set_element(&here,
+                             [&](const value& one, const auto&) { add_hashes_in(one, into); });
+    } else if (const auto* all = std::get_if<sequence_store>(&here.data())) {
+        std::string text;
+        all->items().for_each_shown(0, [&](item_id, std::string_view character, const value* one) {
+            text += character;
+            if (one != nullptr) add_hashes_in(*one, into);
+            return true;
+        });
+        add_hashes_in(std::string_view(text), into);
+    }
+}
+
+} // namespace
+
+part_id attachment_entry::part(const std::string& area, std::size_t index) const {
+    std::uint64_t left = size - std::uint64_t{index} * limits::attachment_part_bytes;
+    return {
+        area, parts.at(index),
+        static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::attachment_part_bytes))};
+}
+
+std::optional<attachment_entry> find_attachment_entry(const keyspace& state,
+                                                      std::string_view sha256) {
+    return read_attachment_entry(sha256, stored_entry(state, sha256));
+}
+
+void for_each_attachment_entry(const keyspace& state, std::string_view after,
+                               const std::function<bool(attachment_entry)>& visit) {
+    const map_store* table = attachment_table_in(state);
+    if (table == nullptr) return;
+    const auto& all = table->children();
+    for (auto at = all.lower_bound(child_ref{after, before_all_types}); at != all.end(); ++at) {
+        if (at->key.name() == after || at->key.type().kind != type_kind::map) continue;
+        auto entry = read_attachment_entry(at->key.name(), &at->value);
+        if (entry && !visit(std::move(*entry))) return;
+    }
+}
+
+bool has_attachment_table(const keyspace& state) { return attachment_table_in(state) != nullptr; }
+
+std::uint64_t attached_bytes_in(const keyspace& state) {
+    const map_store* table = attachment_table_in(state);
+    if (table == nullptr) return 0;
+    std::uint64_t out = 0;
+    for (const child_entry& one : table->children()) {
+        auto parts = stored_parts(one.key.type().kind == type_kind::map ? &one.value : nullptr);
+        if (parts) out += std::min(byte_reader(*parts).varint(), limits::attachment_bytes_max);
+    }
+    return out;
+}
+
+std::vector<catalogue_write> writes_of_attaching(const attachment_entry& entry,
+                                                 const std::string& member,
+                                                 const std::string& key) {
+    std::vector<catalogue_write> out{
+        {{entry.sha256, std::string(attachment_parts_field)}, value::of_bytes(encode_parts(entry))},
+        {{entry.sha256, std::string(attached_keys_field), key}, value(true)}};
+    if (!member.empty())
+        out.push_back({{entry.sha256, std::string(attached_by_field), member}, value(true)});
+    return out;
+}
+
+catalogue_write write_of_note(const attachment_entry& entry, const std::string& member,
+                              bool keeps) {
+    catalogue_write out{{entry.sha256, std::string(kept_by_field), member}, {}};
+    if (keeps) out.content = note_about(encode_parts(entry));
+    return out;
+}
+
+bool is_attachment_note(const operation& op) {
+    return op.path.size() == 4 && op.path[0] == attachments_key && op.path[2] == kept_by_field;
+}
+
+bool is_attaching_of_device(const operation& op, std::string_view device, const keyspace& state) {
+    if (writes_parts(op)) {
+        auto stated = op.argument.as_binary();
+        auto there = stored_parts(stored_entry(state, op.path[1]));
+        return decode_parts(op.path[1], stated) && (!there || equal(*there, *stated));
+    }
+    if (op.what != action::write || op.path.size() != 4 || op.path[0] != attachments_key)
+        return false;
+    bool is_known = op.path[2] == attached_keys_field ||
+                    (op.path[2] == attached_by_field && op.path[3] == device);
+    return is_known && is_sha256_hex(op.path[1]) && op.argument == value(true) &&
+           container_of(op.path[3]).kind == type_kind::map;
+}
+
+std::uint64_t newly_attached_bytes(const operation& op, const keyspace& state) {
+    if (!writes_parts(op) || stored_parts(stored_entry(state, op.path[1]))) return 0;
+    auto entry = decode_parts(op.path[1], op.argument.as_binary());
+    return entry ? entry->size : 0;
+}
+
+void add_referenced_hashes(const keyspace& state, std::string_view key,
+                           std::set<std::string>& into) {
+    const auto& all = state.root().children();
+    for (auto at = all.lower_bound(child_ref{key, before_all_types});
+         at != all.end() && at->key.name() == key; ++at)
+        add_hashes_in(*at, into);
+}
+
+} // namespace weft

@@ -1,0 +1,194 @@
+#!/usr/bin/env python3
+"""Attachments with real processes: the commands, HTTP, access tokens, and what other features say of them.
+
+usage: tests/node/attachments_test.py PATH_TO_WEFT [unittest arguments]"""
+import hashlib
+import json
+import pathlib
+import random
+import re
+import socket
+
+from program import DATA, USAGE, WEFT, Case, Node, UnixConnection, eventually, main, run
+
+PART = 4 << 20
+
+
+class AttachmentCase(Case):
+    def file(self, name, size):
+        path = self.place / name
+        numbers = random.Random(name)
+        with path.open("wb") as out:
+            for left in range(size, 0, -PART):
+                out.write(numbers.randbytes(min(left, PART)))
+        return path
+
+    def same(self, one, other):
+        self.assertEqual(*(hashlib.sha256(path.read_bytes()).hexdigest() for path in (one, other)))
+
+    def ask(self, node, method, target, body=None, **headers):
+        connection = UnixConnection(node.dir / "control.sock")
+        self.addCleanup(connection.close)
+        connection.request(method, target, body, {name.replace("_", "-"): text for name, text in headers.items()})
+        answer = connection.getresponse()
+        answer.body = answer.read()
+        return answer
+
+
+class Commands(AttachmentCase):
+    def test_200_mb_pass_over_a_hub_in_little_memory(self):
+        is_sanitized = b"__asan_init" in WEFT.read_bytes() or b"__tsan_init" in WEFT.read_bytes()
+        hub = Node(self, "hub")
+        left, right = (Node(self, name, "--peer", hub.url, "--hold", "user:7") for name in ("left", "right"))
+        video = self.file("video.mp4", 20_000_000 if is_sanitized else 200_000_000)
+        for area in ("", "user:7"):
+            reference = left.do("attach", "note:1", "video", video, "--area", area, "--kept", "1", "--timeout", "60")
+            self.assertRegex(reference, rf"^weft-attachment:1:[0-9a-f]{{64}}:{video.stat().st_size}:video/mp4$")
+            eventually("the reference has come", lambda: reference in right.weft("get", "note:1", "--area", area).out)
+            right.do("attachment get", "note:1", "video", "--area", area, "--output", self.place / "copy")
+            self.same(video, self.place / "copy")
+        self.assertRegex(right.do("attachments"), r"\(common\) +1 +\S+ MiB +1 +0 +0\nuser:7 +1")
+        self.assertRegex(left.do("attachments", "--area", "user:7"), r"here +note:1 +left +hub ")
+        for node in () if is_sanitized else (hub, left, right):
+            status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+            self.assertLess(int(re.search(r"VmHWM:\s+(\d+)", status).group(1)), 64 << 10, node.dir.name)
+
+    def test_release_hands_the_bytes_over_and_erases_them(self):
+        hub = Node(self, "hub")
+        laptop = Node(self, "laptop", "--peer", hub.url, "--hold", "user:7")
+        video = self.file("video.mp4", 3 * PART)
+        laptop.do("attach", "k", video, "--area", "user:7")
+        laptop.do("release", "user:7")
+        self.assertEqual(list((laptop.dir / "attachments").iterdir()), [])
+        hub.do("attachment get", "k", "--area", "user:7", "-o", self.place / "copy", "--timeout", "0")
+        self.same(video, self.place / "copy")
+
+    def test_pipes_empty_files_and_mistakes(self):
+        a = Node(self, "a")
+        data = self.file("data", PART + 7).read_bytes()
+        made = json.loads(a.do("attach", "log", "-", "--json", stdin=data))
+        self.assertEqual((made["sha256"], made["size"]), (hashlib.sha256(data).hexdigest(), len(data)))
+        for words in (["log"], ["--sha256", made["sha256"]]):
+            a.do("attachment get", *words, "-o", self.place / "copy")
+            self.assertEqual((self.place / "copy").read_bytes(), data)
+        a.do("attach", "a/b ü", "x", "y", self.file("empty", 0))
+        self.assertEqual(a.do("attachment get", "a/b ü", "x", "y"), "")
+        self.assertEqual([one["only_here"] for one in map(json.loads, a.do("attachments", "--json").splitlines())], [2])
+
+        a.do("set", "plain", "1")
+        self.refused(a.weft("attach", "k", self.place / "missing"), DATA, "missing")
+        self.refused(a.weft("attach", "k", self.place), DATA, "is a directory")
+        self.refused(a.weft("attach", "a/b ü", self.place / "data"), DATA, "name a field")
+        self.refused(a.weft("attach", "k", self.place / "data", "--type", "jpeg"), DATA, "media type")
+        with (self.place / "huge").open("wb") as huge:
+            huge.truncate((4 << 30) + 1)
+        self.refused(a.weft("attach", "k", self.place / "huge"), DATA, "4 GiB")
+        self.refused(a.weft("attachment get", "plain"), DATA, "no reference")
+        self.refused(a.weft("attachment get", "nothing"), DATA, "not_found")
+        self.refused(a.weft("attachment get", "--sha256", made["sha256"], "--area", "other"), DATA, "not_found")
+        self.refused(a.weft("attachment get"), USAGE, "--sha256")
+
+    def test_what_has_only_references_says_so(self):
+        a, b = Node(self, "a"), Node(self, "b")
+        a.do("attach", "note:1", "photo", self.file("photo.jpg", 1000))
+        for words in (("export",), ("bundle", self.place / "bundle"), ("backup", self.place / "backups")):
+            self.assertIn("lacks the bytes of 1 attachment", a.weft(*words).err)
+        self.assertIn("names an attachment", (lambda moved: moved.out + moved.err)(
+            a.weft("area move", "--prefix", "note:", "--to", "notes")))
+        b.do("apply", self.place / "bundle")
+        self.refused(b.weft("attachment get", "note:1", "photo", "-o", self.place / "copy", "--timeout", "0.1"),
+                     DATA, "not_here_yet", "0 of 1000 bytes", "'a'")
+        self.assertEqual([one for one in self.place.iterdir() if one.name == "copy" or one.suffix == ".part"], [])
+        self.assertRegex(b.do("attachments", "--area", ""), "wanted, 0 %")
+
+    def test_rekey_converts_the_parts(self):
+        a = Node(self, "a")
+        photo = self.file("photo.jpg", 1000)
+        a.do("attach", "k", photo, "--area", "site")
+        a.stop()
+        key = self.place / "key"
+        key.write_text("5a" * 32)
+        self.assertEqual(run("rekey", "--dir", a.dir, "--to", key).returncode, 0)
+        [part] = (a.dir / "attachments").iterdir()
+        self.assertNotIn(photo.read_bytes()[:16], part.read_bytes())
+        a.start("--dir-key", key).do("attachment get", "k", "--area", "site", "-o", self.place / "copy")
+        self.same(photo, self.place / "copy")
+
+
+class Http(AttachmentCase):
+    def setUp(self):
+        super().setUp()
+        self.node = Node(self, "a")
+
+    def put(self, target, body, **headers):
+        answer = self.ask(self.node, "PUT", "/v1/attachments/" + target, body, **headers)
+        self.assertEqual(answer.status, 200, answer.body)
+        return json.loads(answer.body)
+
+    def get(self, target, **headers):
+        return self.ask(self.node, "GET", "/v1/attachments" + target, **headers)
+
+    def test_ranges(self):
+        data = self.file("data", 2 * PART + 100).read_bytes()
+        size = len(data)
+        tag = '"%s"' % self.put("k?field=video", data, Content_Type="video/mp4")["sha256"]
+        for asked, first, end in (("0-0", 0, 1), (f"{PART - 2}-{PART + 2}", PART - 2, PART + 3), ("5-", 5, size),
+                                  ("-10", size - 10, size), (f"{size - 1}-{10 ** 30}", size - 1, size),
+                                  (f"-{size + 1}", 0, size)):
+            with self.subTest(asked):
+                got = self.get("/k?field=video", Range="bytes=" + asked, If_Range=tag)
+                self.assertEqual((got.status, got.headers["Content-Range"]), (206, f"bytes {first}-{end - 1}/{size}"))
+                self.assertTrue(got.body == data[first:end])
+        for asked in (f"bytes={size}-", "bytes=-0"):
+            got = self.get("/k?field=video", Range=asked)
+            self.assertEqual((got.status, got.headers["Content-Range"]), (416, f"bytes */{size}"))
+        for headers in ({}, {"Range": "bytes=3-1"}, {"Range": "bytes=0-1,5-6"}, {"Range": "lines=1-2"},
+                        {"Range": "bytes=0-1", "If_Range": '"other"'}):
+            got = self.get("/k?field=video", **headers)
+            self.assertTrue((got.status, got.body) == (200, data), headers)
+        self.assertEqual(self.get("/k?field=video", If_None_Match=tag).status, 304)
+        head = self.ask(self.node, "HEAD", "/v1/attachments/k?field=video")
+        self.assertEqual((head.headers["Content-Length"], head.headers["Content-Type"]), (str(size), "video/mp4"))
+
+    def test_a_browser_runs_nothing(self):
+        for stated, sent, disposition in (("text/html", "application/octet-stream", "attachment"),
+                                          ("image/svg+xml", "application/octet-stream", "attachment"),
+                                          ("text/javascript", "application/octet-stream", "attachment"),
+                                          ("image/png", "image/png", "inline")):
+            self.put("k", b"<script>alert(1)</script>", Content_Type=stated)
+            got = self.get("/k?name=a%0D%0Ab.txt").headers
+            self.assertEqual((got["Content-Type"], got["X-Content-Type-Options"]), (sent, "nosniff"))
+            self.assertEqual(got["Content-Disposition"], disposition + "; filename*=UTF-8''a%0D%0Ab.txt")
+            self.assertTrue(got["Content-Security-Policy"].startswith("sandbox; default-src 'none'"))
+
+    def test_a_token_with_a_prefix_reaches_only_what_was_attached_under_its_keys(self):
+        secret = self.put("boss:1", b"wages")
+        token = self.node.do("token create", "t", "--role", "write", "--prefix", "user:7:").split()[-1]
+        bearer = {"Authorization": "Bearer " + token}
+        own = self.put("user:7:a", b"photo", **bearer)
+        self.assertEqual(self.get("/user:7:a", **bearer).body, b"photo")
+        self.node.do("set", "user:7:copied", secret["reference"])
+        self.node.do("set", "user:7:guessed", secret["reference"].replace(secret["sha256"], "0" * 64))
+        for target in ("", "?areas", "?sha256=" + own["sha256"], "/boss:1", "/user:7:copied", "/user:7:copied?info",
+                       "/user:7:guessed", "/user:7:copied?sha256=" + secret["sha256"]):
+            self.assertEqual(self.get(target, **bearer).status, 403, target)
+        self.assertEqual(self.get("/user:7:a?sha256=" + secret["sha256"], **bearer).status, 404)
+        self.assertEqual(self.ask(self.node, "PUT", "/v1/attachments/boss:2", b"x", **bearer).status, 403)
+        self.put("boss:3", b"photo")
+        self.assertEqual(json.loads(self.get("/user:7:a?info", **bearer).body)["keys"], ["user:7:a"])
+
+    def test_an_upload_that_breaks_off_leaves_nothing(self):
+        folder = self.node.dir / "attachments"
+        with socket.socket(socket.AF_UNIX) as client:
+            client.connect(str(self.node.dir / "control.sock"))
+            client.sendall(b"PUT /v1/attachments/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9000000\r\n\r\n")
+            client.sendall(b"HEAD " * 1_200_000)
+            eventually("a part is stored", lambda: list(folder.glob("*")))
+        eventually("it is removed", lambda: not list(folder.glob("*")))
+        self.assertEqual(self.node.do("keys"), "")
+        self.assertEqual(self.put("k", iter([b"\x1f\x8b", b"chunks"]))["size"], 8)
+        self.assertEqual(self.ask(self.node, "PUT", "/v1/attachments/k", b"x", Content_Encoding="gzip").status, 400)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,3 @@
+// The stories about attachments.
+#include "tests/sim/attachments_test.cpp"
+#include "tests/sim/device_attachments_test.cpp"
