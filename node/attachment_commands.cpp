@@ -35,6 +35,9 @@ void describe_attachments(CLI::App& app, const chosen_command& chosen) {
                     "wait until so many other full members have the bytes, at most for --timeout")
         ->type_name("N")
         ->transform(whole(0, kept_max));
+    field_option(attach, fresh.to.fields);
+    attach.add_flag("--document", fresh.to.in_document,
+                    "refuse unless KEY is a remove_wins_map that is there");
     ack_options(attach, fresh.to.ack, fresh.to.timeout_s);
     attach.add_flag("--json", fresh.json, "one JSON object");
 
@@ -46,7 +49,8 @@ void describe_attachments(CLI::App& app, const chosen_command& chosen) {
         "write an attachment into a file; waits for bytes that are not here yet");
     node_and_area(get, asked.dir, asked.area);
     get.add_option("KEY_AND_FIELD", asked.words, "the key, and the field that holds the reference");
-    get.add_option("--sha256", asked.sha256, "the attachment with this hash, in place of a field")
+    get.add_option("--sha256", asked.sha256,
+                   "the attachment whose hash begins so, in place of a field")
         ->type_name("HASH");
     get.add_option("-o,--output", asked.output, "the file; by default standard output")
         ->type_name("FILE");

@@ -31,8 +31,8 @@ result<void> report_progress(const attachment_progress& progress, std::uint64_t 
 result<attached> attach_from(const replica& area, const attachment_place& where,
                              const byte_source& read, std::optional<std::uint64_t> size,
                              const attach_options& how) {
-    auto upload =
-        attachment_upload::begin(area, where, {how.media_type, size, how.writes_reference});
+    auto upload = attachment_upload::begin(
+        area, where, {how.media_type, size, how.writes_reference, how.in_document});
     if (!upload) return fail(upload.error());
     constexpr std::uint64_t buffer_bytes_min = 64U << 10U;
     bytes buffer(std::clamp<std::uint64_t>(size.value_or(UINT64_MAX), buffer_bytes_min,

@@ -21,6 +21,7 @@ struct attach_options {
     std::string media_type = {}; // empty: by the file's extension, else application/octet-stream
     attachment_progress progress = {};
     bool writes_reference = true; // as in upload_options
+    bool in_document = false;     // the same
 };
 
 // Stores the file, and then writes its reference at `where`. The errors are those of attachment_upload, and

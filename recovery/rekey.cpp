@@ -58,6 +58,7 @@ public:
                      path_text(stored_.place()) + ": files such as '" + found->leftovers.front() +
                          "' do not have this directory's key. Move them away first");
         }
+        if (done && !found->rekey_unfinished) done = check_no_foreign_parts(*found->key);
         if (done && found->key != to_.key_name()) done = change_key();
         auto names = done ? stored_.list() : fail(done.error());
         if (!names) return fail(names.error());
@@ -185,13 +186,19 @@ private:
             auto gone = stored_.remove(name);
             if (!gone && gone.error().code != errc::not_found) return gone;
         }
-        done = remove_parts_without(found->key.value_or(""));
+        done =
+            each_foreign_part(found->key.value_or(""), [](disk& folder, const std::string& name) {
+                return folder.remove(name);
+            });
         if (done) done = stored_.sync_directory();
         if (done) done = stored_.remove(rekey_marker);
         return done ? stored_.sync_directory() : done;
     }
 
-    result<void> remove_parts_without(const std::string& key_name) {
+    // Calls `use` with each part of an attachment that lacks that key, until it fails.
+    result<void>
+    each_foreign_part(const std::string& key_name,
+                      const std::function<result<void>(disk&, const std::string&)>& use) {
         auto folder = stored_.folder(attachments_folder, false);
         if (!folder)
             return folder.error().code == errc::not_found ? result<void>() : fail(folder.error());
@@ -199,9 +206,19 @@ private:
         if (!names) return fail(names.error());
         for (const std::string& name : *names) {
             if (!is_replica_file(name) || key_in_name(name) == key_name) continue;
-            if (auto gone = (*folder)->remove(name); !gone) return gone;
+            if (auto used = use(**folder, name); !used) return used;
         }
         return (*folder)->sync_directory();
+    }
+
+    // They would be taken for leftovers, and removed.
+    result<void> check_no_foreign_parts(const std::string& key_name) {
+        return each_foreign_part(key_name, [](disk& folder, const std::string& name) {
+            return fail(
+                errc::invalid_argument,
+                path_text(folder.place()) + ": files such as '" + name +
+                    "' do not have this directory's key, and are not read. Move them away first");
+        });
     }
 
     disk& stored_;

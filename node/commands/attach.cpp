@@ -15,7 +15,17 @@ namespace weft {
 
 int run(const attach_command& args) {
     const std::string& file = args.words.back();
-    const std::vector<std::string> fields(args.words.begin(), args.words.end() - 1);
+    std::vector<std::string> fields = args.to.fields;
+    fields.insert(fields.end(), args.words.begin(), args.words.end() - 1);
+    // As from a pattern of the shell, such as *.jpg.
+    if (std::size_t count = args.words.size();
+        count > 1 && args.words[count - 2].find('.') != std::string::npos &&
+        ::access(args.words[count - 2].c_str(), F_OK) == 0) {
+        print_error("weft: '" + args.words[count - 2] +
+                    "' is a file, and a field takes only one: attach each "
+                    "by itself. If it is the name of a field, give it with --field");
+        return wrong_usage;
+    }
     const bool is_input = file == "-";
     owned_descriptor opened(is_input ? ::dup(STDIN_FILENO) : open_path(file, O_RDONLY));
     struct stat facts{};
@@ -45,6 +55,7 @@ int run(const attach_command& args) {
                                {{"field", field_parameter(fields)},
                                 {"type", args.to.type.empty() ? media_type_of(file) : args.to.type},
                                 {"kept", args.kept == 0 ? "" : std::to_string(args.kept)},
+                                {"document", args.to.in_document ? "true" : ""},
                                 {"ack", args.to.ack},
                                 {"timeout_ms", ms_parameter(args.to.timeout_s)}}),
                      size, read);

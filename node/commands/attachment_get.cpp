@@ -24,6 +24,21 @@ std::string target_of_attachment(const attachment_get_command& args, const std::
         {{"field", field_parameter(fields)}, {"sha256", sha256}, {parameter, content}});
 }
 
+// The hash that begins as the user has said, if the area has only one such.
+std::string whole_hash(client& node, const std::string& begin) {
+    auto page =
+        begin.empty()
+            ? fail(errc::not_found, "")
+            : node.ask("GET", target_of({"attachments"}, {{"after", begin}, {"limit", "2"}}));
+    if (!page) return begin;
+    std::vector<std::string> found;
+    for (const boost::json::value& one : page->at("attachments").as_array()) {
+        if (std::string hash = plain(one.at("sha256")); hash.starts_with(begin))
+            found.push_back(hash);
+    }
+    return found.size() == 1 ? found.front() : begin;
+}
+
 // An answer that ends early does not say why. The next request does, or goes on.
 result<void> download_attachment(client& node, const attachment_get_command& args,
                                  const std::string& sha256, std::atomic<std::uint64_t>& written,
@@ -57,7 +72,8 @@ int run(const attachment_get_command& args) {
     }
     auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
-    auto info = node->ask("GET", target_of_attachment(args, args.sha256, "info", "true"));
+    auto info = node->ask(
+        "GET", target_of_attachment(args, whole_hash(*node, args.sha256), "info", "true"));
     if (!info) return complain(info.error());
     const std::string sha256 = plain(info->at("sha256"));
     const auto size = info->at("size").to_number<std::uint64_t>();

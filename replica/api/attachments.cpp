@@ -9,6 +9,7 @@
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <mutex>
 
 namespace weft {
@@ -47,10 +48,31 @@ result<Outcome> wait_on(replica& area, Start start) {
     return waited_for<result<Outcome>>(start);
 }
 
-untyped_handle handle_of_place(const object_scope& in, const attachment_place& where) {
-    untyped_handle out = in.untyped(where.key);
-    for (const std::string& field : where.fields) out = out.field(field);
+result<untyped_handle> handle_of_place(const object_scope& in, const attachment_place& where) {
+    result<untyped_handle> out = in.untyped(where.key);
+    for (const std::string& field : where.fields) {
+        auto types = out ? out->types() : fail(out.error());
+        if (!types) return fail(types.error());
+        std::uint64_t position = 0;
+        bool is_position =
+            !types->empty() && types->front().kind == type_kind::list && !is_object_name(field);
+        if (is_position &&
+            std::from_chars(field.data(), field.data() + field.size(), position).ptr !=
+                field.data() + field.size())
+            return fail(errc::invalid_argument,
+                        out->place() + " is a list: expected a position, counted from 0");
+        out = is_position ? out->object_at(position) : out->field(field);
+    }
     return out;
+}
+
+result<void> check_document(const transaction& t, const std::string& key) {
+    bool is_there = false;
+    auto read = t.untyped(key).inspect(
+        [&](const state_view& now, auto) { is_there = now.objects.creations_of(key) != nullptr; });
+    if (!read || is_there) return read;
+    return fail(errc::not_found,
+                "there is no document '" + key + "': write it before you attach to it");
 }
 
 result<attachment_entry> listed_entry(replica& area, std::string_view sha256) {
@@ -90,14 +112,14 @@ result<void> write_entry(replica& area, const std::vector<catalogue_write>& writ
 result<void> write_reference(transaction& t, const attachment_place& where,
                              const attachment& what) {
     transaction::blind_reads blind(t);
-    untyped_handle place = handle_of_place(t, where);
-    auto types = place.types();
+    auto place = handle_of_place(t, where);
+    auto types = place ? place->types() : fail(place.error());
     if (!types) return fail(types.error());
     if (!types->empty() && !is_register(types->front().kind)) {
-        return fail(errc::wrong_type, place.place() + " is a " + to_string(types->front()) +
+        return fail(errc::wrong_type, place->place() + " is a " + to_string(types->front()) +
                                           ", and a reference needs a register: name a field");
     }
-    return place.set(what.text());
+    return place->set(what.text());
 }
 
 result<void> check_attachment_size(std::uint64_t size) {
@@ -131,6 +153,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     result<commit> write(const attachment_entry& of, bool only_tries) const {
         return area->transact([&](transaction& t) -> result<void> {
             auto done = write_entry(*area, writes_of_attaching(of, area->name(), where.key));
+            if (done && how.in_document) done = check_document(t, where.key);
             if (done && how.writes_reference)
                 done = write_reference(t, where, {of.sha256, of.size, how.media_type});
             return done && only_tries ? fail(errc::aborted, "only tried") : done;
@@ -228,6 +251,16 @@ result<attachment_upload> attachment_upload::begin(const replica& area, attachme
     like.parts.resize((like.size - 1) / limits::attachment_part_bytes + 1);
     auto shared = std::make_shared<state>(std::move(*kept), std::move(where), std::move(how));
     auto tried = shared->write(like, true);
+    if (!tried &&
+        tried.error().code == errc::over_budget) { // unless it is a file that the area has already
+        (void)area.read([&](const state_view& now) {
+            for_each_attachment_entry(now.objects, "", [&](attachment_entry one) {
+                if (one.size == like.size) like = std::move(one);
+                return true;
+            });
+        });
+        tried = shared->write(like, true);
+    }
     if (!tried && tried.error().code != errc::aborted) return fail(tried.error());
     return attachment_upload(std::move(shared));
 }
@@ -330,10 +363,11 @@ result<bytes> attachment_reader::next(std::int64_t timeout_ms) {
 // ---- references
 
 result<attachment> attachment_at(const replica& area, const attachment_place& where) {
-    untyped_handle place = handle_of_place(area, where);
+    auto place = handle_of_place(area, where);
+    if (!place) return fail(place.error());
     bool is_there = false;
     std::optional<value> content;
-    auto read = place.inspect([&](const state_view& now, std::span<const std::string_view> path) {
+    auto read = place->inspect([&](const state_view& now, std::span<const std::string_view> path) {
         for (type_id type : shown_types(now, path)) {
             is_there = true;
             if (!content && is_register(type.kind))
@@ -342,9 +376,9 @@ result<attachment> attachment_at(const replica& area, const attachment_place& wh
     });
     if (read && !is_there) read = area.check_synced();
     if (!read) return fail(read.error());
-    if (!is_there) return fail(errc::not_found, "nothing is under " + place.place());
+    if (!is_there) return fail(errc::not_found, "nothing is under " + place->place());
     auto out = attachment::parse(content ? content->as_text().value_or("") : "");
-    if (!out) out.error().detail = place.place() + " holds no reference to an attachment";
+    if (!out) out.error().detail = place->place() + " holds no reference to an attachment";
     return out;
 }
 

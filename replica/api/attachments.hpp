@@ -17,7 +17,7 @@
 //              `done` blocks, and is refused where other calls that wait are
 namespace weft {
 
-// The register that holds a reference: a key, or a field below it.
+// The register that holds a reference: a key, or a field below it. In a list, a field is a position: "0".
 struct attachment_place {
     std::string key;
     std::vector<std::string> fields = {};
@@ -45,6 +45,8 @@ struct upload_options {
     std::optional<std::uint64_t> size = {};
     // False: the area lists the attachment for the place's key, and the caller writes the reference.
     bool writes_reference = true;
+    // not_found unless the key is a document that is there. Without this, a missing key becomes a plain map.
+    bool in_document = false;
 };
 
 // Stores one attachment, piece by piece. `finish` then writes its reference and its entry in one change. An

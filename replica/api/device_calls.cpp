@@ -206,7 +206,8 @@ result<std::vector<device_status>> replica::list_devices(const device_range& ran
 }
 
 void replica::discard(std::string_view area, std::function<void(result<void>)> done) {
-    constexpr std::int64_t snapshot_ms_max = 30'000; // one that is being written has to end first
+    static constexpr std::int64_t snapshot_ms_max =
+        30'000; // one that is being written has to end first
     member()->post_while_open(std::move(done), [name = std::string(area)](const auto& self,
                                                                           const auto& answer) {
         if (auto good = check_area_name(name); !good) return answer(good);

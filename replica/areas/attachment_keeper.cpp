@@ -135,10 +135,9 @@ void attachment_keeper::follow_member() {
         for (const auto& [id, s] : c.links.sessions) {
             if (s.open && s.has(feature_attachments)) open[id] = {s.name, s.is_full()};
         }
-        const catalogue& list = c.links.membership.listed();
-        gone_.clear();
-        for (const removal& one : list.removals) {
-            if (list.is_gone(one.member)) gone_.insert(one.member);
+        members_ = {c.name()};
+        for (std::string& name : c.basics.formats.counted()) {
+            if (!c.links.membership.listed().is_gone(name)) members_.insert(std::move(name));
         }
     });
     for (auto at = links_.begin(); at != links_.end() && !at->second.is_device;) {
@@ -174,6 +173,8 @@ void attachment_keeper::take(part_link_id from, const part_frame& frame) {
     if (!links_.contains(from)) return;
     if (frame.what == part_frame::step::ask || frame.what == part_frame::step::ask_checked)
         return giver_->take(from, frame);
+    if (auto call = roll_calls_.find(frame.part.area); call != roll_calls_.end())
+        call->second.take(from, frame);
     fetcher_.take(from, frame);
 }
 
@@ -268,7 +269,9 @@ attachment_status attachment_keeper::status_of(const std::string& area, attachme
     const replica_options& options = member_.options();
     out.is_wanted =
         !out.is_here && (!options.attachments_on_demand || fetcher_.wants(area, entry.sha256));
-    std::erase_if(entry.kept_by, [this](const std::string& name) { return gone_.contains(name); });
+    std::erase_if(entry.kept_by, [this](const std::string& name) {
+        return !member_.options().is_device() && !members_.contains(name);
+    });
     out.only_here = out.is_here && std::ranges::all_of(entry.kept_by, [&](const std::string& name) {
                         return name == options.name;
                     });
@@ -319,12 +322,42 @@ error attachment_keeper::not_here_yet(const reading& what) {
     return {errc::not_here_yet, "attachment " + now.sha256 + ": " + std::to_string(now.bytes_here) +
                                     " of " + std::to_string(now.size) + " bytes have come to '" +
                                     member_.options().name + "', and " +
-                                    fetcher_.why_missing(what.entry->part(what.area, what.index))};
+                                    fetcher_.why_missing(what.entry->part(what.area, what.index),
+                                                         member_.options().name)};
 }
 
 // ---- releasing
 
-// The note of a member that is not linked may have outlived its disk.
+// A note may have outlived the disk of its member, or a file there.
+std::optional<std::string> attachment_keeper::hand_over(driver& engine) {
+    const std::string& area = engine.area();
+    follow_member();
+    part_roll_call fresh;
+    std::size_t unnoted = 0;
+    for (const attachment_entry& one : entries_of(engine)) {
+        if (!is_here(area, one)) continue;
+        auto keeper = std::ranges::find_if(links_, [&](const auto& e) {
+            return e.second.is_full && std::ranges::count(one.kept_by, e.second.name) > 0;
+        });
+        unnoted += keeper == links_.end() ? 1 : 0;
+        for (std::size_t i = 0; keeper != links_.end() && i < one.parts.size(); ++i)
+            fresh.add(one.part(area, i), keeper->first);
+    }
+    part_roll_call& call = roll_calls_.try_emplace(area, std::move(fresh)).first->second;
+    if (unnoted == 0 && !call.has_failed()) {
+        call.ask(links_);
+        return call.is_complete()
+                   ? std::nullopt
+                   : std::optional<std::string>(
+                         "a full member has yet to show that it has all attachments");
+    }
+    roll_calls_.erase(area);
+    if (unnoted == 0) return "a full member has lost a part of an attachment, and fetches it again";
+    return "no linked full member has all bytes of " + std::to_string(unnoted) +
+           " of its attachments yet; 'weft attachments --area " + area +
+           "' lists them. Give more time with --timeout. Members of 0.3.0 take no attachments";
+}
+
 std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, bool hands_over) {
     const std::string& area = engine.area();
     if (auto begun = erased_.find(area); begun != erased_.end()) {
@@ -333,21 +366,7 @@ std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, 
         if (!*outcome) return "its attachments cannot be erased: " + outcome->error().detail;
         return std::nullopt;
     }
-    auto is_linked = [this](const std::string& name) {
-        follow_member();
-        return std::ranges::any_of(
-            links_, [&](const auto& e) { return e.second.is_full && e.second.name == name; });
-    };
-    auto unnoted = std::ranges::count_if(entries_of(engine), [&](const attachment_entry& one) {
-        return hands_over && is_here(area, one) && std::ranges::none_of(one.kept_by, is_linked);
-    });
-    if (unnoted > 0) {
-        return "no linked full member has the bytes of " + std::to_string(unnoted) +
-               " of its attachments yet. They go only to members of 0.4.0 or later; 'weft "
-               "attachments "
-               "--area " +
-               area + "' lists them";
-    }
+    if (auto waits_for = hands_over ? hand_over(engine) : std::nullopt) return waits_for;
     auto outcome = erased_[area] = std::make_shared<std::optional<result<void>>>();
     for (const std::string& sha256 : fetcher_.wanted_in(area)) fetcher_.drop(area, sha256);
     if (store_.has_folder()) {
@@ -359,6 +378,7 @@ std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, 
 }
 
 void attachment_keeper::end_release(const std::string& area) {
+    roll_calls_.erase(area);
     if (erased_.erase(area) == 0) return;
     unread_[area].all = true;
     tick_soon();

@@ -2,6 +2,7 @@
 #include "base/ids.hpp"
 #include "replica/attachments/part_fetcher.hpp"
 #include "replica/attachments/part_giver.hpp"
+#include "replica/attachments/part_roll_call.hpp"
 #include "replica/attachments/part_store.hpp"
 #include "replica/types/attachment.hpp"
 
@@ -69,7 +70,7 @@ public:
 
     // ---- for the release of an area
 
-    // Erases the area's parts once a linked full member has noted each attachment that is here; without
+    // Erases the area's parts once linked full members have shown that they have all that is here; without
     // `hands_over`, at once. Call it until it gives nothing; until then it says what it waits for.
     [[nodiscard]] std::optional<std::string> release_waits_for(driver& engine, bool hands_over);
     // The area is gone, or stays after all.
@@ -78,6 +79,7 @@ public:
 private:
     [[nodiscard]] bool is_here(const std::string& area, const attachment_entry& entry) const;
     [[nodiscard]] std::vector<attachment_entry> entries_of(driver& engine);
+    [[nodiscard]] std::optional<std::string> hand_over(driver& engine);
     void add_link(part_link_id id, part_link link, std::function<paced_line*()> line);
     void remove_link(part_link_id id);
     void follow_member();
@@ -94,8 +96,9 @@ private:
     part_links links_;
     part_store store_;
     part_fetcher fetcher_;
-    std::optional<part_giver> giver_;               // from `start` on
-    std::set<std::string> gone_;                    // members that were removed for good
+    std::optional<part_giver> giver_; // from `start` on
+    std::set<std::string>
+        members_; // whose notes count: none that was removed, or of a restored cluster
     std::map<std::string, attachment_news> unread_; // by area
     std::map<std::string, attachment_news>
         unnoted_; // read again at `next_note_`: a note was refused
@@ -103,6 +106,7 @@ private:
     std::list<reading> readers_;
     // Areas that are being released, and how the erasing of their parts has ended.
     std::map<std::string, std::shared_ptr<std::optional<result<void>>>> erased_;
+    std::map<std::string, part_roll_call> roll_calls_; // of releases, by area
     std::uint64_t next_draft_ = 1;
     std::unique_ptr<timer> timer_;
     bool is_member_stale_ = true;

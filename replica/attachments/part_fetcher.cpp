@@ -117,12 +117,13 @@ std::uint32_t part_fetcher::received_bytes(const part_id& part) const {
     return found->second.drafted_bytes + static_cast<std::uint32_t>(found->second.unwritten.size());
 }
 
-std::string part_fetcher::why_missing(const part_id& part) const {
+std::string part_fetcher::why_missing(const part_id& part, const std::string& self) const {
     if (why_paused_) return why_paused_->detail;
     auto found = parts_.find(part);
     if (found == parts_.end() || found->second.in != &parked_) return "the rest is on its way";
     std::set<std::string> all = found->second.kept_by;
     all.insert(found->second.attached_by.begin(), found->second.attached_by.end());
+    all.erase(self);
     std::string names;
     for (const std::string& name : all) add_quoted(names, name);
     return "no linked peer has the rest" +

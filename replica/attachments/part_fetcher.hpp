@@ -46,7 +46,7 @@ public:
     [[nodiscard]] std::vector<std::string> wanted_in(const std::string& area) const;
     [[nodiscard]] std::uint32_t received_bytes(const part_id& part) const;
     // Why a wanted part is not here, for people.
-    [[nodiscard]] std::string why_missing(const part_id& part) const;
+    [[nodiscard]] std::string why_missing(const part_id& part, const std::string& self) const;
 
     // The link is new, or its peer may hold more areas than before.
     void on_link(part_link_id id);

@@ -270,13 +270,15 @@ http_response api::begin_upload(const http_request& request) {
     }
     auto wanted = awaited_by(request);
     auto members = wanted ? number<std::uint32_t>(request, "kept", 0) : fail(wanted.error());
-    auto place = members ? place_in_request(area_of(request), request) : fail(members.error());
+    auto in_document = members ? flag(request, "document") : fail(members.error());
+    auto place =
+        in_document ? place_in_request(area_of(request), request) : fail(in_document.error());
     if (place && place->element)
         place = fail(errc::wrong_type, "a value in a list cannot take an attachment: name a field");
-    auto upload =
-        place ? attachment_upload::begin(area_of(request), place->where,
-                                         {stated_media_type(request), request.content.length})
-              : fail(place.error());
+    auto upload = place ? attachment_upload::begin(area_of(request), place->where,
+                                                   {stated_media_type(request),
+                                                    request.content.length, true, *in_document})
+                        : fail(place.error());
     if (!upload) return refusal(upload.error());
 
     // What is done so far. Each step answers before the next one is taken.

@@ -93,6 +93,7 @@ void http_reader::on_field_impl(field known, text name, text content, error_code
     if (known == field::origin) keep_first(request_.origin, content);
     if (known == field::authorization) keep_first(authorization_, content);
     if (known == field::content_type) keep_first(request_.content.type, content);
+    if (known == field::content_range) is_partial_body_ = true;
     if (known == field::range) keep_first(request_.content.range, content);
     if (known == field::if_range) keep_first(request_.content.if_range, content);
     if (known == field::if_none_match) keep_first(request_.content.if_none_match, content);
@@ -110,11 +111,13 @@ void http_reader::on_header_impl(error_code& failure) {
     is_upload_ = request_.method == "PUT" && request_.target.starts_with("/v1/attachments/");
     if (is_upload_) {
         if (auto stated = content_length()) request_.content.length = *stated;
-        if (encoding_.empty() || boost::beast::iequals(encoding_, "identity")) return;
-        return refuse(
-            refusal(400, {errc::invalid_argument, "an attachment is stored as it is sent: "
-                                                  "send it without Content-Encoding"}),
-            failure);
+        if (!is_partial_body_ &&
+            (encoding_.empty() || boost::beast::iequals(encoding_, "identity")))
+            return;
+        return refuse(refusal(400, {errc::invalid_argument,
+                                    "an attachment is stored as it is sent: "
+                                    "send all of it, without Content-Range and Content-Encoding"}),
+                      failure);
     }
     if (request_.target.starts_with("/v1/apply")) body_bytes_max_ = limits::frame_bytes_max;
     body_limit(body_bytes_max_);

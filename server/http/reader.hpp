@@ -78,6 +78,7 @@ private:
     bool waits_to_go_on_ = false;
     bool wants_only_header_ = false;
     bool is_upload_ = false;
+    bool is_partial_body_ = false; // it has Content-Range
     std::size_t body_bytes_max_ = limits::http_body_bytes_max;
     std::size_t late_bytes_ = 0; // of headers behind the body
     std::optional<http_response> refused_;

@@ -61,7 +61,7 @@ const std::vector<route>& routes() {
          3,
          as::write,
          about::key,
-         {"field", "type", "kept", "ack", "timeout_ms", "area"}},
+         {"field", "type", "document", "kept", "ack", "timeout_ms", "area"}},
         {"POST", "link", 4, as::operate},
         {"POST", "redial", 2, as::operate},
         {"GET",

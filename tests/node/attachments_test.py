@@ -57,18 +57,27 @@ class Commands(AttachmentCase):
         hub = Node(self, "hub")
         laptop = Node(self, "laptop", "--peer", hub.url, "--hold", "user:7")
         video = self.file("video.mp4", 3 * PART)
-        laptop.do("attach", "k", video, "--area", "user:7")
+        laptop.do("attach", "k", video, "--area", "user:7", "--kept", "1", "--timeout", "60")
+        next((hub.dir / "attachments").iterdir()).unlink()  # its note is wrong now
         laptop.do("release", "user:7")
         self.assertEqual(list((laptop.dir / "attachments").iterdir()), [])
         hub.do("attachment get", "k", "--area", "user:7", "-o", self.place / "copy", "--timeout", "0")
         self.same(video, self.place / "copy")
+
+    def test_the_note_of_a_removed_member_does_not_count(self):
+        a = Node(self, "a")
+        b = Node(self, "b", "--peer", a.url)
+        a.do("attach", "k", self.file("photo.jpg", 10), "--kept", "1", "--timeout", "60")
+        b.stop()
+        a.do("member remove", "b")
+        eventually("it is only here", lambda: re.search(r"only here +k +a +a ", a.do("attachments", "--area", "")))
 
     def test_pipes_empty_files_and_mistakes(self):
         a = Node(self, "a")
         data = self.file("data", PART + 7).read_bytes()
         made = json.loads(a.do("attach", "log", "-", "--json", stdin=data))
         self.assertEqual((made["sha256"], made["size"]), (hashlib.sha256(data).hexdigest(), len(data)))
-        for words in (["log"], ["--sha256", made["sha256"]]):
+        for words in (["log"], ["--sha256", made["sha256"][:12]]):
             a.do("attachment get", *words, "-o", self.place / "copy")
             self.assertEqual((self.place / "copy").read_bytes(), data)
         a.do("attach", "a/b ü", "x", "y", self.file("empty", 0))
@@ -83,6 +92,8 @@ class Commands(AttachmentCase):
         with (self.place / "huge").open("wb") as huge:
             huge.truncate((4 << 30) + 1)
         self.refused(a.weft("attach", "k", self.place / "huge"), DATA, "4 GiB")
+        self.refused(a.weft("attach", "k", self.file("1.jpg", 1), self.file("2.jpg", 1)), USAGE, "attach each")
+        self.refused(a.weft("attach", "k", "f", self.place / "1.jpg", "--document"), DATA, "no document")
         self.refused(a.weft("attachment get", "plain"), DATA, "no reference")
         self.refused(a.weft("attachment get", "nothing"), DATA, "not_found")
         self.refused(a.weft("attachment get", "--sha256", made["sha256"], "--area", "other"), DATA, "not_found")
@@ -108,7 +119,12 @@ class Commands(AttachmentCase):
         a.stop()
         key = self.place / "key"
         key.write_text("5a" * 32)
+        [part] = (a.dir / "attachments").iterdir()
+        plain = part.read_bytes()
         self.assertEqual(run("rekey", "--dir", a.dir, "--to", key).returncode, 0)
+        part.write_bytes(plain)  # as if it was copied from another member
+        self.refused(run("rekey", "--dir", a.dir, "--from", key), DATA, "Move them away")
+        part.unlink()
         [part] = (a.dir / "attachments").iterdir()
         self.assertNotIn(photo.read_bytes()[:16], part.read_bytes())
         a.start("--dir-key", key).do("attachment get", "k", "--area", "site", "-o", self.place / "copy")
@@ -187,7 +203,8 @@ class Http(AttachmentCase):
         eventually("it is removed", lambda: not list(folder.glob("*")))
         self.assertEqual(self.node.do("keys"), "")
         self.assertEqual(self.put("k", iter([b"\x1f\x8b", b"chunks"]))["size"], 8)
-        self.assertEqual(self.ask(self.node, "PUT", "/v1/attachments/k", b"x", Content_Encoding="gzip").status, 400)
+        for headers in ({"Content_Encoding": "gzip"}, {"Content_Range": "bytes 5-5/6"}):
+            self.assertEqual(self.ask(self.node, "PUT", "/v1/attachments/k", b"x", **headers).status, 400)
 
 
 if __name__ == "__main__":

@@ -187,6 +187,17 @@ BOOST_AUTO_TEST_CASE(a_reference_works_only_in_its_area_and_keeps_its_key_there)
     BOOST_TEST(moved.left[0].why.detail.find("names an attachment") != std::string::npos);
 }
 
+BOOST_AUTO_TEST_CASE(a_field_of_an_object_in_a_list_is_named_by_its_position) {
+    hub_story s;
+    BOOST_REQUIRE(
+        s.hub->untyped("items").insert_object({}, type_kind::map)->field("name").set("pump"));
+    const attachment_place photo{"items", std::vector<std::string>{"0", "photo"}};
+    attachment what = attach_in(s, s.hub, "", photo, noise_of(10, 1));
+    BOOST_TEST((attachment_at(*s.hub, photo).value() == what));
+    BOOST_TEST(fails_with(try_attach(s, s.hub, "", {"items", "photo"}, {}), errc::invalid_argument,
+                          "position"));
+}
+
 BOOST_AUTO_TEST_CASE(what_cannot_be_attached_is_refused_and_leaves_nothing) {
     hub_story s;
     BOOST_REQUIRE(s.left->area("site").counter("n").increment());

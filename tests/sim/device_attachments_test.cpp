@@ -116,14 +116,15 @@ BOOST_AUTO_TEST_CASE(attachments_count_against_the_quota_on_the_device_and_at_th
     s.start(tab);
     const bytes photo = noise_of(400'000, 1);
     attach_in(s, tab, "a", "1", photo);
-    attach_in(s, tab, "a", "the same", photo);
+    attach_in(s, tab, "a", "second", noise_of(400'000, 5));
+    BOOST_TEST(try_attach(s, tab, "a", "the same", photo, {.size = photo.size()}).has_value());
     BOOST_TEST(fails_with(try_attach(s, tab, "a", "2", noise_of(700'000, 2), {.size = 700'000}),
                           errc::over_budget, "--max-area-bytes"));
     s.run_ms(3'000);
     s.partition(std::array{tab.name()}, sim_partition::stall);
     attach_in(s, s.hub, "a", "manual", noise_of(2'000'000, 3));
     s.add_in(tab, "a");
-    attachment late = attach_in(s, tab, "a", "3", noise_of(400'000, 4));
+    attachment late = attach_in(s, tab, "a", "3", noise_of(100'000, 4));
     s.network().heal_all();
     s.expect_count(s.hub, "a", 1); // attachments hold up only attachments
     s.wait_until([&] { return !s.listed("tab").waits.empty(); });
