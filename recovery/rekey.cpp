@@ -190,6 +190,8 @@ private:
             each_foreign_part(found->key.value_or(""), [](disk& folder, const std::string& name) {
                 return folder.remove(name);
             });
+        if (auto folder = stored_.folder(attachments_folder, false); done && folder)
+            done = (*folder)->sync_directory();
         if (done) done = stored_.sync_directory();
         if (done) done = stored_.remove(rekey_marker);
         return done ? stored_.sync_directory() : done;
@@ -204,11 +206,13 @@ private:
             return folder.error().code == errc::not_found ? result<void>() : fail(folder.error());
         auto names = (*folder)->list();
         if (!names) return fail(names.error());
+        std::erase_if(*names, [&](const std::string& name) {
+            return !is_replica_file(name) || key_in_name(name) == key_name;
+        });
         for (const std::string& name : *names) {
-            if (!is_replica_file(name) || key_in_name(name) == key_name) continue;
             if (auto used = use(**folder, name); !used) return used;
         }
-        return (*folder)->sync_directory();
+        return {};
     }
 
     // They would be taken for leftovers, and removed.

@@ -240,7 +240,8 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
                 keeps != (std::ranges::count(entry->kept_by, options.name) > 0))
                 notes.push_back(write_of_note(*entry, options.name, keeps));
         }
-        if (write_notes(c, (*engine)->wall_ms(), notes)) return;
+        if (notes.empty() || (store_.sync_once() && write_notes(c, (*engine)->wall_ms(), notes)))
+            return;
         if (unnoted_.empty()) next_note_ = member_.now().after_ms(note_again_ms);
         for (const catalogue_write& one : notes) unnoted_[area].hashes.insert(one.fields.front());
     });

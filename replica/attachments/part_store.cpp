@@ -31,14 +31,21 @@ result<void> part_store::open_folder(bool makes) {
     for (const std::string& name : *names) {
         if (is_name_of_draft(name)) (void)(*folder)->remove(name);
     }
-    // A process that was killed may have left names that are not durable yet.
-    if (auto synced = (*folder)->sync_directory(); !synced) return synced;
+
     for (std::string& name : *names) {
         if (is_name_of_part(name)) names_.insert(names_.end(), std::move(name));
     }
     std::lock_guard hold(shared_->in_job);
     shared_->folder = std::move(*folder);
     return {};
+}
+
+result<void> part_store::sync_once() {
+    if (is_synced_ || !has_folder()) return {};
+    std::lock_guard hold(shared_->in_job);
+    auto synced = shared_->folder->sync_directory();
+    is_synced_ = synced.has_value();
+    return synced;
 }
 
 void part_store::stop() {

@@ -33,10 +33,13 @@ public:
 
     // Lists the parts, and removes drafts. After an error the store has no parts, and each job tries again.
     [[nodiscard]] result<void> start();
+    // A process that was killed may have left names that are not durable yet. Call this before anybody is
+    // promised a part. Only the first call blocks.
+    [[nodiscard]] result<void> sync_once();
     // Waits for the job in progress. No file is touched afterwards.
     void stop();
 
-    // Whether the part is durable here. Damage shows only when it is read.
+    // Whether the part is here. Damage shows only when it is read.
     [[nodiscard]] bool has(const part_id& part) const;
     [[nodiscard]] bool has_folder() const;
     // disk_full unless so many bytes fit beside the space that is left to the log.
@@ -74,6 +77,7 @@ private:
     std::set<std::string> names_; // of the parts
     std::map<std::uint64_t, erased_answer> unanswered_;
     std::uint64_t next_job_ = 0;
+    bool is_synced_ = false;
     bool is_stopped_ = false;
 };
 

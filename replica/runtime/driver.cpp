@@ -121,7 +121,14 @@ elector& driver::election() {
     return common_->election();
 }
 
+// Each write asks twice, so the usual answer must not pay for the messages.
 result<void> driver::takes_writes() const {
+    bool is_plain = !finishing() && !ties().all->finishing() && !options_.is_device() &&
+                    !options_.read_only && !ties().releasing;
+    return is_plain ? result<void>() : check_writes();
+}
+
+[[gnu::noinline]] result<void> driver::check_writes() const {
     if (finishing() || ties().all->finishing()) return fail(why_closed());
     if (options_.is_device()) [[unlikely]] {
         if (auto granted = ties().all->check_write(area()); !granted) return granted;

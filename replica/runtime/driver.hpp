@@ -287,8 +287,9 @@ private:
     };
     // Gives the lock back, and wakes the loop if the core has something to do.
     void leave_core() WEFT_RELEASE(lock_);
-    void apply_pending(); // as history::state; under the lock
-    void wake();          // posts step_pacer::on_wake; from any thread
+    [[nodiscard]] result<void> check_writes() const; // as takes_writes
+    void apply_pending();                            // as history::state; under the lock
+    void wake();                                     // posts step_pacer::on_wake; from any thread
 
     void perform(std::vector<effect> effects);
     void perform(effect& what);
