@@ -206,14 +206,13 @@ result<std::vector<device_status>> replica::list_devices(const device_range& ran
 }
 
 void replica::discard(std::string_view area, std::function<void(result<void>)> done) {
-    static constexpr std::int64_t snapshot_ms_max =
-        30'000; // one that is being written has to end first
     member()->post_while_open(std::move(done), [name = std::string(area)](const auto& self,
                                                                           const auto& answer) {
         if (auto good = check_area_name(name); !good) return answer(good);
         if (!self->options().is_device())
             return answer(fail(errc::invalid_argument,
                                "only a device can erase changes that nobody has confirmed"));
+        constexpr std::int64_t snapshot_ms_max = 30'000; // one that is being written ends first
         self->ties().all->release(name, snapshot_ms_max, answer, area_set::unconfirmed::is_erased);
     });
 }
