@@ -4,8 +4,11 @@
 #include "c_api/replicas.hpp"
 #include "c_api/values.hpp"
 #include "json/values.hpp"
+#include "server/http/routes.hpp"
 
+#include <algorithm>
 #include <future>
+#include <utility>
 
 namespace weft::c {
 namespace {
@@ -14,6 +17,46 @@ namespace {
     boost::json::value body = must(parse_json(answer.body));
     const boost::json::value& why = body.at("error");
     throw error{errc_named(why.at("code").as_string()), std::string(why.at("detail").as_string())};
+}
+
+// Takes one step of a request, and waits for its answer.
+template <class Step>
+http_response answer_to(const replica_call& call, bool locks, Step step) {
+    auto promised = std::make_shared<std::promise<http_response>>();
+    std::future<http_response> coming = promised->get_future();
+    {
+        std::unique_lock hold(call.open->mutex, std::defer_lock);
+        if (locks) hold.lock();
+        step([promised = std::move(promised)](http_response made) {
+            promised->set_value(std::move(made));
+        });
+    }
+    return coming.get();
+}
+
+// The routes of attachments take and give their bodies piece by piece.
+http_response whole_answer(const replica_call& call, http_request request) {
+    constexpr std::size_t piece_bytes = 1U << 20U;
+    const route* to = route_of(request);
+    std::string upload =
+        to != nullptr && to->method == "PUT" ? std::exchange(request.body, {}) : "";
+    request.content.length = upload.size();
+    http_response out =
+        answer_to(call, !api::reads_long(request), [&](const api::reply_function& reply) {
+            call.open->routes.answer(request, reply);
+        });
+    auto take = out.take;
+    for (std::size_t at = 0; take && out.status == 100;
+         at = std::min(at + piece_bytes, upload.size()))
+        out = answer_to(call, true, [&](const api::reply_function& reply) {
+            take(upload.substr(at, piece_bytes), reply);
+        });
+    while (out.more && out.body.size() < out.length) {
+        http_response next = answer_to(call, false, out.more);
+        if (next.status != 200) return next;
+        out.body += next.body;
+    }
+    return out;
 }
 
 } // namespace
@@ -47,16 +90,7 @@ extern "C" weft_code weft_ask(weft_replica* replica, const char* method, weft_na
             call.request(given(method, "the method"), texts_of(path), parameters);
         if (api::is_watch(request)) misuse("this answer has no end: use weft_watch");
         request.body = data_of(body);
-        auto promised = std::make_shared<std::promise<http_response>>();
-        std::future<http_response> coming = promised->get_future();
-        {
-            std::unique_lock hold(call.open->mutex, std::defer_lock);
-            if (!api::reads_long(request)) hold.lock();
-            call.open->routes.answer(request, [promised = std::move(promised)](http_response made) {
-                promised->set_value(std::move(made));
-            });
-        }
-        http_response answer = coming.get();
+        http_response answer = whole_answer(call, std::move(request));
         if (answer.status != 200) throw_refusal(answer);
         if (out == nullptr) return;
         *out = answer.type == "application/json" ? hand_out_json(answer.body)

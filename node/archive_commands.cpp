@@ -152,6 +152,8 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         ->expected(1)
         ->take_all()
         ->excludes(areas);
+    restore.add_flag("--without-attachments", o.without_attachments,
+                     "restore only the references of attachments");
     auto* as =
         restore
             .add_option("--as-cluster", o.as_cluster,

@@ -66,6 +66,21 @@ void describe_attachments(CLI::App& app, const chosen_command& chosen) {
                 "With --area, each attachment is listed. The common area is --area ''.");
     node_and_area(list, shown.dir, shown.area);
     list.add_flag("--json", shown.json, "one JSON object on each line");
+    constexpr double ten_years_s = 3.2e8;
+    CLI::App& collect =
+        *list.add_subcommand("collect", "free what no value has named for a week, at all holders");
+    collect.fallthrough()->parse_complete_callback([&to = shown] { to.collects = true; });
+    collect.footer("Example:\n  weft attachments collect --dry-run\n  weft attachments collect "
+                   "--area user:7 --unused 0\n\n"
+                   "A run notes what is unused, and a run a week later frees what still is. So run "
+                   "it daily, at one "
+                   "member.\nIt takes --dir, --area and --json as 'weft attachments' does.");
+    collect
+        .add_option("--unused", shown.unused_s,
+                    "free what has been unused for so long, in place of 7d; 0 for at once")
+        ->type_name("TIME")
+        ->transform(seconds(ten_years_s));
+    collect.add_flag("--dry-run", shown.dry_run, "say what would be freed; note and free nothing");
 }
 
 } // namespace weft

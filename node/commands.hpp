@@ -147,10 +147,8 @@ void warn_of_exposed(const store_options& store);
 // without areas.
 [[nodiscard]] result<void> each_area(client& node, std::string_view prefix,
                                      const std::function<void(const boost::json::object&)>& take);
-// Warns that a backup, a bundle or an export (`what`) lacks the bytes of attachments, if that area has any.
-// Without `area`: if any area has.
-void warn_of_attachments(client& node, const std::optional<std::string>& area,
-                         const std::string& what);
+// Warns that a bundle or an export (`what`) lacks the bytes of attachments, if that area has any.
+void warn_of_attachments(client& node, const std::string& area, const std::string& what);
 // " --area NAME" for a command that is suggested; empty for the common area.
 [[nodiscard]] std::string area_option(const std::string& area);
 

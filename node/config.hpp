@@ -185,8 +185,11 @@ struct attachment_get_command {
 
 struct attachments_command {
     std::string dir;
-    std::optional<std::string> area; // nothing: the totals of all areas
+    std::optional<std::string> area; // nothing: all areas
     bool json = false;
+    bool collects = false;
+    std::optional<double> unused_s;
+    bool dry_run = false;
 };
 
 // 'weft conflicts': what to list, or how to settle one.

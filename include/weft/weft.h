@@ -218,6 +218,20 @@ weft_code weft_sql(weft_replica* replica, const char* query, const weft_value* p
 weft_code weft_ask(weft_replica* replica, const char* method, weft_names path,
                    weft_names parameters, weft_value body, const weft_value** out);
 
+// ---- attachments
+
+// Flags of weft_attach. With the first, the area lists the file for the path's key, and the caller writes the
+// reference. With the second, the key must be a document that is there.
+enum { WEFT_NO_REFERENCE = 1, WEFT_IN_DOCUMENT = 2 };
+// Stores a file of up to 4 GiB, writes its reference at `path`, and waits until both are on this disk. A null
+// `media_type` is chosen by the file's extension. `out` may be null. It gets the reference, a text.
+weft_code weft_attach(weft_replica* replica, weft_names path, const char* file,
+                      const char* media_type, uint32_t flags, const weft_value** out);
+// Writes an attachment into a file, which appears only when it is whole. It waits for bytes that are not here
+// yet, until none has come for `timeout_ms`.
+weft_code weft_read_attachment(weft_replica* replica, const char* reference, const char* file,
+                               int64_t timeout_ms);
+
 // ---- records
 
 // A shape describes a record, as weft::fields does a struct of C++: its members with their types, defaults,

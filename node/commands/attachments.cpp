@@ -1,3 +1,4 @@
+#include "clock/time_text.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -49,14 +50,67 @@ int list_attachments_of(client& node, const attachments_command& args) {
     return done;
 }
 
+void print_collected(const json::value& one, bool is_dry_run) {
+    auto some = [&](const char* count, const char* size) {
+        return counted(one.at(count).to_number<std::uint64_t>(), "attachment") + " (" +
+               bytes_text(one.at(size).to_number<double>()) + ")";
+    };
+    const std::string area = one.at("area") == "" ? "(common)" : plain(one.at("area"));
+    if (one.at("freed") != 0)
+        print_line(area + (is_dry_run ? ": would free " : ": freed ") +
+                   some("freed", "freed_bytes"));
+    if (one.at("waiting") != 0)
+        print_line(area + ": " + some("waiting", "waiting_bytes") +
+                   " unused, but not for long enough; a run after " +
+                   time_text(one.at("next_ms").to_number<std::uint64_t>()) +
+                   (is_dry_run ? " could free the first" : " frees the first"));
+}
+
+// An area that refuses does not stop the others.
+int collect_in(client& node, const std::vector<std::string>& areas,
+               const attachments_command& args) {
+    int status = done;
+    bool has_unused = false;
+    progress_line line = progress_line::for_terminal();
+    for (std::size_t i = 0; i < areas.size(); ++i) {
+        line.show_count("areas", i, areas.size());
+        node.use_area(areas[i]);
+        auto one = node.ask(
+            "POST", target_of({"collect"},
+                              {{"unused_ms", args.unused_s ? ms_parameter(*args.unused_s) : ""},
+                               {"dry_run", args.dry_run ? "true" : ""}}));
+        line.clear();
+        if (!one) {
+            status =
+                complain({one.error().code, (areas[i].empty() ? "" : "area '" + areas[i] + "': ") +
+                                                one.error().detail});
+            if (status == no_node) break;
+            continue;
+        }
+        has_unused = has_unused || one->at("freed") != 0 || one->at("waiting") != 0;
+        args.json ? print_content(to_text(*one)) : print_collected(*one, args.dry_run);
+    }
+    if (!has_unused && !args.json && status == done)
+        print_line("nothing to free: values name all attachments");
+    return status;
+}
+
 } // namespace
 
 int run(const attachments_command& args) {
     auto node = client::connect(args.dir, args.area.value_or(""));
     if (!node) return complain(node.error());
-    if (args.area) return list_attachments_of(*node, args);
+    if (args.area)
+        return args.collects ? collect_in(*node, {*args.area}, args)
+                             : list_attachments_of(*node, args);
     auto all = node->ask("GET", target_of({"attachments"}, {{"areas", "true"}}));
     if (!all) return complain(all.error());
+    if (args.collects) {
+        std::vector<std::string> areas;
+        for (const json::value& one : all->at("areas").as_array())
+            areas.push_back(plain(one.at("area")));
+        return collect_in(*node, areas, args);
+    }
     std::vector<std::vector<std::string>> table{
         {"AREA", "ATTACHMENTS", "SIZE", "HERE", "WANTED", "ONLY HERE"}};
     for (const json::value& one : all->at("areas").as_array()) {
@@ -74,19 +128,17 @@ int run(const attachments_command& args) {
 }
 
 // A node of an earlier release refuses the request.
-void warn_of_attachments(client& node, const std::optional<std::string>& area,
-                         const std::string& what) {
+void warn_of_attachments(client& node, const std::string& area, const std::string& what) {
     auto all = node.ask("GET", target_of({"attachments"}, {{"areas", "true"}}));
     if (!all) return;
     std::uint64_t count = 0;
     for (const json::value& one : all->at("areas").as_array()) {
-        if (!area || plain(one.at("area")) == *area)
-            count += one.at("count").to_number<std::uint64_t>();
+        if (plain(one.at("area")) == area) count += one.at("count").to_number<std::uint64_t>();
     }
     if (count == 0) return;
     print_error("weft: this " + what + " has references, and lacks the bytes of " +
                 counted(count, "attachment") +
-                ". Those travel only over links; 'weft attachment get' saves one");
+                ". Links and backups carry those; 'weft attachment get' saves one");
 }
 
 } // namespace weft

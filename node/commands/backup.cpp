@@ -114,8 +114,7 @@ int run(const backup_command& args) {
     } else {
         print(made->as_object());
     }
-    warn_of_attachments(*node, args.area.empty() ? std::nullopt : std::optional(args.area),
-                        "backup");
+
     return done;
 }
 

@@ -14,6 +14,7 @@
 #include "server/http/archive_json.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace weft {
 namespace json = boost::json;
@@ -234,8 +235,11 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
     bool good = holes->missing.empty();
     json::array listed;
     std::map<std::string, bool> areas; // whether all of each is good
+    std::set<std::string> unarchived;
     for (const verified_moment& one : *all) {
         good = good && !one.problem;
+        for (const std::string& name : one.unarchived_attachments)
+            unarchived.insert((one.area.empty() ? "" : "area " + one.area + ", ") + name);
         if (!one.area.empty()) areas.try_emplace(one.area, true).first->second &= !one.problem;
         if (args.json) {
             listed.push_back(json::object{
@@ -247,6 +251,9 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
                 {"changes_since_compared", one.unchecked},
                 {"changes_replayed", one.changes},
                 {"newest_change", time_or_null(one.newest_ms)},
+                {"attachments", one.attachments},
+                {"unarchived_attachments",
+                 json::array(one.unarchived_attachments.begin(), one.unarchived_attachments.end())},
                 {"readable_ms", one.readable_ms}});
         } else if (one.problem) {
             print_line((one.area.empty() ? "" : "area " + one.area + ", ") + one.name +
@@ -271,6 +278,8 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
             std::count_if(areas.begin(), areas.end(), [](const auto& a) { return a.second; });
         if (!areas.empty())
             print_line(std::to_string(whole) + " of " + counted(areas.size(), "area") + ": good");
+        for (const std::string& name : unarchived)
+            print_line("only a reference: " + name + "; its bytes have not reached the archive");
         for (const missing_runs& one : holes->gaps) {
             print_line(
                 "gap: no member had " + to_string(one) +

@@ -54,6 +54,13 @@ void print(const restore_command& args, const restore_report& r) {
                    " of a timeline that has ended; see 'weft backups timelines'");
     }
     for (const std::string& area : r.unknown_areas) print_line("left out   area " + area);
+    if (r.attachments > 0)
+        print_line("with       " + counted(r.attachments, "attachment") + ", " +
+                   bytes_text(static_cast<double>(r.attachment_bytes)));
+    for (const std::string& one : r.lost_attachment_names) print_line("left out   " + one);
+    if (r.lost_attachments > r.lost_attachment_names.size())
+        print_line("left out   " +
+                   counted(r.lost_attachments - r.lost_attachment_names.size(), "more attachment"));
     for (const std::string& change : r.torn_changes) print_line("only       " + change);
     std::string writers;
     for (const auto& [member, ids] : r.writers)
@@ -99,6 +106,11 @@ json::object json_of(const restore_report& r, const std::string& dir) {
         {"objects", r.objects},
         {"areas", r.areas},
         {"devices", r.devices},
+        {"attachments", r.attachments},
+        {"attachment_bytes", r.attachment_bytes},
+        {"lost_attachments", r.lost_attachments},
+        {"lost_attachment_names",
+         json::array(r.lost_attachment_names.begin(), r.lost_attachment_names.end())},
         {"areas_left_out", json::array(r.unknown_areas.begin(), r.unknown_areas.end())},
         {"torn_changes", json::array(r.torn_changes.begin(), r.torn_changes.end())},
         {"changes_replayed", r.changes},

@@ -82,6 +82,17 @@ void print_skipped(const json::object& done, bool is_dry_run) {
         print_line("  … and " + std::to_string(skipped - names.size()) + " more");
 }
 
+void print_attachments(const json::object& done) {
+    if (std::uint64_t count = number_in(done, "returned_attachments"); count > 0)
+        print_line(counted(count, "attachment") + " came back from the archive");
+    if (std::uint64_t count = number_in(done, "lost_attachments"); count > 0) {
+        print_error("weft: warning: of " + counted(count, "attachment") +
+                    ", only the reference is back:");
+        for (const json::value& one : done.at("lost_attachment_names").as_array())
+            print_error("  " + plain(one));
+    }
+}
+
 void print_end(const json::object& done, const revert_request& asked) {
     auto keys = number_in(done, "keys");
     std::string to = !done.at("moment").is_null() ? " as of " + plain(done.at("moment"))
@@ -94,6 +105,7 @@ void print_end(const json::object& done, const revert_request& asked) {
                     ", where it stays; 'weft revert --area AREA' undoes it there");
     }
     print_skipped(done, asked.dry_run);
+    print_attachments(done);
     if (keys == 0 && number_in(done, "skipped") > 0) return print_line("nothing else to do");
     if (keys == 0 && asked.deleted) return print_line("nothing to do: nothing was deleted since");
     if (keys == 0) return print_line("nothing to do: all keys look" + to);

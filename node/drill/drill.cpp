@@ -204,6 +204,7 @@ private:
         options.name = copy_.members.front().real.name;
         options.store = from.store;
         options.dir_key = fence_.key;
+        options.without_attachments = true;
         options.waits = [this](const std::string& why) { waiting_.is_hindered_by(why); };
         auto made = restore(from.url, copy_.members.front().dir, options);
         if (!made) return fail(made.error());

@@ -365,6 +365,17 @@ FUNCTION(ask, "htnnv") {
     return new_value(code, out);
 }
 
+FUNCTION(attach, "hntti") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_attach(a->handle, a->names[0], a->texts[0], a->texts[1],
+                                      (uint32_t)a->numbers[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(read_attachment, "htti") {
+    return nothing(LONG(weft_read_attachment(a->handle, a->texts[0], a->texts[1], a->numbers[0])));
+}
+
 // ---- events
 
 FUNCTION(watch, "hn") {
@@ -401,16 +412,14 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),        LISTED(begin_exit),     LISTED(open),
-    LISTED(area),          LISTED(close),          LISTED(free),
-    LISTED(serve),         LISTED(link),           LISTED(commit),
-    LISTED(transact),      LISTED(in_transaction), LISTED(wait),
-    LISTED(get),           LISTED(peek),           LISTED(keys),
-    LISTED(count),         LISTED(contains),       LISTED(sql),
-    LISTED(ask),           LISTED(watch),          LISTED(when),
-    LISTED(next),          LISTED(descriptor),     LISTED(shape),
-    LISTED(read),          LISTED(find),           LISTED(log),
-    {NULL, NULL, 0, NULL},
+    LISTED(set_up),     LISTED(begin_exit),    LISTED(open),           LISTED(area),
+    LISTED(close),      LISTED(free),          LISTED(serve),          LISTED(link),
+    LISTED(commit),     LISTED(transact),      LISTED(in_transaction), LISTED(wait),
+    LISTED(get),        LISTED(peek),          LISTED(keys),           LISTED(count),
+    LISTED(contains),   LISTED(sql),           LISTED(attach),         LISTED(read_attachment),
+    LISTED(ask),        LISTED(watch),         LISTED(when),           LISTED(next),
+    LISTED(descriptor), LISTED(shape),         LISTED(read),           LISTED(find),
+    LISTED(log),        {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

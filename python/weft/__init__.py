@@ -7,6 +7,7 @@
 The manual: docs/python.md."""
 from . import _errors, _native, _sql, _values
 from ._area import Area, Batch
+from ._attachments import Attachment
 from ._collection import Collection
 from ._conflicts import Conflict, Sibling
 from ._converters import register_converter
@@ -21,12 +22,12 @@ from ._replica import Replica, connect, open
 from ._sql import Connection, Cursor
 from ._waiting import Change, Watch
 
-__all__ = ["Area", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict", "Connection",
-           "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly", "Gaps",
-           "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked", "Map",
-           "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "ProgrammingError",
-           "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning", "Watch", "WrongKey",
-           "WrongType", "connect", "open", "register_converter", "where"]
+__all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict",
+           "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly",
+           "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked",
+           "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated",
+           "ProgrammingError", "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning",
+           "Watch", "WrongKey", "WrongType", "connect", "open", "register_converter", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

@@ -4,6 +4,7 @@ from __future__ import annotations
 import builtins
 import inspect
 import json
+import os
 import time
 import weakref
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -13,6 +14,7 @@ from functools import partial
 from typing import Any, TypeVar
 
 from . import _native
+from ._attachments import IN_DOCUMENT, NO_REFERENCE, Attachment
 from ._collection import Collection
 from ._conflicts import Conflict, Sibling, conflict_from
 from ._devices import VoidChange
@@ -248,6 +250,40 @@ class Area(Keys, Map):
         A device needs no `source`. It lists its changes that the member lacks, or with `write_again` writes them."""
         return dict(self.ask("POST", "reset", write_again=write_again, accept_loss=accept_loss, dry_run=dry_run,
                              **{"from": source}))
+
+    def attach(self, key: str, field: str | Sequence[str] | None, file: str | os.PathLike[str] | bytes, *,
+               media_type: str | None = None, write: bool = True, in_document: bool = False) -> Attachment:
+        """Stores a file, given by its path or as bytes, and writes its reference into `field`, or into the key itself.
+
+        With `write=False`, the caller writes the result, such as into a dataclass under that key."""
+        fields = () if field is None else (field,) if isinstance(field, str) else tuple(field)
+        if isinstance(file, bytes):
+            return Attachment(self.ask("PUT", "attachments", key, body=file, field=fields or None, type=media_type,
+                                       reference=write, document=in_document)["reference"])
+        self._store.was_written = True
+        flags = (0 if write else NO_REFERENCE) | (IN_DOCUMENT if in_document else 0)
+        return Attachment(interruptible(partial(_native.attach, self._store.handle, (key, *fields), os.fspath(file),
+                                                media_type, flags)))
+
+    def _ask_about(self, attachment: str, **parameters: Any) -> Any:
+        try:
+            sha256 = Attachment(attachment).sha256
+        except (TypeError, ValueError):
+            raise InvalidArgument(f"no reference to an attachment: {attachment!r:.80}") from None
+        return self.ask("GET", "attachments", sha256=sha256, **parameters)
+
+    def read_attachment(self, attachment: str, timeout: float | None = 30) -> bytes:
+        """The bytes of an attachment. Raises NotHereYet if some are missing, and none has come for `timeout`."""
+        return bytes(self._ask_about(attachment, wait_ms=milliseconds(timeout)))
+
+    def save_attachment(self, attachment: str, file: str | os.PathLike[str], timeout: float | None = 30) -> None:
+        """The same into a file, which appears only when it is whole. This needs little memory."""
+        interruptible(partial(_native.read_attachment, self._store.handle, str(attachment), os.fspath(file),
+                              milliseconds(timeout)))
+
+    def wait_until_kept(self, attachment: str, members: int = 1, timeout: float | None = 30) -> None:
+        """Waits until so many other full members have the bytes on their disks. Raises TimedOut."""
+        self._ask_about(attachment, kept=members, wait_ms=milliseconds(timeout))
 
     def void_changes(self) -> builtins.list[VoidChange]:
         """The changes that a reset has left listed, oldest first."""

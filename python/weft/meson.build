@@ -29,6 +29,7 @@ python_package += shared_module('_native', '../native/convert.c', '../native/mod
 python_sources = [
   '__init__.py',
   '_area.py',
+  '_attachments.py',
   '_collection.py',
   '_conflicts.py',
   '_converters.py',

@@ -5,6 +5,7 @@
 #include "recovery/archive/archive_check.hpp"
 #include "recovery/archive/archive_merger.hpp"
 #include "recovery/archive/area_archiver.hpp"
+#include "recovery/archive/attachment_copy.hpp"
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/contacts.hpp"
 #include "recovery/archive/gap_backup.hpp"
@@ -96,7 +97,8 @@ private:
         bool all_there = opened_ && !round_running_ && !unsealed &&
                          archived_.status.error.empty() && last_mark_ == engine->log().end() &&
                          !areas_->waiting() && marks_until_ms_ == UINT64_MAX;
-        if (all_there) return over();
+        if (all_there) copy_attachments(engine);
+        if (all_there && !copies_attachments()) return over();
         on_finished_ = std::move(over);
         runs_->take_all();
         engine->mark([weak = weak_from_this()](const time_mark& last) {
@@ -112,7 +114,9 @@ private:
     // Whether this round was the last one.
     bool finished(const result<void>& outcome) {
         if (!on_finished_ || !last_vector_) return false;
-        if (outcome && (!archived_.upto.covers(*last_vector_) || areas_->waiting())) return false;
+        if (outcome &&
+            (!archived_.upto.covers(*last_vector_) || areas_->waiting() || copies_attachments()))
+            return false;
         std::exchange(on_finished_, {})();
         return true;
     }
@@ -296,6 +300,7 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         check_->tick(*engine, silent_);
+        copy_attachments(engine);
         // Of the members that archive, the first one by name merges.
         std::vector<std::string> others = engine->other_full_members();
         bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
@@ -303,6 +308,35 @@ private:
         });
         if (is_first && !engine->finishing()) merger_->tick(*engine, all_read_parcels(*engine));
         end_round({});
+    }
+
+    // Beside the rounds, with a store and a worker of their own: no change waits for a large file.
+    void copy_attachments(const std::shared_ptr<engine_port>& engine) {
+        auto whole = engine->take_whole_attachments();
+        std::vector<std::string> areas;
+        if (std::exchange(attachments_.of_repository, repository_->id()) != repository_->id()) {
+            attachments_.copy.reset();
+            areas = engine->areas_with_attachments();
+        }
+        if (!attachments_.copy) {
+            auto store =
+                whole.empty() && areas.empty()
+                    ? nullptr
+                    : engine->archive().open(options_.url, options_.store).value_or(nullptr);
+            if (!store) return;
+            attachments_.work = engine->archive().make_worker(engine->run());
+            attachments_.copy =
+                std::make_shared<attachment_copy>(engine, std::move(store), *attachments_.work);
+        }
+        for (const std::string& area : areas) attachments_.copy->add_all_of(area);
+        attachments_.copy->add(std::move(whole));
+        if (!attachments_.copy->is_running())
+            attachments_.copy->run(
+                [this](const result<void>& copied) { attachments_.outcome = copied; });
+    }
+
+    [[nodiscard]] bool copies_attachments() const {
+        return attachments_.copy && attachments_.copy->is_running() && attachments_.outcome;
     }
 
     // Gives the marks that were not archived yet. Passes over those that were.
@@ -331,6 +365,9 @@ private:
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
         if (auto why = std::exchange(area_error_, {}); why && outcome) outcome = fail(*why);
+        if (outcome && !attachments_.outcome && !on_finished_)
+            outcome = fail(attachments_.outcome.error().code,
+                           "attachments: " + attachments_.outcome.error().detail);
         archive_status& status = archived_.status;
         bool was_failing = !status.error.empty();
         status.error = outcome ? "" : to_string(outcome.error());
@@ -418,6 +455,12 @@ private:
     std::vector<missing_runs> last_requests_; // the requests that were there last
     bool limit_warned_ = false;               // of the log's limit
     std::shared_ptr<gap_backup> gap_;
+    struct {
+        std::uint64_t of_repository = 0;
+        std::unique_ptr<worker> work;
+        std::shared_ptr<attachment_copy> copy; // null until there is one
+        result<void> outcome;                  // of its last run
+    } attachments_;
     // While the replica closes: whom to call at the end, and what the archive must have by then.
     std::function<void()> on_finished_;
     std::optional<version_vector> last_vector_;

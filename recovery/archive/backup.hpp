@@ -32,6 +32,7 @@ struct backup_options {
 //   kinds              a full backup has the state. A differential one has the runs since the last full one,
 //                      an incremental one those since the last of any kind. If there is none to build on, a
 //                      full backup is made instead, and `note` says so
+//   attachments        each is stored once for all backups. `note` names those whose bytes have not come
 //   store              a store that fails is asked again for ten minutes
 //   log_damaged        the backup was made, but without the areas that are named: their files are damaged
 //   outdated           the log was cut again and again before the backup had all areas at one moment

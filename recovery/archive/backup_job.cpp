@@ -2,9 +2,11 @@
 
 #include "clock/time_text.hpp"
 #include "recovery/archive/area_backup_run.hpp"
+#include "recovery/archive/attachment_copy.hpp"
 #include "recovery/archive/backup_marker.hpp"
 #include "recovery/archive/delayed_steps.hpp"
 #include "recovery/archive/expiry.hpp"
+#include "recovery/archive/part_queue.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/store_patience.hpp"
 #include "recovery/archive/timeline_claim.hpp"
@@ -18,7 +20,6 @@ namespace weft {
 namespace {
 
 constexpr std::size_t state_read_bytes = 1U << 20U; // of a snapshot, on the loop
-constexpr std::size_t part_raw_bytes = 8U << 20U;   // of a state, in one object
 constexpr std::size_t parts_on_their_way_max = 2;
 constexpr std::int64_t store_retry_ms = 5'000;
 constexpr std::int64_t poll_again_ms = 20;
@@ -59,54 +60,6 @@ std::vector<origin_state> heads_in(const image_header& header) {
     for (const image_origin& o : header.origins) out.push_back({o.id, o.counter, o.last});
     return out;
 }
-
-struct packed_part {    // of a state, on its way
-    std::size_t at = 0; // its place among them
-    std::unique_ptr<chunk_packer> packer = std::make_unique<chunk_packer>();
-    state_part what;
-    std::optional<error> failed;
-};
-
-// Gathers the chunks of a state into parts, and counts the parts that are not stored yet.
-class part_queue {
-public:
-    void add(snapshot_source::stored_chunk chunk) {
-        chunk_bytes_ += static_cast<std::size_t>(chunk.raw_bytes);
-        chunks_.push_back(std::move(chunk));
-    }
-    [[nodiscard]] bool has_chunks() const { return !chunks_.empty(); }
-    [[nodiscard]] bool is_full() const { return chunk_bytes_ >= part_raw_bytes; }
-    [[nodiscard]] std::vector<snapshot_source::stored_chunk> take_chunks() {
-        chunk_bytes_ = 0;
-        return std::exchange(chunks_, {});
-    }
-
-    // The next part, with a packer that was used before if one is free.
-    [[nodiscard]] std::shared_ptr<packed_part> begin_part() {
-        ++in_flight_;
-        auto part = std::make_shared<packed_part>();
-        part->at = begun_++;
-        if (!free_packers_.empty()) {
-            part->packer = std::move(free_packers_.back());
-            free_packers_.pop_back();
-        }
-        return part;
-    }
-    void on_stored(packed_part& part) {
-        --in_flight_;
-        free_packers_.push_back(std::move(part.packer));
-    }
-    [[nodiscard]] std::size_t in_flight() const { return in_flight_; }
-    // The next part is the first of another state.
-    void restart() { begun_ = 0; }
-
-private:
-    std::vector<snapshot_source::stored_chunk> chunks_;
-    std::size_t chunk_bytes_ = 0; // of `chunks_`, uncompressed
-    std::vector<std::unique_ptr<chunk_packer>> free_packers_;
-    std::size_t begun_ = 0;
-    std::size_t in_flight_ = 0;
-};
 
 // Reports each job that begins (1) or ends (-1), whoever runs it. `by` may outlive this worker.
 class counted_worker final : public worker {
@@ -295,6 +248,7 @@ private:
         release_snapshot();
         parts_.restart();
         has_ended_areas_ = false;
+        attachments_.reset();
         status_.kind = to_string(options_.kind = backup_kind::full);
         manifest_ = {};
         base_backup_.reset();
@@ -497,6 +451,39 @@ private:
         go_on_to(end);
     }
 
+    // ---- attachments
+
+    // False if there are none. Those that are listed now include all that the backup's moment names.
+    bool begin_attachments(engine_port& engine) {
+        std::vector<std::string> areas = engine.areas_with_attachments();
+        std::erase_if(areas, [&](const std::string& one) {
+            return !engine.is_common() && one != engine.area();
+        });
+        if (areas.empty()) return false;
+        attachments_ = std::make_shared<attachment_copy>(engine.member(), means_.store, *worker_);
+        for (const std::string& one : areas) attachments_->add_all_of(one);
+        attachments_->on_stored = [this](std::uint64_t size) {
+            status_.stored_bytes += size;
+            status_.error.clear();
+            patience_.forget_failures();
+            publish_status("copying attachments");
+        };
+        copy_attachments();
+        return true;
+    }
+
+    void copy_attachments() {
+        publish_status("copying attachments");
+        attachments_->run([this](const result<void>& copied) {
+            if (!done_) return;
+            if (!copied) return retry_or_fail(copied.error(), [this] { copy_attachments(); });
+            if (std::string lacks = attachments_->lacking(); !lacks.empty())
+                status_.note += (status_.note.empty() ? "" : "; ") + lacks;
+            ending_ = false;
+            put_manifest();
+        });
+    }
+
     // ---- the end
 
     void choose_name() {
@@ -519,6 +506,8 @@ private:
         if (std::exchange(ending_, true)) return;
         auto engine = engine_.lock();
         if (!has_ended_areas_ && has_areas(*engine)) return copy_areas();
+        if (!attachments_ && role_ != role::part && !options_.scratch && begin_attachments(*engine))
+            return;
         choose_name();
         manifest_.kind = options_.kind;
         manifest_.cluster = engine->options().cluster;
@@ -675,6 +664,8 @@ private:
     std::shared_ptr<area_backup_run> area_run_;
     area_backups areas_;
     bool has_ended_areas_ = false; // at the moment of the manifest
+
+    std::shared_ptr<attachment_copy> attachments_; // from when the moment is known
 
     std::optional<log_hold> hold_;
     std::unique_ptr<file> snapshot_;

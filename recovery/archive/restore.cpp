@@ -6,6 +6,7 @@
 #include "clock/hlc.hpp"
 #include "clock/system_time.hpp"
 #include "recovery/archive/area_moments.hpp"
+#include "recovery/archive/attachment_restore.hpp"
 #include "recovery/archive/ended_changes.hpp"
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/parcel_store.hpp"
@@ -233,9 +234,12 @@ public:
     }
 
     result<restore_report> only_read() {
-        if (auto read = each_area([](const std::string&, restored&) { return result<void>{}; });
-            !read)
-            return fail(read.error());
+        auto read = write_attachments("", common_, nullptr);
+        if (read)
+            read = each_area([this](const std::string& area, restored& what) {
+                return write_attachments(area, what, nullptr);
+            });
+        if (!read) return fail(read.error());
         return std::move(report_);
     }
 
@@ -251,6 +255,7 @@ public:
         if (written && common_.replaces) // it goes on with that archive
             written = keep_known_archive(files, store_.place(), about_.id);
         if (written && report_.devices > 0) written = write_pause(files);
+        if (written) written = write_attachments("", common_, &files);
         if (written) written = write_history(environment, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
@@ -491,6 +496,12 @@ private:
         return known;
     }
 
+    result<void> write_attachments(const std::string& area, const restored& what, disk* into) {
+        if (options_.without_attachments) return {};
+        return restore_attachments(store_, area, what.image.objects, !options_.prefixes.empty(),
+                                   into, report_, progress_);
+    }
+
     result<void> write_pause(disk& files) {
         const image_header& header = common_.image.header;
         std::map<std::string, replica_id> untouched;
@@ -509,6 +520,8 @@ private:
         auto volume = open_volume(environment, {.cluster = report_.cluster});
         if (!volume) return fail(volume.error());
         auto written = each_area([&](const std::string& area, restored& what) {
+            if (auto copied = write_attachments(area, what, &environment.files); !copied)
+                return copied;
             auto files = (*volume)->directory(area);
             auto done = write_history(
                 {environment.time, environment.random, *files, environment.run, environment.events},

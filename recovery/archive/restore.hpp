@@ -30,6 +30,8 @@ struct restore_options {
     // Called with the reason each time a call of the store failed and will be tried again.
     std::function<void(const std::string& why)> waits = {};
     encryption_key dir_key = {}; // encrypts the new directory
+    // Only the references are restored. Members that still have the bytes bring them.
+    bool without_attachments = false;
 };
 
 // What a restore has written, or would write.
@@ -66,6 +68,11 @@ struct restore_report {
     std::vector<std::string> on_ended_timeline = {};
     // The devices that the restored state knows. None is served before replica::resume_devices.
     std::uint64_t devices = 0;
+    std::uint64_t attachments = 0; // that were restored whole
+    std::uint64_t attachment_bytes = 0;
+    // Attachments whose bytes the archive lacks, and the first 100 of them, for people.
+    std::uint64_t lost_attachments = 0;
+    std::vector<std::string> lost_attachment_names = {};
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "recovery/archive/area_moments.hpp"
+#include "recovery/archive/attachment_return.hpp"
 #include "recovery/archive/delayed_steps.hpp"
 #include "recovery/archive/key_steps.hpp"
 #include "recovery/archive/local_moment.hpp"
@@ -32,21 +33,6 @@ constexpr std::size_t step_bytes_at_once = 64U << 10U;
 constexpr std::size_t log_read_bytes = 1U << 20U;
 constexpr std::int64_t pause_ms = 1;          // between two changes
 constexpr std::int64_t log_room_wait_ms = 10; // before looking for room in the log again
-
-// What earlier reverts have brought back since the moment.
-struct earlier_reverts {
-    revert_history history;
-    version_vector noted;    // `history` has these changes without the log
-    bool is_complete = true; // no change since the moment is missing in `history`
-};
-
-// How far a revert had come when a change began.
-struct revert_progress {
-    version_vector to; // as in revert_record
-    std::string completed;
-    std::uint64_t keys_begun = 0;
-    std::uint64_t kept = 0;
-};
 
 class revert_job : public std::enable_shared_from_this<revert_job> {
 public:
@@ -361,7 +347,11 @@ private:
         if (keys_.empty()) return clean_up();
         report_.operations = 0;
         next_ = resumes_ ? keys_.upper_bound(record_.done) : keys_.begin();
-        write_some();
+        auto engine = engine_.lock();
+        attachments_ = std::make_shared<attachment_return>(engine, *worker_, report_);
+        attachments_->run(
+            then_, keys_, [&] { return open_archive(*engine, "it was collected"); },
+            [this] { write_some(); });
     }
 
     void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
@@ -617,6 +607,7 @@ private:
     moment to_;
     std::shared_ptr<local_moment> search_;
     std::shared_ptr<local_past> past_;
+    std::shared_ptr<attachment_return> attachments_;
     std::int64_t started_ms_ = 0; // of this process's part of the revert
     keyspace then_;
     keyspace begun_;                          // at record_.begun

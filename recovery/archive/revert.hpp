@@ -82,6 +82,11 @@ struct revert_report {
     // people.
     std::uint64_t skipped = 0;
     std::vector<std::string> skipped_objects = {};
+    // Attachments that the reverted keys name, and that were collected: how many came back from the archive,
+    // how many did not, and the first of those, for people. A dry run does not look for them.
+    std::uint64_t returned_attachments = 0;
+    std::uint64_t lost_attachments = 0;
+    std::vector<std::string> lost_attachment_names = {};
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

@@ -43,4 +43,11 @@ private:
     bool undoes_it_ = false; // the revert whose changes come now
 };
 
+// What earlier reverts have brought back since the moment.
+struct earlier_reverts {
+    revert_history history;
+    version_vector noted;    // `history` has these changes without the log
+    bool is_complete = true; // no change since the moment is missing in `history`
+};
+
 } // namespace weft

@@ -43,4 +43,12 @@ inline constexpr std::array<std::string_view, 2> revert_fields = {"revert", "rev
 // The same as a change of its own.
 [[nodiscard]] result<void> forget_revert_record(locked_state& locked);
 
+// How far a revert had come when a change began.
+struct revert_progress {
+    version_vector to; // as in revert_record
+    std::string completed;
+    std::uint64_t keys_begun = 0;
+    std::uint64_t kept = 0;
+};
+
 } // namespace weft

@@ -1,6 +1,7 @@
 #include "recovery/archive/verify_archive.hpp"
 
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/attachment_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
 
@@ -9,8 +10,55 @@
 namespace weft {
 namespace {
 
-verified_moment verify_one(archive_reader& from, time_source& time, std::string name,
-                           const moment& when, const progress_function& progress) {
+// Reads the attachments of one area's moments, each part once.
+class attachment_check {
+public:
+    explicit attachment_check(object_store& store) : store_(store) {}
+
+    result<void> check(const keyspace& state, verified_moment& out,
+                       const progress_function& progress) {
+        if (!has_attachment_table(state)) return {};
+        if (!objects_) objects_ = attachment_objects(store_);
+        if (!*objects_) return fail(objects_->error());
+        result<void> good;
+        for_each_attachment_entry(state, "", [&](const attachment_entry& one) {
+            if (!(*objects_)->contains(object_of_list(one))) {
+                out.unarchived_attachments.push_back(shown_attachment("", one));
+                return true;
+            }
+            for (std::size_t i = 0; good && i < one.parts.size(); ++i) {
+                if (progress) progress("parts of an attachment", i, one.parts.size());
+                good = check_part_of(one, one.part("", i));
+            }
+            out.attachments += good ? 1 : 0;
+            return good.has_value();
+        });
+        return good;
+    }
+
+private:
+    result<void> check_part_of(const attachment_entry& entry, const part_id& part) {
+        if (good_.contains(part)) return {};
+        auto data = get_part(store_, part);
+        if (data) good_.insert(part);
+        if (data) return {};
+        bool is_missing = data.error().code == errc::not_found;
+        return fail(data.error().code,
+                    shown_attachment("", entry) + ": " +
+                        (is_missing ? object_of_part(part.hash) + " is missing. "
+                                    : data.error().detail + ". Delete that object; ") +
+                        (is_missing ? "A" : "a") +
+                        " backup at a member that has the file stores it again");
+    }
+
+    object_store& store_;
+    std::optional<result<std::set<std::string>>> objects_;
+    std::set<part_id> good_;
+};
+
+verified_moment verify_one(archive_reader& from, attachment_check& attachments, time_source& time,
+                           std::string name, const moment& when,
+                           const progress_function& progress) {
     verified_moment out;
     instant begun = time.now();
     out.name = std::move(name);
@@ -24,6 +72,8 @@ verified_moment verify_one(archive_reader& from, time_source& time, std::string 
     out.unchecked = built->unchecked;
     out.changes = built->changes;
     out.newest_ms = built->image.header.newest.ms();
+    if (auto good = attachments.check(built->image.objects, out, progress); !good)
+        out.problem = good.error();
     return out;
 }
 
@@ -44,7 +94,7 @@ result<void> check_object(const std::string& whole_name, bytes content) {
     if (name.starts_with(contacts_prefix)) return checked(decode_contacts(content));
     if (name.starts_with(timelines_prefix) && !content.empty())
         return checked(decode_timeline_note(content));
-    if (!name.starts_with(parcels_prefix)) return {};
+    if (!name.starts_with(parcels_prefix)) return checked(check_attachment_object(name, content));
     auto inside = open_parcel(whole_name, content);
     if (!inside) return fail(inside.error());
     for (auto& [inner_name, inner] : *inside) {
@@ -54,10 +104,11 @@ result<void> check_object(const std::string& whole_name, bytes content) {
 }
 
 // The same of a backup; the runs may lead to its moment even without its own state.
-verified_moment verify_backup(archive_reader& from, time_source& time, const listed_backup& one,
+verified_moment verify_backup(archive_reader& from, attachment_check& attachments,
+                              time_source& time, const listed_backup& one,
                               const progress_function& progress) {
     verified_moment out =
-        verify_one(from, time, one.name, archive_reader::at_backup(one), progress);
+        verify_one(from, attachments, time, one.name, archive_reader::at_backup(one), progress);
     std::string missing = from.missing_part(one);
     if (missing.empty() || out.problem) return out;
     out.problem =
@@ -82,18 +133,19 @@ void verify_area(object_store& whole, const std::string& area, area_request requ
     auto store = open_area_objects(whole, area);
     auto archive = archive_reader::open(*store);
     if (!archive) return add({.name = "?", .problem = archive.error()});
+    attachment_check attachments(*store);
     if (request.all) {
         for (const error& why : archive->damaged()) add({.name = "?", .problem = why});
         for (const listed_backup& one : archive->backups()) request.backups.insert(one.name);
     }
     for (const std::string& name : request.backups) {
         auto one = archive->find(name);
-        add(one ? verify_backup(*archive, time, **one, progress)
+        add(one ? verify_backup(*archive, attachments, time, **one, progress)
                 : verified_moment{.name = name, .problem = one.error()});
     }
     if (!request.latest || (archive->runs().all().empty() && archive->backups().empty())) return;
     auto newest = archive->latest();
-    add(newest ? verify_one(*archive, time, "latest", *newest, progress)
+    add(newest ? verify_one(*archive, attachments, time, "latest", *newest, progress)
                : verified_moment{.name = "latest", .problem = newest.error()});
 }
 
@@ -125,6 +177,26 @@ result<void> verify_areas(object_store& whole, const archive_reader& common,
     }
     for (auto& [area, request] : wishes)
         verify_area(whole, area, std::move(request), time, progress, out);
+    return {};
+}
+
+// Adds the parts that the lists of one area's attachments name, and that are gone.
+result<void> find_missing_parts(object_store& whole, const std::string& area,
+                                std::vector<std::string>& missing) {
+    auto store = open_area_objects(whole, area);
+    auto objects = attachment_objects(*store);
+    if (!objects) return fail(objects.error());
+    for (const std::string& name : *objects) {
+        if (!name.starts_with(archived_lists_prefix)) continue;
+        auto list =
+            get_attachment_list(*store, *objects, name.substr(archived_lists_prefix.size()));
+        if (!list) return fail(list.error());
+        for (const sha256_digest& part : list->value_or(attachment_entry{}).parts) {
+            if (!objects->contains(object_of_part(part)))
+                missing.push_back(name_in_whole(area, object_of_part(part)) +
+                                  ", a part of attachment " + (*list)->sha256);
+        }
+    }
     return {};
 }
 
@@ -177,6 +249,7 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     auto whole = with_parcels(store);
     auto archive = archive_reader::open(*whole);
     if (!archive) return fail(archive.error());
+    attachment_check attachments(*whole);
     std::vector<verified_moment> out;
     auto with_areas = [&]() -> result<std::vector<verified_moment>> {
         auto verified = verify_areas(*whole, *archive, name, time, progress, out);
@@ -186,17 +259,17 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     if (!name.empty() && name != "latest") {
         auto one = archive->find(name);
         if (!one) return fail(one.error());
-        out.push_back(verify_backup(*archive, time, **one, progress));
+        out.push_back(verify_backup(*archive, attachments, time, **one, progress));
         return with_areas();
     }
     if (name.empty()) {
         for (const error& why : archive->damaged()) out.push_back({.name = "?", .problem = why});
         for (const listed_backup& one : archive->backups())
-            out.push_back(verify_backup(*archive, time, one, progress));
+            out.push_back(verify_backup(*archive, attachments, time, one, progress));
     }
     auto newest = archive->latest();
     if (!newest) return fail(newest.error());
-    out.push_back(verify_one(*archive, time, "latest", *newest, progress));
+    out.push_back(verify_one(*archive, attachments, time, "latest", *newest, progress));
     return with_areas();
 }
 
@@ -223,8 +296,9 @@ result<checked_objects> check_objects(object_store& store, const progress_functi
     if (!areas) return fail(areas.error());
     areas->emplace(areas->begin());
     for (const std::string& area : *areas) {
-        if (auto found = find_missing(*whole, area, there, out.missing); !found)
-            return fail(found.error());
+        auto found = find_missing(*whole, area, there, out.missing);
+        if (found) found = find_missing_parts(store, area, out.missing);
+        if (!found) return fail(found.error());
     }
     return out;
 }

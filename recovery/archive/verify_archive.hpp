@@ -19,6 +19,9 @@ struct verified_moment {
     std::uint64_t newest_ms = 0;  // when the newest change in it was made
     std::int64_t readable_ms = 0; // how long it took until the state could be read and written
     std::string area = {};
+    std::uint64_t attachments = 0; // whose parts were read, and are good
+    // Attachments that this moment lists, and whose bytes were never archived. They are no `problem`.
+    std::vector<std::string> unarchived_attachments = {};
 };
 
 // Restores the backup of that name in memory. With an empty name, restores all backups and the newest moment.

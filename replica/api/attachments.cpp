@@ -212,14 +212,16 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
                     self->failure =
                         may ? error{errc::closed, "this upload is finished"} : may.error();
                     if (!may || self->drafts.empty()) return answer(may);
+                    self->pin = keeper.pin();
                     auto all = std::exchange(self->drafts, {});
                     keeper.store().publish({all.begin(), all.end()}, self->tag, false, answer);
                 });
             });
     }
 
-    result<attached> commit_sealed(const result<void>& sealed) const {
+    result<attached> commit_sealed(const result<void>& sealed) {
         auto made = sealed ? write(entry, false) : fail(sealed.error());
+        pin.reset();
         if (!made) return fail(made.error());
         return attached{{entry.sha256, entry.size, how.media_type}, *made};
     }
@@ -232,7 +234,8 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     sha256_hasher hasher;
     bytes unstored;
     bool is_sealed = false;
-    attachment_entry entry; // the loop adds the parts
+    attachment_entry entry;    // the loop adds the parts
+    std::shared_ptr<void> pin; // from when the parts get their names until the change is made
     // Only the loop uses the rest.
     std::set<part_id> drafts;
     draft_tag tag{};

@@ -112,6 +112,29 @@ list_attachments(const replica& area, std::string_view after = "", std::size_t l
 // The totals of each area that has attachments at this member, sorted by name.
 [[nodiscard]] result<std::vector<attachment_totals>> attachments_by_area(const replica& member);
 
+// What collect_attachments frees.
+struct collect_options {
+    std::uint64_t unused_ms = std::uint64_t{7} * 86'400'000; // what no value has named for so long
+    bool dry_run = false;                                    // nothing is written or erased
+};
+
+// What collect_attachments has found.
+struct collect_report {
+    std::uint64_t freed = 0; // attachments
+    std::uint64_t freed_bytes = 0;
+    std::uint64_t waiting = 0; // that no value names, but not for long enough yet
+    std::uint64_t waiting_bytes = 0;
+    std::uint64_t next_ms = 0; // Unix milliseconds from which a call frees the first of those
+};
+
+// Frees the area's attachments that no value names, at all its holders. A call notes which are unused, and a
+// call `unused_ms` later frees those that still are. So call it regularly, at one member. It reads the whole
+// area, and blocks; writers go on.
+//
+//   forbidden   this is a device          outdated   the area has void changes, which may name attachments
+[[nodiscard]] result<collect_report> collect_attachments(const replica& area,
+                                                         const collect_options& how = {});
+
 // Waits until so many full members other than this replica have noted that the bytes are on their disks.
 // timed_out: the attachment stays, and goes on travelling.
 void when_kept(const replica& area, const attachment& what, std::uint32_t members,

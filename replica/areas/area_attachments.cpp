@@ -1,5 +1,6 @@
-// What an area_set does for its attachment_keeper.
+// What an area_set and an engine_port do with the attachment_keeper.
 #include "base/limits.hpp"
+#include "base/reserved_key.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/attachment_keeper.hpp"
 #include "replica/core.hpp"
@@ -53,6 +54,59 @@ std::vector<attachment_totals> area_set::attachments_by_area() {
     }
     std::erase_if(out, [](const attachment_totals& one) { return one.count == 0; });
     return out;
+}
+
+std::vector<std::string> area_set::areas_with_attachments() {
+    auto has_table = [](driver& engine) {
+        return engine.with_core([](core& c) { return has_attachment_table(c.state()); });
+    };
+    std::vector<std::string> out;
+    if (has_table(*member_)) out.emplace_back();
+    for (const auto& [name, area] : held_) {
+        const std::optional<attachment_totals>& counted = area.summary.attachments;
+        if (area.open ? has_table(*area.open->engine)
+                      : !area.stopped && area.summary.hash != 0 && (!counted || counted->count > 0))
+            out.push_back(name);
+    }
+    return out;
+}
+
+result<void> locked_state::list_attachment(const attachment_entry& entry, const std::string& key) {
+    result<void> done;
+    for (const catalogue_write& one : writes_of_attaching(entry, "", key)) {
+        if (done) done = core_.data.changes.write_reserved(attachments_key, one);
+    }
+    return done;
+}
+
+std::vector<std::string> engine_port::areas_with_attachments() {
+    return driver_.ties().all->areas_with_attachments();
+}
+
+attachment_entries engine_port::take_whole_attachments() {
+    return driver_.ties().all->attachments().take_whole();
+}
+
+bool engine_port::has_part(const part_id& part) const {
+    return driver_.ties().all->attachments().store().has(part);
+}
+
+void engine_port::read_part(const part_id& part, std::function<void(result<bytes>)> done) {
+    driver_.ties().all->attachments().store().read(part, nullptr, std::move(done));
+}
+
+void engine_port::store_part(const part_id& part, bytes data,
+                             std::function<void(result<void>)> done) {
+    attachment_keeper& keeper = driver_.ties().all->attachments();
+    if (auto room = keeper.store().check_room(data.size()); !room) return done(room);
+    const draft_tag tag = keeper.new_draft_tag();
+    keeper.store().run<void>(
+        [part, tag, whole = shared_bytes(std::move(data))](disk& folder) {
+            return append_to_draft(folder, part, tag, 0, whole.view);
+        },
+        [&keeper, part, tag, done = std::move(done)](const result<void>& written) {
+            written ? keeper.store().publish({part}, tag, true, done) : done(written);
+        });
 }
 
 } // namespace weft

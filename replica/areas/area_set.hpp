@@ -144,6 +144,7 @@ public:
     [[nodiscard]] attachment_keeper& attachments() const { return *attachments_; }
     // Of the areas that have any, the common one first. Opens none.
     [[nodiscard]] std::vector<attachment_totals> attachments_by_area();
+    [[nodiscard]] std::vector<std::string> areas_with_attachments(); // as in engine_port
     // Calls `done` when `is_over` holds, with false if it does not in time or the member closes.
     void when(std::function<bool()> is_over, std::int64_t timeout_ms,
               std::function<void(bool)> done) {

@@ -191,8 +191,7 @@ void attachment_keeper::on_lost(const part_id& part, const error& why) {
         {severity::warning, "attachment.damaged",
          (part.area.empty() ? "" : "area '" + part.area + "': ") + why.detail +
              ". This part of an attachment is fetched again, if a peer has it"});
-    unread_[part.area].all = true;
-    tick_soon();
+    read_again(part.area);
 }
 
 bool attachment_keeper::is_here(const std::string& area, const attachment_entry& entry) const {
@@ -218,33 +217,49 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
     (*engine)->with_core([&](core& c) {
         attachment_news more = c.data.history.take_attachment_news();
         news.hashes.merge(more.hashes);
+        const bool has_single_news = !news.hashes.empty();
         if (news.all || more.all) {
             for (std::string& sha256 : fetcher_.wanted_in(area))
                 news.hashes.insert(std::move(sha256));
-            for_each_attachment_entry(c.state(), "", [&](attachment_entry one) {
+            auto add = [&](attachment_entry one) {
                 news.hashes.insert(news.hashes.end(), std::move(one.sha256));
                 return true;
-            });
+            };
+            for_each_attachment_entry(c.state(), "", add, collected_entries::included);
         }
         std::vector<catalogue_write> notes;
+        std::vector<attachment_entry> collected;
         for (const std::string& sha256 : news.hashes) {
-            auto entry = find_attachment_entry(c.state(), sha256);
-            bool has_all = entry && is_here(area, *entry);
-            if (!entry || has_all) {
+            auto entry = find_attachment_entry(c.state(), sha256, collected_entries::included);
+            bool is_listed = entry && !entry->collected_ms;
+            bool has_all = is_listed && is_here(area, *entry);
+            if (!is_listed || has_all) {
                 fetcher_.drop(area, sha256);
             } else if (!options.attachments_on_demand || fetcher_.wants(area, sha256)) {
                 fetcher_.want(area, *entry);
             }
+            if (has_all && !options.archive.url.empty())
+                whole_[area].insert_or_assign(sha256, *entry);
             bool keeps = has_all && !options.is_partial();
             if (entry && !options.is_device() &&
                 keeps != (std::ranges::count(entry->kept_by, options.name) > 0))
                 notes.push_back(write_of_note(*entry, options.name, keeps));
+            if (entry && !is_listed) collected.push_back(std::move(*entry));
         }
-        if (notes.empty() || (store_.sync_once() && write_notes(c, (*engine)->wall_ms(), notes)))
-            return;
+        bool is_done = erase_collected(c, collected, has_single_news, notes);
+        if (options.is_device() && !(*engine)->takes_writes()) notes.clear();
+        if (!notes.empty())
+            is_done = store_.sync_once() && write_notes(c, (*engine)->wall_ms(), notes) && is_done;
+        if (is_done) return;
         if (unnoted_.empty()) next_note_ = member_.now().after_ms(note_again_ms);
         for (const catalogue_write& one : notes) unnoted_[area].hashes.insert(one.fields.front());
+        for (const attachment_entry& one : collected) unnoted_[area].hashes.insert(one.sha256);
     });
+}
+
+void attachment_keeper::read_again(const std::string& area) {
+    unread_[area].all = true;
+    tick_soon();
 }
 
 std::vector<attachment_entry> attachment_keeper::entries_of(driver& engine) {
@@ -380,9 +395,7 @@ std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, 
 
 void attachment_keeper::end_release(const std::string& area) {
     roll_calls_.erase(area);
-    if (erased_.erase(area) == 0) return;
-    unread_[area].all = true;
-    tick_soon();
+    if (erased_.erase(area) > 0) read_again(area);
 }
 
 // ---- turns

@@ -13,10 +13,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 namespace weft {
 
 class area_set;
+class core;
 class driver;
 class paced_line;
 struct device_account;
@@ -68,6 +70,13 @@ public:
         return fetcher_.wanted_in(area).size();
     }
 
+    // While the result lives, nothing is collected: an upload has parts that no entry lists yet.
+    [[nodiscard]] std::shared_ptr<void> pin() const { return pins_; }
+    // Erases the area's parts that no entry lists, as after a crash, if they are older than `before_ms`.
+    void erase_unlisted(driver& engine, std::uint64_t before_ms);
+    // For the archive: by area, the attachments that were found whole since the last call.
+    [[nodiscard]] attachment_entries take_whole() { return std::exchange(whole_, {}); }
+
     // ---- for the release of an area
 
     // Erases the area's parts once linked full members have shown that they have all that is here; without
@@ -86,6 +95,9 @@ private:
     void take(part_link_id from, const part_frame& frame);
     void on_stored(const part_id& part);
     void on_lost(const part_id& part, const error& why);
+    [[nodiscard]] bool erase_collected(core& locked, const std::vector<attachment_entry>& collected,
+                                       bool are_new, std::vector<catalogue_write>& revivals);
+    void read_again(const std::string& area);
     void follow_table(const std::string& area, attachment_news news);
     [[nodiscard]] error not_here_yet(const reading& what);
     void tick_soon();
@@ -107,6 +119,8 @@ private:
     // Areas that are being released, and how the erasing of their parts has ended.
     std::map<std::string, std::shared_ptr<std::optional<result<void>>>> erased_;
     std::map<std::string, part_roll_call> roll_calls_; // of releases, by area
+    attachment_entries whole_;                         // only with an archive
+    std::shared_ptr<void> pins_ = std::make_shared<char>();
     std::uint64_t next_draft_ = 1;
     std::unique_ptr<timer> timer_;
     bool is_member_stale_ = true;

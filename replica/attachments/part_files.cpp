@@ -5,6 +5,7 @@
 #include "base/path_text.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace weft {
 namespace {
@@ -123,6 +124,25 @@ result<bytes> read_whole_part(disk& folder, const part_id& part) {
     if (*data) return std::move(**data);
     (void)folder.rename(name, stem_of_part(folder, part) + std::string(damaged_part_suffix));
     return fail(damage_of_part(folder, name));
+}
+
+result<std::vector<std::string>>
+erase_some_parts(disk& folder, const std::string& area,
+                 const std::function<bool(const std::string& name)>& goes,
+                 std::uint64_t before_ms) {
+    const std::string prefix = prefix_of_parts(folder, area);
+    auto names = folder.list();
+    if (!names) return names;
+    std::vector<std::string> out;
+    for (const std::string& name : *names) {
+        std::string own = name.substr(0, part_stem_size) + std::string(part_suffix);
+        if (!name.starts_with(prefix) || is_name_of_draft(name) || !goes(own)) continue;
+        auto opened = folder.open(name);
+        auto facts = opened ? (*opened)->facts() : fail(opened.error());
+        bool is_old = facts && std::cmp_less(facts->written_ns / 1'000'000, before_ms);
+        if (is_old && folder.remove(name)) out.push_back(std::move(own));
+    }
+    return out;
 }
 
 result<void> erase_parts(disk& folder, const std::string& area) {

@@ -2,10 +2,12 @@
 #include "base/env.hpp"
 #include "replica/state/attachment_table.hpp"
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 // The files of the parts of attachments, in a folder of the member's directory: docs/internals/formats.md,
 // "Attachments". A part is written as a draft, and gets its own name only when it is whole and durable. All
@@ -38,6 +40,11 @@ void remove_drafts(disk& folder, std::span<const part_id> parts, draft_tag tag);
                                             std::size_t size);
 // All of a part. log_damaged if it does not have its hash; the file is then put aside.
 [[nodiscard]] result<bytes> read_whole_part(disk& folder, const part_id& part);
+// Removes the parts of that area whose names `goes` accepts, also those that were put aside, unless they were
+// written at `before_ms` or later. Gives their names.
+[[nodiscard]] result<std::vector<std::string>>
+erase_some_parts(disk& folder, const std::string& area,
+                 const std::function<bool(const std::string& name)>& goes, std::uint64_t before_ms);
 // Removes all files of that area, durably.
 [[nodiscard]] result<void> erase_parts(disk& folder, const std::string& area);
 

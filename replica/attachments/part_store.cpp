@@ -141,6 +141,40 @@ void part_store::read(const part_id& part, std::shared_ptr<sha256_hasher> into,
     });
 }
 
+std::set<std::string> part_store::names_of(const std::set<part_id>& parts) const {
+    std::set<std::string> out;
+    for (const part_id& one : parts) out.insert(name_of_part(environment_.files, one));
+    return out;
+}
+
+void part_store::erase_these(const std::set<part_id>& parts, answer<void> done) {
+    std::set<std::string> names = names_of(parts);
+    for (const std::string& name : names) names_.erase(name);
+    erase_if(
+        parts.begin()->area,
+        [names = std::move(names)](const std::string& name) { return names.contains(name); },
+        UINT64_MAX, std::move(done));
+}
+
+void part_store::erase_others(const std::string& area, const std::set<part_id>& kept,
+                              std::uint64_t before_ms, answer<void> done) {
+    erase_if(
+        area, [names = names_of(kept)](const std::string& name) { return !names.contains(name); },
+        before_ms, std::move(done));
+}
+
+void part_store::erase_if(const std::string& area, std::function<bool(const std::string&)> goes,
+                          std::uint64_t before_ms, answer<void> done) {
+    using names = std::vector<std::string>;
+    run<names>([area, goes = std::move(goes), before_ms](
+                   disk& folder) { return erase_some_parts(folder, area, goes, before_ms); },
+               [this, done = std::move(done)](const result<names>& erased) {
+                   if (!erased) return done(fail(erased.error()));
+                   for (const std::string& name : *erased) names_.erase(name);
+                   done({});
+               });
+}
+
 void part_store::erase(const std::string& area, answer<void> done) {
     auto forget = [this, area, done = std::move(done)](const result<void>& erased) {
         if (!is_stopped_) {

@@ -60,12 +60,20 @@ public:
     // A whole part, checked. It is also added to `into`, if that is given.
     void read(const part_id& part, std::shared_ptr<sha256_hasher> into, answer<bytes> done);
     void erase(const std::string& area, answer<void> done);
+    // Erases these parts of one area. They count as absent at once.
+    void erase_these(const std::set<part_id>& parts, answer<void> done);
+    // Erases all other parts of the area, unless they were written at `before_ms` or later.
+    void erase_others(const std::string& area, const std::set<part_id>& kept,
+                      std::uint64_t before_ms, answer<void> done);
 
 private:
     struct shared_folder;
     using erased_answer = std::function<void(const std::optional<error>& unrun)>;
 
     [[nodiscard]] result<void> open_folder(bool makes);
+    [[nodiscard]] std::set<std::string> names_of(const std::set<part_id>& parts) const;
+    void erase_if(const std::string& area, std::function<bool(const std::string&)> goes,
+                  std::uint64_t before_ms, answer<void> done);
     void run_erased(std::function<void(disk&)> job, erased_answer done);
     void answer_job(std::uint64_t number, const std::optional<error>& unrun);
 

@@ -23,6 +23,8 @@
 namespace weft {
 
 struct archive_environment; // recovery/archive/archiver.hpp
+struct attachment_entry;
+struct part_id;
 class core;
 class driver;
 class link;
@@ -101,6 +103,9 @@ public:
     // The same for a field of the map `inner` below that key.
     [[nodiscard]] result<void> write_reserved(std::string_view key, std::string_view inner,
                                               std::string_view field, value content);
+    // Inside `change`: lists an attachment for that key.
+    [[nodiscard]] result<void> list_attachment(const attachment_entry& entry,
+                                               const std::string& key);
 
 private:
     friend class engine_port;
@@ -277,6 +282,18 @@ public:
     [[nodiscard]] bool has_unarchived_areas() const;
     // Whether this is another area than the common one, and its state has not arrived yet.
     [[nodiscard]] bool area_awaits_state() const;
+
+    // ---- the attachments of this member
+
+    // The areas that have some, or may have, sorted. Opens none.
+    [[nodiscard]] std::vector<std::string> areas_with_attachments();
+    // By area and hash: those that were found whole since the last call. Only a member that archives finds any.
+    [[nodiscard]] std::map<std::string, std::map<std::string, attachment_entry>>
+    take_whole_attachments();
+    [[nodiscard]] bool has_part(const part_id& part) const;
+    // Both check the part's hash.
+    void read_part(const part_id& part, std::function<void(result<bytes>)> done);
+    void store_part(const part_id& part, bytes data, std::function<void(result<void>)> done);
 
 private:
     // Gives a function that runs a task where the application's callbacks run.

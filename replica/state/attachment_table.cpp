@@ -16,28 +16,8 @@ constexpr std::string_view attachment_parts_field = "parts";
 constexpr std::string_view attached_by_field = "by";
 constexpr std::string_view attached_keys_field = "keys";
 constexpr std::string_view kept_by_field = "kept";
-
-bytes encode_parts(const attachment_entry& entry) {
-    byte_writer out;
-    out.varint(entry.size);
-    for (const sha256_digest& one : entry.parts) out.raw(one);
-    return out.take();
-}
-
-std::optional<attachment_entry> decode_parts(std::string_view sha256,
-                                             std::optional<byte_view> content) {
-    if (!content || !is_sha256_hex(sha256)) return std::nullopt;
-    byte_reader in(*content);
-    attachment_entry out{std::string(sha256), in.varint()};
-    if (!in.good() || out.size > limits::attachment_bytes_max) return std::nullopt;
-    out.parts.resize((out.size + limits::attachment_part_bytes - 1) /
-                     limits::attachment_part_bytes);
-    if (in.left() != out.parts.size() * sizeof(sha256_digest)) return std::nullopt;
-    for (sha256_digest& one : out.parts) std::ranges::copy(in.raw(one.size()), one.begin());
-    if (out.parts.size() == 1 && to_hex(out.parts.front()) != sha256) return std::nullopt;
-    if (out.parts.empty() && sha256_hex("") != sha256) return std::nullopt;
-    return out;
-}
+constexpr std::string_view unused_field = "unused";
+constexpr std::string_view collected_field = "collected";
 
 value note_about(byte_view parts) { return static_cast<std::int64_t>(hash_of(as_text(parts))); }
 
@@ -50,6 +30,39 @@ std::optional<byte_view> stored_parts(const object* entry) {
     if (entry == nullptr) return std::nullopt;
     return newest_bytes_in(
         entry->as<map_store>().find({attachment_parts_field, {type_kind::lww_register}}));
+}
+
+// `entry` must have parts.
+std::uint64_t attachings_of(const object& entry) {
+    std::uint64_t out = 0;
+    for (const auto& one :
+         *entry.as<map_store>().find({attachment_parts_field, {type_kind::lww_register}})->writes())
+        out += hash_of(to_string(one.at));
+    return out;
+}
+
+// The time in `unused` or `collected`, unless that is void.
+std::optional<std::uint64_t> marked_ms(const object& entry, std::string_view field) {
+    auto mark = newest_bytes_in(entry.as<map_store>().find({field, {type_kind::lww_register}}));
+    if (!mark) return std::nullopt;
+    byte_reader in(*mark);
+    bool holds = in.u64() == attachings_of(entry);
+    std::uint64_t ms = in.varint();
+    return holds && in.good() ? std::optional(ms) : std::nullopt;
+}
+
+catalogue_write write_of_mark(const attachment_entry& entry, std::string_view field,
+                              std::uint64_t ms) {
+    byte_writer mark;
+    mark.u64(entry.attachings);
+    mark.varint(ms);
+    return {{entry.sha256, std::string(field)}, value::of_bytes(mark.view())};
+}
+
+// Nothing for an entry that is collected, too.
+std::optional<byte_view> current_parts(const object* entry) {
+    auto out = stored_parts(entry);
+    return out && marked_ms(*entry, collected_field) ? std::nullopt : out;
 }
 
 // The names in one map of an entry whose registers hold `content`.
@@ -66,14 +79,17 @@ std::vector<std::string> names_holding(const object& entry, std::string_view fie
     return out;
 }
 
-std::optional<attachment_entry> read_attachment_entry(std::string_view sha256,
-                                                      const object* entry) {
-    auto parts = stored_parts(entry);
+std::optional<attachment_entry> read_attachment_entry(std::string_view sha256, const object* entry,
+                                                      collected_entries which) {
+    auto parts = which == collected_entries::included ? stored_parts(entry) : current_parts(entry);
     auto out = decode_parts(sha256, parts);
     if (!out) return out;
     out->attached_by = names_holding(*entry, attached_by_field, true);
     out->keys = names_holding(*entry, attached_keys_field, true);
     out->kept_by = names_holding(*entry, kept_by_field, note_about(*parts));
+    out->attachings = attachings_of(*entry);
+    out->unused_ms = marked_ms(*entry, unused_field);
+    out->collected_ms = marked_ms(*entry, collected_field);
     return out;
 }
 
@@ -124,6 +140,35 @@ void add_hashes_in(const child_entry& child, std::set<std::string>& into) {
 
 } // namespace
 
+bytes encode_parts(const attachment_entry& entry) {
+    byte_writer out;
+    out.varint(entry.size);
+    for (const sha256_digest& one : entry.parts) out.raw(one);
+    return out.take();
+}
+
+std::optional<attachment_entry> decode_parts(std::string_view sha256,
+                                             std::optional<byte_view> content) {
+    if (!content || !is_sha256_hex(sha256)) return std::nullopt;
+    byte_reader in(*content);
+    attachment_entry out{std::string(sha256), in.varint()};
+    if (!in.good() || out.size > limits::attachment_bytes_max) return std::nullopt;
+    out.parts.resize((out.size + limits::attachment_part_bytes - 1) /
+                     limits::attachment_part_bytes);
+    if (in.left() != out.parts.size() * sizeof(sha256_digest)) return std::nullopt;
+    for (sha256_digest& one : out.parts) std::ranges::copy(in.raw(one.size()), one.begin());
+    if (out.parts.size() == 1 && to_hex(out.parts.front()) != sha256) return std::nullopt;
+    if (out.parts.empty() && sha256_hex("") != sha256) return std::nullopt;
+    return out;
+}
+
+std::string shown_attachment(const std::string& area, const attachment_entry& entry) {
+    constexpr std::size_t digits_shown = 12;
+    return "the attachment" + (entry.keys.empty() ? "" : " of '" + entry.keys.front() + "'") +
+           (area.empty() ? "" : " in area '" + area + "'") + " (" +
+           entry.sha256.substr(0, digits_shown) + ")";
+}
+
 part_id attachment_entry::part(const std::string& area, std::size_t index) const {
     std::uint64_t left = size - std::uint64_t{index} * limits::attachment_part_bytes;
     return {
@@ -131,19 +176,20 @@ part_id attachment_entry::part(const std::string& area, std::size_t index) const
         static_cast<std::uint32_t>(std::min<std::uint64_t>(left, limits::attachment_part_bytes))};
 }
 
-std::optional<attachment_entry> find_attachment_entry(const keyspace& state,
-                                                      std::string_view sha256) {
-    return read_attachment_entry(sha256, stored_entry(state, sha256));
+std::optional<attachment_entry>
+find_attachment_entry(const keyspace& state, std::string_view sha256, collected_entries which) {
+    return read_attachment_entry(sha256, stored_entry(state, sha256), which);
 }
 
 void for_each_attachment_entry(const keyspace& state, std::string_view after,
-                               const std::function<bool(attachment_entry)>& visit) {
+                               const std::function<bool(attachment_entry)>& visit,
+                               collected_entries which) {
     const map_store* table = attachment_table_in(state);
     if (table == nullptr) return;
     const auto& all = table->children();
     for (auto at = all.lower_bound(child_ref{after, before_all_types}); at != all.end(); ++at) {
         if (at->key.name() == after || at->key.type().kind != type_kind::map) continue;
-        auto entry = read_attachment_entry(at->key.name(), &at->value);
+        auto entry = read_attachment_entry(at->key.name(), &at->value, which);
         if (entry && !visit(std::move(*entry))) return;
     }
 }
@@ -155,7 +201,7 @@ std::uint64_t attached_bytes_in(const keyspace& state) {
     if (table == nullptr) return 0;
     std::uint64_t out = 0;
     for (const child_entry& one : table->children()) {
-        auto parts = stored_parts(one.key.type().kind == type_kind::map ? &one.value : nullptr);
+        auto parts = current_parts(one.key.type().kind == type_kind::map ? &one.value : nullptr);
         if (parts) out += std::min(byte_reader(*parts).varint(), limits::attachment_bytes_max);
     }
     return out;
@@ -165,7 +211,7 @@ std::vector<catalogue_write> writes_of_attaching(const attachment_entry& entry,
                                                  const std::string& member,
                                                  const std::string& key) {
     std::vector<catalogue_write> out{
-        {{entry.sha256, std::string(attachment_parts_field)}, value::of_bytes(encode_parts(entry))},
+        write_of_parts(entry),
         {{entry.sha256, std::string(attached_keys_field), key}, value(true)}};
     if (!member.empty())
         out.push_back({{entry.sha256, std::string(attached_by_field), member}, value(true)});
@@ -176,6 +222,40 @@ catalogue_write write_of_note(const attachment_entry& entry, const std::string& 
                               bool keeps) {
     catalogue_write out{{entry.sha256, std::string(kept_by_field), member}, {}};
     if (keeps) out.content = note_about(encode_parts(entry));
+    return out;
+}
+
+catalogue_write write_of_unused(const attachment_entry& entry,
+                                std::optional<std::uint64_t> since_ms) {
+    catalogue_write out = write_of_mark(entry, unused_field, since_ms.value_or(0));
+    if (!since_ms) out.content.reset();
+    return out;
+}
+
+catalogue_write write_of_collected(const attachment_entry& entry, std::uint64_t now_ms) {
+    return write_of_mark(entry, collected_field, now_ms);
+}
+
+catalogue_write write_of_parts(const attachment_entry& entry) {
+    return {{entry.sha256, std::string(attachment_parts_field)},
+            value::of_bytes(encode_parts(entry))};
+}
+
+std::vector<catalogue_write> writes_of_forgetting(const keyspace& state,
+                                                  const std::string& sha256) {
+    std::vector<catalogue_write> out;
+    const object* entry = stored_entry(state, sha256);
+    if (entry == nullptr) return out;
+    for (const child_entry& field : entry->as<map_store>().children()) {
+        const std::string name(field.key.name());
+        const auto* names = std::get_if<map_store>(&field.value.data());
+        if (names == nullptr) {
+            out.push_back({{sha256, name}, {}});
+            continue;
+        }
+        for (const child_entry& one : names->children())
+            out.push_back({{sha256, name, std::string(one.key.name())}, {}});
+    }
     return out;
 }
 
@@ -198,9 +278,17 @@ bool is_attaching_of_device(const operation& op, std::string_view device, const 
 }
 
 std::uint64_t newly_attached_bytes(const operation& op, const keyspace& state) {
-    if (!writes_parts(op) || stored_parts(stored_entry(state, op.path[1]))) return 0;
+    if (!writes_parts(op) || current_parts(stored_entry(state, op.path[1]))) return 0;
     auto entry = decode_parts(op.path[1], op.argument.as_binary());
     return entry ? entry->size : 0;
+}
+
+std::set<std::string> all_referenced_hashes(const keyspace& state) {
+    std::set<std::string> out;
+    for (const child_entry& one : state.root().children()) {
+        if (!is_reserved(one.key.name())) add_hashes_in(one, out);
+    }
+    return out;
 }
 
 void add_referenced_hashes(const keyspace& state, std::string_view key,

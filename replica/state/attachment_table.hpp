@@ -5,6 +5,7 @@
 #include "replica/state/keyspace.hpp"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +17,10 @@
 //   by/NAME       a member or device that has attached it, and so had the bytes
 //   keys/KEY      a key under which it was attached
 //   kept/MEMBER   that full member has all parts on its disk. The note holds a hash of `parts`
+//   unused        since when no value has named it
+//   collected     when it was given up. It then counts as absent, and holders erase its parts
+//
+// The last two name the writes of `parts` that they have seen. So any other attaching makes them void.
 namespace weft {
 
 // One part of an attachment. Attachments of one area share equal parts.
@@ -34,16 +39,32 @@ struct attachment_entry {
     std::vector<std::string> attached_by = {};
     std::vector<std::string> keys = {};
     std::vector<std::string> kept_by = {}; // without notes about other parts
+    std::uint64_t attachings = 0;          // a hash of the dots of `parts`
+    std::optional<std::uint64_t> unused_ms = {};
+    std::optional<std::uint64_t> collected_ms = {};
 
     [[nodiscard]] part_id part(const std::string& area, std::size_t index) const;
 };
 
+// By area, and then by hash.
+using attachment_entries = std::map<std::string, std::map<std::string, attachment_entry>>;
+
+// The content of `parts`.
+[[nodiscard]] bytes encode_parts(const attachment_entry& entry);
+[[nodiscard]] std::optional<attachment_entry> decode_parts(std::string_view sha256,
+                                                           std::optional<byte_view> content);
+// "the attachment of 'note:1' in area 'user:7' (8d9c4add1f88)", for people.
+[[nodiscard]] std::string shown_attachment(const std::string& area, const attachment_entry& entry);
+
+enum class collected_entries : std::uint8_t { left_out, included };
 // Nothing if the table has no valid entry of that hash.
-[[nodiscard]] std::optional<attachment_entry> find_attachment_entry(const keyspace& state,
-                                                                    std::string_view sha256);
+[[nodiscard]] std::optional<attachment_entry>
+find_attachment_entry(const keyspace& state, std::string_view sha256,
+                      collected_entries which = collected_entries::left_out);
 // Visits the entries behind the hash `after`, in order, until `visit` returns false.
 void for_each_attachment_entry(const keyspace& state, std::string_view after,
-                               const std::function<bool(attachment_entry)>& visit);
+                               const std::function<bool(attachment_entry)>& visit,
+                               collected_entries which = collected_entries::left_out);
 [[nodiscard]] bool has_attachment_table(const keyspace& state);
 // The sum of all sizes. It costs as much as the table is large.
 [[nodiscard]] std::uint64_t attached_bytes_in(const keyspace& state);
@@ -58,6 +79,17 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
                                             const std::string& member, bool keeps);
 [[nodiscard]] bool is_attachment_note(const operation& op);
 
+// Writes `unused`, or removes it if there is no time.
+[[nodiscard]] catalogue_write write_of_unused(const attachment_entry& entry,
+                                              std::optional<std::uint64_t> since_ms);
+[[nodiscard]] catalogue_write write_of_collected(const attachment_entry& entry,
+                                                 std::uint64_t now_ms);
+// Writes `parts` again, so the entry is neither unused nor collected.
+[[nodiscard]] catalogue_write write_of_parts(const attachment_entry& entry);
+// Removes all that the table has under that hash.
+[[nodiscard]] std::vector<catalogue_write> writes_of_forgetting(const keyspace& state,
+                                                                const std::string& sha256);
+
 // Whether `op` adds to the table as that device may: it changes no entry, and writes no note.
 [[nodiscard]] bool is_attaching_of_device(const operation& op, std::string_view device,
                                           const keyspace& state);
@@ -68,6 +100,9 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
 // lists, inside of texts and JSON, and in objects that are hidden.
 void add_referenced_hashes(const keyspace& state, std::string_view key,
                            std::set<std::string>& into);
+
+// The same for all keys of users. It costs as much as the state is large.
+[[nodiscard]] std::set<std::string> all_referenced_hashes(const keyspace& state);
 
 // Which entries may have changed.
 struct attachment_news {

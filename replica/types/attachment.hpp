@@ -1,7 +1,9 @@
 #pragma once
 #include "base/result.hpp"
+#include "crdt/value.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,9 +13,9 @@ namespace weft {
 // Names a file that an area holds beside its objects: docs/attachments.md. The file never changes. Objects
 // hold the reference as a text.
 struct attachment {
-    std::string sha256;     // of the whole file: 64 hexadecimal digits
-    std::uint64_t size = 0; // in bytes
-    std::string media_type; // as whoever attached it has stated it, such as "image/jpeg"
+    std::string sha256 = {};     // of the whole file: 64 hexadecimal digits
+    std::uint64_t size = 0;      // in bytes
+    std::string media_type = {}; // as whoever attached it has stated it, such as "image/jpeg"
 
     // The reference: "weft-attachment:1:SHA256:SIZE:MEDIA_TYPE".
     [[nodiscard]] std::string text() const;
@@ -21,6 +23,21 @@ struct attachment {
     [[nodiscard]] static result<attachment> parse(std::string_view text);
 
     bool operator==(const attachment&) const = default;
+};
+
+// An attachment can be a member of a struct, or the content of a register or set. An empty one is "".
+template <>
+struct value_traits<attachment> {
+    static constexpr auto kind = value_kind::text;
+    static value wrap(const attachment& what) {
+        return what.sha256.empty() ? std::string() : what.text();
+    }
+    static std::optional<attachment> unwrap(const value& stored) {
+        auto text = stored.as_text();
+        if (text && text->empty()) return attachment{};
+        auto out = attachment::parse(text.value_or(""));
+        return out ? std::optional(std::move(*out)) : std::nullopt;
+    }
 };
 
 // Each reference begins with this.

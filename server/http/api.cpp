@@ -179,16 +179,16 @@ void api::answer(const http_request& asked, const reply_function& reply) {
         if (is_path(*here))
             return reply(refusal(
                 405, {errc::invalid_argument, here->method + " is not allowed for this path"}));
-        return reply(
-            refusal(404, {errc::not_found,
-                          "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                          "watch, sql, tables, indexes, import, snapshot, backup, revert, verify, "
-                          "claim, reset, void, conflicts, "
-                          "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
-                          "members, members/NAME, topology, primary, health, rights, dr, tokens, "
-                          "devices, devices/NAME, resume/devices, attachments, attachments/KEY, "
-                          "presence, presence/NAME, messages, bundle, apply, reload, stop and "
-                          "link/PEER/pause or resume"}));
+        return reply(refusal(
+            404, {errc::not_found,
+                  "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
+                  "watch, sql, tables, indexes, import, snapshot, backup, revert, verify, "
+                  "claim, reset, void, conflicts, "
+                  "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
+                  "members, members/NAME, topology, primary, health, rights, dr, tokens, "
+                  "devices, devices/NAME, resume/devices, attachments, attachments/KEY, collect, "
+                  "presence, presence/NAME, messages, bundle, apply, reload, stop and "
+                  "link/PEER/pause or resume"}));
     }
     if (auto good = check_request(*here, *to); !good) return reply(refusal(good.error()));
     auto allowed = permitted(std::move(*here), *to);
@@ -248,7 +248,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return run_runbook(request, reply);
     }
     if (path[1] == "devices" || path[1] == "resume") return devices(request, reply);
-    if (path[1] == "attachments") return attachments(request, reply);
+    if (path[1] == "attachments" || path[1] == "collect") return attachments(request, reply);
     if (path[1] == "tokens") return tokens(request, reply);
     if (path[1] == "bundle") return bundle(request, reply);
     if (path[1] == "apply") return apply_bundle(request, reply);
@@ -332,7 +332,8 @@ bool api::reads_long(const http_request& request) {
     if (request.path.size() == 3) return request.path[1] == "areas" && request.method == "DELETE";
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
-    return name == "sql" || name == "tables" || (name == "keys" && request.query.contains("count"));
+    return name == "sql" || name == "collect" || name == "tables" ||
+           (name == "keys" && request.query.contains("count"));
 }
 
 void api::indexes(const http_request& request, const reply_function& reply) {

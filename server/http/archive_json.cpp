@@ -184,6 +184,10 @@ json::object json_of(const revert_report& done) {
         {"since", done.since},
         {"operations", done.operations},
         {"kept", done.kept},
+        {"returned_attachments", done.returned_attachments},
+        {"lost_attachments", done.lost_attachments},
+        {"lost_attachment_names",
+         json::array(done.lost_attachment_names.begin(), done.lost_attachment_names.end())},
         {"skipped", done.skipped},
         {"skipped_objects", json::array(done.skipped_objects.begin(), done.skipped_objects.end())},
         {"took_ms", done.took_ms}};

@@ -64,6 +64,21 @@ http_response page_of_attachments(const replica& area, const http_request& reque
     return ok(json::object{{"attachments", std::move(page)}, {"next", std::move(next)}});
 }
 
+http_response answer_collect(const replica& area, const http_request& request) {
+    collect_options how;
+    auto unused_ms = number(request, "unused_ms", how.unused_ms);
+    auto dry_run = unused_ms ? flag(request, "dry_run") : fail(unused_ms.error());
+    auto done = dry_run ? collect_attachments(area, {*unused_ms, *dry_run}) : fail(dry_run.error());
+    if (!done) return refusal(done.error());
+    return ok(
+        json::object{{"area", area.area_name()},
+                     {"freed", done->freed},
+                     {"freed_bytes", done->freed_bytes},
+                     {"waiting", done->waiting},
+                     {"waiting_bytes", done->waiting_bytes},
+                     {"next_ms", done->waiting == 0 ? json::value() : json::value(done->next_ms)}});
+}
+
 // ---- which attachment
 
 // The place that the path and the parameter `field` name, and the value there if it stands in a list.
@@ -196,6 +211,14 @@ void answer_download(const replica& area, const http_request& request,
     auto what = wait_ms ? asked_attachment(area, request) : fail(wait_ms.error());
     auto status = what ? permitted_attachment(area, request.by, what->sha256) : fail(what.error());
     if (!status) return reply(refusal(status.error()));
+    if (request.query.contains("kept")) {
+        auto members = number<std::uint32_t>(request, "kept", 0);
+        if (!members) return reply(refusal(members.error()));
+        return when_kept(
+            area, *what, *members, *wait_ms, [reply, members = *members](const result<void>& kept) {
+                reply(kept ? ok(json::object{{"kept", members}}) : refusal(kept.error()));
+            });
+    }
     if (*wants_info) {
         json::object out = json_of_attachment(*status);
         out["media_type"] = what->media_type;
@@ -252,6 +275,7 @@ std::string stated_media_type(const http_request& request) {
 } // namespace
 
 void api::attachments(const http_request& request, const reply_function& reply) {
+    if (request.path[1] == "collect") return reply(answer_collect(area_of(request), request));
     if (request.method == "PUT") return reply(begin_upload(request));
     if (request.path.size() == 3 || request.query.contains("sha256"))
         return answer_download(area_of(request), request, reply);
@@ -271,14 +295,18 @@ http_response api::begin_upload(const http_request& request) {
     auto wanted = awaited_by(request);
     auto members = wanted ? number<std::uint32_t>(request, "kept", 0) : fail(wanted.error());
     auto in_document = members ? flag(request, "document") : fail(members.error());
-    auto place =
-        in_document ? place_in_request(area_of(request), request) : fail(in_document.error());
+    auto writes_reference = !in_document                          ? in_document
+                            : request.query.contains("reference") ? flag(request, "reference")
+                                                                  : true;
+    auto place = writes_reference ? place_in_request(area_of(request), request)
+                                  : fail(writes_reference.error());
     if (place && place->element)
         place = fail(errc::wrong_type, "a value in a list cannot take an attachment: name a field");
-    auto upload = place ? attachment_upload::begin(area_of(request), place->where,
-                                                   {stated_media_type(request),
-                                                    request.content.length, true, *in_document})
-                        : fail(place.error());
+    auto upload =
+        place ? attachment_upload::begin(area_of(request), place->where,
+                                         {stated_media_type(request), request.content.length,
+                                          *writes_reference, *in_document})
+              : fail(place.error());
     if (!upload) return refusal(upload.error());
 
     // What is done so far. Each step answers before the next one is taken.

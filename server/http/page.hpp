@@ -15,7 +15,7 @@ namespace weft {
 
 // The content security policy of the page: a browser may load only what this node serves.
 inline constexpr const char* page_policy =
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; "
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 } // namespace weft

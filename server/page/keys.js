@@ -1,4 +1,5 @@
 // The keys with their values, a page at a time. What is on the screen follows the changes that the node tells.
+import {showAttachments} from "./attachments.js";
 import {edit, follow as followInEditor} from "./editor.js";
 import {breakable, byId, command, keep, make, say} from "./elements.js";
 import {area, linesOf, read, readText, request, rest, tolerate, untilAnswered} from "./request.js";
@@ -78,6 +79,7 @@ function fill(element, object) {
     if (cell.firstChild?.tagName !== "DETAILS") cell.replaceChildren(longValue(cell));
     say(cell.querySelector("bdi"), ...breakable(text.slice(0, preview_letters)));
     cell.firstChild.ontoggle();
+    showAttachments(cell, object.key, text);
 }
 
 function showState() {

@@ -513,6 +513,31 @@ static void a_key_is_given_as_bytes(void) {
     OK(weft_close(secret));
 }
 
+static void a_file_is_attached_and_read(void) {
+    enum { size = 5 << 20 }; // two parts
+    static char content[size], copy[size + 1];
+    for (int i = 0; i < size; ++i) content[i] = (char)(i % 251);
+    FILE* file = fopen("photo.png", "wb");
+    CHECK(fwrite(content, 1, size, file) == size && fclose(file) == 0);
+    const weft_value* reference;
+    OK(weft_attach(r, N("note", "photo"), "photo.png", NULL, 0, &reference));
+    CHECK(strstr(reference->data, ":5242880:image/png") &&
+          is(get(r, N("note", "photo")), reference->data));
+    OK(weft_read_attachment(r, reference->data, "copy", 0));
+    file = fopen("copy", "rb");
+    CHECK(fread(copy, 1, sizeof copy, file) == size && fclose(file) == 0 &&
+          memcmp(copy, content, size) == 0);
+
+    OK(weft_attach(r, N("later"), "photo.png", "text/plain", WEFT_NO_REFERENCE, NULL));
+    FAILS(weft_get(r, N("later"), &reference), NOT_FOUND, "later");
+    FAILS(weft_attach(r, N("later", "f"), "photo.png", NULL, WEFT_IN_DOCUMENT, NULL), NOT_FOUND,
+          "no document");
+    CHECK(weft_attach(r, N("k"), "missing", NULL, 0, NULL) != WEFT_OK &&
+          strstr(weft_why(), "missing"));
+    CHECK(weft_read_attachment(r, "photo.png", "copy", 0) != WEFT_OK &&
+          strstr(weft_why(), "reference"));
+}
+
 #define CASE(name) {#name, name}
 static const struct {
     const char* name;
@@ -530,6 +555,7 @@ static const struct {
     CASE(the_log_comes_through_a_queue),
     CASE(a_device_is_invited_and_hears_of_its_revocation),
     CASE(a_key_is_given_as_bytes),
+    CASE(a_file_is_attached_and_read),
     CASE(misuse_is_an_error_and_sets_no_output),
     CASE(handles_are_freed_in_any_order),
     CASE(a_close_ends_the_calls_of_other_threads),

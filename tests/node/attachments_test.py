@@ -8,8 +8,10 @@ import pathlib
 import random
 import re
 import socket
+import subprocess
 
-from program import DATA, USAGE, WEFT, Case, Node, UnixConnection, eventually, main, run
+import s3_service
+from program import DATA, DONE, USAGE, WEFT, Case, Node, UnixConnection, eventually, main, run
 
 PART = 4 << 20
 
@@ -47,6 +49,10 @@ class Commands(AttachmentCase):
             eventually("the reference has come", lambda: reference in right.weft("get", "note:1", "--area", area).out)
             right.do("attachment get", "note:1", "video", "--area", area, "--output", self.place / "copy")
             self.same(video, self.place / "copy")
+            link = f"http://localhost/v1/attachments/note:1?field=video&area={area}"
+            subprocess.run(["curl", "-sSf", "--unix-socket", hub.dir / "control.sock", "-o", self.place / "got", link],
+                           check=True)
+            self.same(video, self.place / "got")
         self.assertRegex(right.do("attachments"), r"\(common\) +1 +\S+ MiB +1 +0 +0\nuser:7 +1")
         self.assertRegex(left.do("attachments", "--area", "user:7"), r"here +note:1 +left +hub ")
         for node in () if is_sanitized else (hub, left, right):
@@ -102,7 +108,7 @@ class Commands(AttachmentCase):
     def test_what_has_only_references_says_so(self):
         a, b = Node(self, "a"), Node(self, "b")
         a.do("attach", "note:1", "photo", self.file("photo.jpg", 1000))
-        for words in (("export",), ("bundle", self.place / "bundle"), ("backup", self.place / "backups")):
+        for words in (("export",), ("bundle", self.place / "bundle")):
             self.assertIn("lacks the bytes of 1 attachment", a.weft(*words).err)
         self.assertIn("names an attachment", (lambda moved: moved.out + moved.err)(
             a.weft("area move", "--prefix", "note:", "--to", "notes")))
@@ -128,6 +134,59 @@ class Commands(AttachmentCase):
         [part] = (a.dir / "attachments").iterdir()
         self.assertNotIn(photo.read_bytes()[:16], part.read_bytes())
         a.start("--dir-key", key).do("attachment get", "k", "--area", "site", "-o", self.place / "copy")
+        self.same(photo, self.place / "copy")
+
+
+class Backups(AttachmentCase):
+    def told(self, *words):
+        outcome = run(*words)
+        self.assertEqual(outcome.returncode, DONE, outcome.err + outcome.out)
+        return outcome.out
+
+    def restores(self, photo, url, name, *options, key=()):
+        self.assertIn("1 attachment", self.told("restore", url, "--dir", self.place / name, "--name", name, *options,
+                                                "--as-cluster", name, *key))
+        copy = Node(self, name, "--cluster", name, *key)
+        copy.do("attachment get", "k", "--area", "site", "-o", self.place / "copy", "--timeout", "0")
+        self.same(photo, self.place / "copy")
+
+    def test_a_backup_and_an_archive_in_encrypted_s3_restore_equal_bytes(self):
+        key, keys = self.place / "key", self.place / "keys"
+        key.touch(0o600)
+        key.write_text("5a" * 32)
+        keys.write_text("[default]\naws_access_key_id = id\naws_secret_access_key = secret\n")
+        service = s3_service.Service()
+        self.addCleanup(service.stop)
+        store = ["--key-file", key, "--s3-endpoint", service.url, "--s3-credentials", keys]
+        a = Node(self, "a", "--archive", "s3://bucket/shop", "--archive-interval", "0.2", *store)
+        photo = self.file("photo.jpg", PART + 1)
+        a.do("attach", "k", photo, "--area", "site")
+        a.do("backup", self.place / "backups")
+        self.assertEqual(a.stop(), DONE)  # which waits for the archive
+        self.restores(photo, "s3://bucket/shop", "from-s3", *store, key=("--dir-key", key))
+        self.restores(photo, self.place / "backups", "from-directory")
+
+        part = next((self.place / "backups").glob("areas/site/attachments/parts/*"))
+        part.unlink()
+        for options in ((), ("--fast",)):
+            checked = run("backups", "verify", self.place / "backups", *options)
+            self.assertEqual(checked.returncode, DATA)
+            self.assertIn(part.name, checked.out + checked.err)
+
+    def test_collect_frees_and_a_revert_brings_back(self):
+        a = Node(self, "a", "--archive", self.place / "archive", "--archive-interval", "0.2")
+        photo = self.file("photo.jpg", 1000)
+        a.do("attach", "k", photo, "--area", "site")
+        self.assertIn("nothing to free", a.do("attachments collect"))
+        a.do("backup", self.place / "archive", "--name", "before")
+        a.do("delete", "k", "--area", "site")
+        self.assertIn("site: 1 attachment (1000 B) unused", a.do("attachments collect"))
+        self.assertIn("site: would free 1 attachment", a.do("attachments collect", "--unused", "0", "--dry-run"))
+        freed = json.loads(a.do("attachments collect", "--unused", "0", "--area", "site", "--json"))
+        self.assertEqual(freed["freed"], 1)
+        eventually("it is erased", lambda: not list((a.dir / "attachments").iterdir()))
+        self.assertIn("1 attachment came back", a.do("revert", "k", "--area", "site", "--to", "before", "--yes"))
+        a.do("attachment get", "k", "--area", "site", "-o", self.place / "copy", "--timeout", "0")
         self.same(photo, self.place / "copy")
 
 

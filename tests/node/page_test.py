@@ -17,6 +17,7 @@ import threading
 import time
 import unittest
 import urllib.parse
+import urllib.request
 
 from program import PATIENCE_S, Case, Node, eventually, main, run
 
@@ -589,6 +590,26 @@ class Keys(Page):
             self.reads("#verdict", "berlin")  # the title comes with it
             self.assertIn("berlin", self.browser.run("return document.title"))
             self.clean()
+
+
+class Files(Page):
+    def test_images_are_shown_and_other_files_are_offered(self):
+        a = self.node("berlin")
+        (self.place / "dot.gif").write_bytes(bytes.fromhex(
+            "47494638396101000100800000ff0000ffffff2c00000000010001000002024401003b"))
+        (self.place / "trap.svg").write_text("<svg xmlns='http://www.w3.org/2000/svg' onload='alert(1)'/>")
+        a.do("attach", "note:1", "photo", self.place / "dot.gif")
+        a.do("attach", "note:1", "plan", self.place / "trap.svg")
+        widths = "return [...document.images].map(one => one.naturalWidth)"
+        for width in (1280, 375):
+            self.browser.open(a.http_url, width=width)
+            self.reads(".attachments", "image/gif, 35", "image/svg+xml")
+            eventually("one image is shown", lambda: self.browser.run(widths) == [1])
+            self.clean()
+        link = self.browser.run("return arguments[0].href", self.browser.element(".attachments a", "svg"))
+        with urllib.request.urlopen(link) as answer:
+            self.assertEqual(answer.read(), (self.place / "trap.svg").read_bytes())
+            self.assertTrue(answer.headers["Content-Disposition"].startswith("attachment"))
 
 
 class Ask(Page):

@@ -4,6 +4,8 @@
 #include "recovery/archive/archiver.cpp"
 #include "recovery/archive/area_archiver.cpp"
 #include "recovery/archive/area_backup_run.cpp"
+#include "recovery/archive/attachment_copy.cpp"
+#include "recovery/archive/attachment_return.cpp"
 #include "recovery/archive/backup.cpp"
 #include "recovery/archive/backup_job.cpp"
 #include "recovery/archive/backup_lease.cpp"

@@ -6,6 +6,8 @@
 #include "recovery/archive/archive_reader_late.cpp"
 #include "recovery/archive/area_moments.cpp"
 #include "recovery/archive/area_objects.cpp"
+#include "recovery/archive/attachment_objects.cpp"
+#include "recovery/archive/attachment_restore.cpp"
 #include "recovery/archive/base_state.cpp"
 #include "recovery/archive/branch_check.cpp"
 #include "recovery/archive/ended_changes.cpp"

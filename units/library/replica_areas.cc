@@ -13,6 +13,7 @@
 #include "replica/areas/area_report.cpp"
 #include "replica/areas/area_set.cpp"
 #include "replica/areas/area_summary.cpp"
+#include "replica/areas/attachment_erasing.cpp"
 #include "replica/areas/attachment_keeper.cpp"
 #include "replica/areas/deferred_directory.cpp"
 #include "replica/areas/device_channels.cpp"

@@ -1,3 +1,4 @@
+#include "c_api/attachments.cpp"
 #include "c_api/batch.cpp"
 #include "c_api/calls.cpp"
 #include "c_api/handles.cpp"

@@ -1,3 +1,4 @@
+#include "tests/sim/archived_attachments_test.cpp"
 // The stories about attachments.
 #include "tests/sim/attachments_test.cpp"
 #include "tests/sim/device_attachments_test.cpp"

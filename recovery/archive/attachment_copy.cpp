@@ -1,0 +1,159 @@
+#include "recovery/archive/attachment_copy.hpp"
+
+#include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/repository.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/runtime/engine_port.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+// A directory store would make the folders of a disk that is not mounted.
+result<bool> put_if_repository_is_there(object_store& whole, object_store& area,
+                                        const std::string& name, byte_view content) {
+    auto about = read_about(whole);
+    return about ? area.put(name, content) : fail(about.error());
+}
+
+} // namespace
+
+template <class Outcome>
+void attachment_copy::on_store(
+    std::function<result<Outcome>(object_store& whole, object_store& area)> job,
+    std::function<void(Outcome)> then) {
+    auto outcome = std::make_shared<result<Outcome>>();
+    work_.run([whole = whole_, area = area_, job = std::move(job),
+               outcome] { *outcome = job(*whole, *open_area_objects(*whole, area)); },
+              [weak = weak_from_this(), outcome, then = std::move(then)] {
+                  auto self = weak.lock();
+                  if (self)
+                      *outcome ? then(std::move(**outcome)) : self->end(fail(outcome->error()));
+              });
+}
+
+void attachment_copy::run(std::function<void(result<void>)> done) {
+    done_ = std::move(done);
+    next();
+}
+
+void attachment_copy::next() {
+    auto member = member_.lock();
+    if (!member || member->closed()) return;
+    if (entries_.empty() && !added_.empty()) {
+        auto some = added_.extract(added_.begin());
+        area_ = some.key();
+        for (auto& [sha256, entry] : some.mapped()) entries_.push_back(std::move(entry));
+    }
+    if (entries_.empty()) return unread_.empty() ? end({}) : read_entries(*member);
+    auto there = there_.find(area_);
+    if (there == there_.end()) {
+        return on_store<std::set<std::string>>(
+            [](object_store&, object_store& area) { return attachment_objects(area); },
+            [this](std::set<std::string> names) {
+                there_[area_] = std::move(names);
+                next();
+            });
+    }
+    auto is_here = [&](const attachment_entry& one) {
+        for (std::size_t i = 0; i < one.parts.size(); ++i) {
+            if (!member->has_part(one.part(area_, i)) &&
+                !there->second.contains(object_of_part(one.parts[i])))
+                return false;
+        }
+        return true;
+    };
+    while (!entries_.empty()) {
+        if (has_whole_attachment(there->second, entries_.front())) {
+            entries_.pop_front();
+        } else if (!is_here(entries_.front())) {
+            leave_first_out();
+        } else {
+            return copy_first();
+        }
+    }
+    next();
+}
+
+// An area that cannot be opened is the business of those who copy its changes.
+void attachment_copy::read_entries(engine_port& member) {
+    area_ = unread_.extract(unread_.begin()).value();
+    auto opened = area_.empty() ? nullptr : member.open_area(area_).value_or(nullptr);
+    if (area_.empty() || opened) {
+        (opened ? engine_port::of(*opened) : member).with_state([this](locked_state& locked) {
+            for_each_attachment_entry(locked.objects(), "", [this](attachment_entry one) {
+                entries_.push_back(std::move(one));
+                return true;
+            });
+        });
+    }
+    member.run().post([weak = weak_from_this()] { // links and callers come between two areas
+        if (auto self = weak.lock()) self->next();
+    });
+}
+
+// Another member may have uploaded a part since the listing.
+void attachment_copy::copy_first() {
+    const attachment_entry& entry = entries_.front();
+    std::set<std::string>& there = there_.at(area_);
+    auto lacked = std::ranges::find_if(entry.parts, [&](const sha256_digest& one) {
+        return !there.contains(object_of_part(one));
+    });
+    if (lacked == entry.parts.end()) {
+        const std::string name = object_of_list(entry);
+        return on_store<bool>(
+            [name, content = encode_parts(entry)](object_store& whole, object_store& area) {
+                return put_if_repository_is_there(whole, area, name, content);
+            },
+            [this, &there, name](bool) {
+                there.insert(name);
+                next();
+            });
+    }
+    const part_id part = entry.part(area_, static_cast<std::size_t>(lacked - entry.parts.begin()));
+    using found = std::vector<stored_object>;
+    on_store<found>([name = object_of_part(part.hash)](
+                        object_store&, object_store& area) { return area.list(name); },
+                    [this, &there, part](const found& all) {
+                        if (all.empty()) return copy_part(part);
+                        there.insert(object_of_part(part.hash));
+                        copy_first();
+                    });
+}
+
+void attachment_copy::copy_part(const part_id& part) {
+    auto member = member_.lock();
+    if (!member || member->closed()) return;
+    member->read_part(part, [weak = weak_from_this(), part](result<bytes> data) {
+        auto self = weak.lock();
+        auto still = self ? self->member_.lock() : nullptr;
+        if (!still || (!data && data.error().code == errc::closed)) return;
+        if (!data) return still->has_part(part) ? self->end(fail(data.error())) : self->next();
+        const std::string name = object_of_part(part.hash);
+        self->on_store<bool>(
+            [name, content = shared_bytes(std::move(*data))](object_store& whole,
+                                                             object_store& area) {
+                return put_if_repository_is_there(whole, area, name, content.view);
+            },
+            [copy = self.get(), name, size = part.size](bool is_new) {
+                copy->there_.at(copy->area_).insert(name);
+                if (is_new) copy->on_stored(size);
+                copy->copy_first();
+            });
+    });
+}
+
+void attachment_copy::leave_first_out() {
+    if (lacking_++ == 0) first_lacking_ = shown_attachment(area_, entries_.front());
+    entries_.pop_front();
+}
+
+std::string attachment_copy::lacking() const {
+    if (lacking_ == 0) return {};
+    return "it lacks the bytes of " + first_lacking_ +
+           (lacking_ == 1 ? "" : " and of " + std::to_string(lacking_ - 1) + " more") +
+           ", which have not come to this member";
+}
+
+} // namespace weft
