@@ -22,8 +22,9 @@ constexpr std::string_view own_scheme = "own:";
 
 // weft_open and weft_serve each take their part of a node's configuration.
 serve_command read_options(const char* options, bool of_servers) {
-    const std::set<std::string_view> for_servers{"http",       "http_name", "probe", "redis",
-                                                 "redis_area", "redis_ack", "dr",    "health"};
+    const std::set<std::string_view> for_servers{"http",       "http_name",     "probe", "redis",
+                                                 "redis_area", "redis_ack",     "dr",    "health",
+                                                 "editors",    "editors_origin"};
     std::string_view text = options == nullptr ? "" : options;
     serve_command out;
     out.options.cluster.clear();
@@ -209,7 +210,8 @@ extern "C" weft_code weft_serve(weft_replica* replica, const char* options,
         boost::json::object places{{"control", made.control_path()},
                                    {"http", made.http_url()},
                                    {"probe", made.probe_url()},
-                                   {"redis", made.redis_url()}};
+                                   {"redis", made.redis_url()},
+                                   {"editors", made.editors_url()}};
         if (out != nullptr)
             *out = hand_out_value([&](value_tree& tree) { return tree.plain(places); });
     });

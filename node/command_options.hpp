@@ -58,7 +58,7 @@ void describe_watching(CLI::App& app, const chosen_command& chosen);
 
 // The options of 'serve' for the archive.
 void add_archive_options(CLI::App& serve, archive_options& into);
-// The options of 'serve' for elections, --http-name, --probe and --redis.
+// The options of 'serve' for elections, --http-name, --probe, --redis and --editors.
 void add_primary_options(CLI::App& serve, serve_command& into);
 // The options for reaching an object store.
 void add_store_options(CLI::App& to, store_options& store);
@@ -99,6 +99,8 @@ void many_keys_options(CLI::App& to, write_options& how);
 void yes_option(CLI::App& to, bool& yes);
 // --field: what lies below the key.
 void field_option(CLI::App& to, std::vector<std::string>& fields);
+// --yjs and --root, after the other options of `get`.
+void yjs_options(CLI::App& get, get_command& args);
 // --as: the type of objects that are put into a list.
 void as_option(CLI::App& to, std::string& type);
 // --at and --count, instead of MEMBER.

@@ -384,6 +384,7 @@ void command_line::describe_reading() {
         get.add_flag("--siblings", args.siblings,
                      "print all that was written concurrently to a register, or to those in a map, "
                      "by whom and when");
+        yjs_options(get, args);
         get.add_flag("--json", args.json, "one JSON object");
     }
     {

@@ -31,6 +31,7 @@ struct serve_command {
     std::string config_text = {}; // as it was read
     log_settings log = {};
     redis_settings redis = {};
+    editor_settings editors = {};
 };
 
 struct repair_command {
@@ -164,6 +165,8 @@ struct get_command {
     std::string type;
     bool json = false;
     bool siblings = false;
+    std::string yjs = {}; // the form in which a document of editors is read
+    std::string root = {};
 };
 
 struct attach_command {

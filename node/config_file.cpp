@@ -275,6 +275,8 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"redis", reader.text(into.redis.listen)},
          {"redis_area", reader.text(into.redis.area)},
          {"redis_ack", reader.text(into.redis.ack)},
+         {"editors", reader.text(into.editors.listen)},
+         {"editors_origin", reader.texts(into.editors.origins)},
          {"priority", reader.whole(o.priority, 1, 1'000'000)},
          {"observer", reader.flag(o.observer)},
          {"read_only", reader.flag(o.read_only)},
@@ -352,7 +354,8 @@ serve_options serve_options_of(const serve_command& from) {
                       .http_names = from.http_names,
                       .redis = from.redis,
                       .insecure_listen = from.insecure_listen,
-                      .dr = from.dr};
+                      .dr = from.dr,
+                      .editors = from.editors};
     for (const configured_check& one : from.checks) out.checks.push_back(check_of(one));
     return out;
 }

@@ -100,6 +100,17 @@ void add_primary_options(CLI::App& serve, serve_command& into) {
                     "how durable a write is when the Redis server answers OK: memory (the "
                     "default), disk, replicated=K or majority")
         ->type_name("LEVEL");
+    serve
+        .add_option("--editors", into.editors.listen,
+                    "serve editors that use Yjs at this address, such as 127.0.0.1:1234")
+        ->type_name("HOST:PORT");
+    serve
+        .add_option("--editors-origin", into.editors.origins,
+                    "a site whose pages need no access token at a loopback address of --editors; "
+                    "may be repeated")
+        ->type_name("URL")
+        ->expected(1)
+        ->take_all();
 }
 
 void describe_health(CLI::App& app, const chosen_command& chosen) {

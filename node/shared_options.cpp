@@ -89,6 +89,17 @@ void field_option(CLI::App& to, std::vector<std::string>& fields) {
         ->allow_extra_args(false);
 }
 
+void yjs_options(CLI::App& get, get_command& args) {
+    auto* yjs = get.add_option("--yjs", args.yjs,
+                               "print the content of a document of editors, as text, json or delta")
+                    ->type_name("FORM")
+                    ->check(CLI::IsMember({"text", "json", "delta"}).description(""))
+                    ->excludes("--field", "--type", "--siblings");
+    get.add_option("--root", args.root, "with --yjs: only the text, map, array or XML of that name")
+        ->type_name("NAME")
+        ->needs(yjs);
+}
+
 void amount_and_bound(CLI::App& incr, incr_command& args) {
     incr.add_option("N", args.by, "how much; 1 by default. A register takes fractions, too")
         ->type_name("NUMBER")

@@ -1,6 +1,7 @@
 subdir('page')
-# What is mostly Asio's and Beast's code, and the Redis server.
+# What is mostly Asio's and Beast's code, and the servers for Redis and for editors.
 connections_layer = static_library('weft_connections', unit['server/http_beast'], unit['server/redis'],
+  unit['server/editors'],
   cpp_args: version_argument,
   include_directories: root,
   dependencies: [needs, precompiled['program']],

@@ -3,6 +3,7 @@
 #include "base/descriptors.hpp"
 #include "recovery/accept_stream.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "server/editors/server.hpp"
 #include "server/http/origin.hpp"
 #include "server/http/server.hpp"
 #include "server/listen_places.hpp"
@@ -112,6 +113,7 @@ struct servers::parts {
     std::string control_path;
     std::unique_ptr<http_server> http;
     std::unique_ptr<redis_server> redis;
+    std::unique_ptr<editor_server> editors;
 };
 
 result<void> servers::parts::open(const serve_options& options) {
@@ -152,6 +154,12 @@ result<void> servers::parts::open(const serve_options& options) {
                  options.insecure_listen, options.http_names});
     if (!for_http) return fail(for_http.error());
     http = std::move(*for_http);
+    if (!options.editors.listen.empty()) {
+        auto for_editors = editor_server::open(node, {options.editors, events_of(port), keys,
+                                                      options.insecure_listen, options.http_names});
+        if (!for_editors) return fail(for_editors.error());
+        editors = std::move(*for_editors);
+    }
     if (options.redis.listen.empty()) return {};
     auto for_redis =
         redis_server::open(node, {options.redis, events_of(port), keys, options.insecure_listen});
@@ -189,7 +197,8 @@ result<servers> serve(replica& of, const serve_options& options) {
     if (auto opened = out.parts_->open(options); !opened) return fail(opened.error());
     if (!out.http_url().empty()) of.advertise_http(out.http_url());
     std::vector<std::string> places = of.listening();
-    places.insert(places.end(), {out.http_url(), out.probe_url(), out.redis_url()});
+    places.insert(places.end(),
+                  {out.http_url(), out.probe_url(), out.redis_url(), out.editors_url()});
     out.health().add(address_check(std::move(places)));
     return out;
 }
@@ -198,20 +207,24 @@ std::string servers::control_path() const { return parts_->control_path; }
 std::string servers::http_url() const { return parts_->http->tcp_url(); }
 std::string servers::probe_url() const { return parts_->http->probe_url(); }
 std::string servers::redis_url() const { return parts_->redis ? parts_->redis->url() : ""; }
+std::string servers::editors_url() const { return parts_->editors ? parts_->editors->url() : ""; }
 health& servers::health() const { return parts_->checks; }
 
 std::size_t servers::clients() const {
-    return parts_->http->clients() + (parts_->redis ? parts_->redis->clients() : 0);
+    return parts_->http->clients() + (parts_->redis ? parts_->redis->clients() : 0) +
+           (parts_->editors ? parts_->editors->clients() : 0);
 }
 
 void servers::finish(std::chrono::milliseconds patience) {
     if (parts_->redis) parts_->redis->stop();
+    if (parts_->editors) parts_->editors->stop();
     parts_->http->finish(patience);
 }
 
 void servers::on_each_thread(const std::function<void()>& task) {
     parts_->http->on_each_thread(task);
     if (parts_->redis) parts_->redis->on_its_thread(task);
+    if (parts_->editors) parts_->editors->on_its_thread(task);
 }
 
 } // namespace weft

@@ -15,18 +15,19 @@ namespace weft {
 // Destroy it before the replica, and neither in a callback nor in a transaction. The replica goes on.
 class servers {
 public:
-    // control_path, http_url, probe_url and redis_url say where they listen, with the ports really bound.
-    // Empty for what was not opened.
+    // control_path, http_url, probe_url, redis_url and editors_url say where they listen, with the ports
+    // really bound. Empty for what was not opened.
     [[nodiscard]] std::string control_path() const;
     [[nodiscard]] std::string http_url() const;
     [[nodiscard]] std::string probe_url() const;
     [[nodiscard]] std::string redis_url() const;
+    [[nodiscard]] std::string editors_url() const;
 
     // What the probes and `weft health` answer from.
     [[nodiscard]] weft::health& health() const;
     // The number of connected clients, without those of the probes' port.
     [[nodiscard]] std::size_t clients() const;
-    // Before a stop: closes the Redis server, and waits at most `patience` for HTTP answers in progress.
+    // Before a stop: closes the servers for Redis and editors, and waits at most `patience` for HTTP answers.
     void finish(std::chrono::milliseconds patience = std::chrono::seconds(5));
     // Runs `task` soon on the servers' threads, for allocators that keep memory for each thread.
     void on_each_thread(const std::function<void()>& task);
@@ -40,8 +41,8 @@ private:
     std::unique_ptr<parts, void (*)(parts*)> parts_;
 };
 
-// Gives a replica the servers of a node: the commands of `weft`, the web page, the HTTP API, probes, metrics
-// and the Redis protocol. They use the replica's TLS keys, and report to its events. Link weft-server.
+// Gives a replica the servers of a node: the commands of `weft`, the web page, the HTTP API, probes, metrics,
+// Redis and Yjs. They use the replica's TLS keys, and report to its events. Link weft-server.
 //
 //   auto admin = weft::serve(r, {.control_socket = true, .http = "127.0.0.1:7480"});
 //

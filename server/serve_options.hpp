@@ -45,6 +45,13 @@ struct runbook_format {
     std::function<std::string(const std::string& kept, bool with_output)> describe = {};
 };
 
+// The server for editors that use Yjs: docs/editors.md.
+struct editor_settings {
+    std::string listen = {}; // HOST:PORT; empty: there is no such server
+    // Sites such as https://wiki.example.com, whose pages need no access token at a loopback address.
+    std::vector<std::string> origins = {};
+};
+
 // What weft::serve opens. An address is HOST:PORT, and port 0 takes a free one; empty opens nothing.
 struct serve_options {
     // control.sock in the replica's directory, for its owner only. The commands of `weft` use it.
@@ -53,7 +60,7 @@ struct serve_options {
     std::string probe = {};                   // only probes and /metrics; needs no TLS anywhere
     std::vector<std::string> http_names = {}; // host names under which proxies ask for `http`
     redis_settings redis = {};
-    // Allows `http` and `redis` at an address that other machines reach, without replica_options::tls.
+    // Allows `http`, `redis` and `editors` where other machines reach them, without replica_options::tls.
     bool insecure_listen = false;
     std::vector<own_check> checks = {}; // the application's own; they count from the first probe on
     dr_settings dr = {};
@@ -63,6 +70,8 @@ struct serve_options {
     std::function<void(const stop_request&)> on_stop = {};
     std::function<result<reloaded>()> on_reload = {};
     runbook_format runbooks = {};
+
+    editor_settings editors = {};
 };
 
 } // namespace weft

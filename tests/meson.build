@@ -71,7 +71,7 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
-    'encryption', 'lan', 'devices', 'attachments']
+    'encryption', 'lan', 'devices', 'attachments', 'editors']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
@@ -86,8 +86,11 @@ test('node_page_records', import('python').find_installation(), args: [files('no
 # Random histories of real Yjs documents must have the same order here: `./dev yjs` tries many more.
 yjs_order = executable('yjs_order', 'yjs/order.cpp', dependencies: [weft, precompiled['program']],
   include_directories: root, override_options: without_work)
+yjs_store = executable('yjs_store', 'yjs/store.cpp', dependencies: [weft, precompiled['program']],
+  include_directories: root, override_options: without_work)
 test('yjs', import('python').find_installation(),
-  args: [files('yjs/order_test.py'), yjs_order, meson.project_source_root() / 'build/npm/tests/yjs/node_modules'],
+  args: [files('yjs/order_test.py'), yjs_order, yjs_store,
+    meson.project_source_root() / 'build/npm/tests/yjs/node_modules'],
   timeout: 600)
 
 test('compiler_messages', import('python').find_installation(),

@@ -2,6 +2,9 @@
 
 #include "base/one_line.hpp"
 #include "find/sqlite/query_bounds.hpp"
+#include "find/yjs_fields.hpp"
+#include "json/text.hpp"
+#include "json/values.hpp"
 
 #include <algorithm>
 #include <array>
@@ -196,6 +199,42 @@ void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments
         ->call(context, {arguments, static_cast<std::size_t>(count)});
 }
 
+// ---- documents of editors
+
+// The updates in the column `json` of a row.
+std::vector<bytes> yjs_updates_in(std::string_view row) {
+    std::map<std::string, bytes> by_name;
+    auto fields = parse_json(row);
+    if (!fields || !fields->is_object()) return {};
+    for (const auto& [field, content] : fields->get_object()) {
+        std::string_view name = yjs_update_name(field);
+        if (name.empty()) continue;
+        bytes& update = by_name[std::string(name)];
+        const value held = value_of(content).value_or(value());
+        std::ranges::copy(yjs_bytes_in(held), std::back_inserter(update));
+    }
+    std::vector<bytes> out;
+    out.reserve(by_name.size());
+    for (auto& [name, update] : by_name) out.push_back(std::move(update));
+    return out;
+}
+
+// NULL for a row that is no such document, or that has no such content.
+template <yjs_form Form>
+void read_yjs_row(sqlite3_context* context, int count, sqlite3_value** arguments) {
+    if (!query_bounds::running_may_go_on())
+        return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
+    std::vector<bytes> updates = yjs_updates_in(argument_text(arguments[0]));
+    if (updates.empty()) return;
+    auto out = yjs_content(updates, Form,
+                           count > 1 ? std::optional(argument_text(arguments[1])) : std::nullopt);
+    if (out) {
+        sqlite3_result_text64(context, out->data(), out->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+    } else if (out.error().code == errc::over_limit) {
+        sqlite3_result_error(context, out.error().detail.c_str(), -1);
+    }
+}
+
 // No exception may pass through SQLite.
 template <auto Function>
 void call_safely(sqlite3_context* context, int count, sqlite3_value** arguments) noexcept try {
@@ -227,11 +266,16 @@ bool replace_functions(sqlite3* database) {
                    call_safely<call_guarded>, nullptr, nullptr,
                    [](void* own) { delete static_cast<guarded_function*>(own); }) == SQLITE_OK;
     };
-    auto replace = [&](const char* name, auto* function) {
-        return sqlite3_create_function(database, name, 1, how, nullptr, function, nullptr,
+    auto replace = [&](const char* name, auto* function, int arguments = 1) {
+        return sqlite3_create_function(database, name, arguments, how, nullptr, function, nullptr,
                                        nullptr) == SQLITE_OK;
     };
-    return std::ranges::all_of(guarded, guard) &&
+    auto add_readers = [&](int arguments) {
+        return replace("yjs_text", call_safely<read_yjs_row<yjs_form::text>>, arguments) &&
+               replace("yjs_json", call_safely<read_yjs_row<yjs_form::json>>, arguments) &&
+               replace("yjs_delta", call_safely<read_yjs_row<yjs_form::delta>>, arguments);
+    };
+    return std::ranges::all_of(guarded, guard) && add_readers(1) && add_readers(2) &&
            replace("upper", call_safely<change_case<letter_case::upper>>) &&
            replace("lower", call_safely<change_case<letter_case::lower>>);
 }

@@ -100,6 +100,7 @@ int collect_in(client& node, const std::vector<std::string>& areas,
 int run(const attachments_command& args) {
     auto node = client::connect(args.dir, args.area.value_or(""));
     if (!node) return complain(node.error());
+    if (args.area && args.collects && note_missing_area(*node, *args.area)) return done;
     if (args.area)
         return args.collects ? collect_in(*node, {*args.area}, args)
                              : list_attachments_of(*node, args);

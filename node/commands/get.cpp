@@ -1,3 +1,4 @@
+#include "find/yjs_fields.hpp"
 #include "json/values.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -45,11 +46,27 @@ void print_fields(const json::object& fields, std::size_t indent) {
     }
 }
 
+int print_yjs(client& node, const get_command& args) {
+    auto text =
+        node.ask_text("GET", target_of({"yjs", args.key}, {{"as", args.yjs}, {"root", args.root}}));
+    if (!text && text.error().code == errc::not_found) note_missing_area(node, args.area);
+    if (!text) return complain(text.error());
+    if (args.yjs == "text" && !args.json) {
+        auto content = parse_json(*text);
+        if (!content) return complain(content.error());
+        *text = content->as_string();
+    }
+    if (text->ends_with('\n')) text->pop_back();
+    print_content(*text);
+    return done;
+}
+
 } // namespace
 
 int run(const get_command& args) {
     auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
+    if (!args.yjs.empty()) return print_yjs(*node, args);
     auto text = node->ask_text(
         "GET", target_of({"objects", args.key}, {{"type", args.type},
                                                  {"siblings", args.siblings ? "true" : ""},
@@ -88,6 +105,10 @@ int run(const get_command& args) {
         }
     } else if (const json::object* map = parts->if_object()) {
         print_fields(*map, 0);
+        if (std::ranges::any_of(
+                *map, [](const auto& field) { return !yjs_update_name(field.key()).empty(); }))
+            print_error("weft: editors have written these updates; --yjs text or --yjs json shows "
+                        "their content");
     } else if (const json::array* items = parts->if_array()) {
         for (const json::value& item : *items) print_content(readable(item));
     } else if (auto data = bytes_in(content); data && ::isatty(STDOUT_FILENO) != 1) {

@@ -158,8 +158,10 @@ int run(const serve_command& args) {
     std::string listening = comma_list(node.listening());
     std::string places = control;
     std::string probe = server->probe_url();
+    std::string editors = server->editors_url();
     for (const std::string& url :
-         {server->http_url(), probe.empty() ? "" : "probes on " + probe, server->redis_url()})
+         {server->http_url(), probe.empty() ? "" : "probes on " + probe, server->redis_url(),
+          editors.empty() ? "" : "editors on " + editors})
         places += url.empty() ? "" : ", " + url;
     auto status = node.status();
     if (!status) return refuse(status.error());

@@ -251,15 +251,16 @@ class Area(Keys, Map):
         return dict(self.ask("POST", "reset", write_again=write_again, accept_loss=accept_loss, dry_run=dry_run,
                              **{"from": source}))
 
-    def attach(self, key: str, field: str | Sequence[str] | None, file: str | os.PathLike[str] | bytes, *,
-               media_type: str | None = None, write: bool = True, in_document: bool = False) -> Attachment:
+    def attach(self, key: str, field: str | Sequence[str] | None,
+               file: str | os.PathLike[str] | bytes | bytearray | memoryview, *, media_type: str | None = None,
+               write: bool = True, in_document: bool = False) -> Attachment:
         """Stores a file, given by its path or as bytes, and writes its reference into `field`, or into the key itself.
 
         With `write=False`, the caller writes the result, such as into a dataclass under that key."""
         fields = () if field is None else (field,) if isinstance(field, str) else tuple(field)
-        if isinstance(file, bytes):
-            return Attachment(self.ask("PUT", "attachments", key, body=file, field=fields or None, type=media_type,
-                                       reference=write, document=in_document)["reference"])
+        if isinstance(file, (bytes, bytearray, memoryview)):
+            return Attachment(self.ask("PUT", "attachments", key, body=bytes(file), field=fields or None,
+                                       type=media_type, reference=write, document=in_document)["reference"])
         self._store.was_written = True
         flags = (0 if write else NO_REFERENCE) | (IN_DOCUMENT if in_document else 0)
         return Attachment(interruptible(partial(_native.attach, self._store.handle, (key, *fields), os.fspath(file),

@@ -313,6 +313,7 @@ private:
     // Beside the rounds, with a store and a worker of their own: no change waits for a large file.
     void copy_attachments(const std::shared_ptr<engine_port>& engine) {
         auto whole = engine->take_whole_attachments();
+        const std::vector<part_id> stranded = parts_to_look_for(*engine);
         std::vector<std::string> areas;
         if (std::exchange(attachments_.of_repository, repository_->id()) != repository_->id()) {
             attachments_.copy.reset();
@@ -320,7 +321,7 @@ private:
         }
         if (!attachments_.copy) {
             auto store =
-                whole.empty() && areas.empty()
+                whole.empty() && areas.empty() && stranded.empty()
                     ? nullptr
                     : engine->archive().open(options_.url, options_.store).value_or(nullptr);
             if (!store) return;
@@ -330,9 +331,25 @@ private:
         }
         for (const std::string& area : areas) attachments_.copy->add_all_of(area);
         attachments_.copy->add(std::move(whole));
+        attachments_.copy->bring_back(stranded);
         if (!attachments_.copy->is_running())
             attachments_.copy->run(
                 [this](const result<void>& copied) { attachments_.outcome = copied; });
+    }
+
+    // Each look lists objects. So it becomes rarer while the same number of parts is missing.
+    std::vector<part_id> parts_to_look_for(engine_port& engine) {
+        constexpr std::int64_t pause_ms_min = 5'000;
+        constexpr std::int64_t pause_ms_max = 600'000;
+        auto& own = attachments_;
+        if (engine.finishing() || engine.now() < own.next_count) return {};
+        own.next_count = engine.now().after_ms(pause_ms_min);
+        std::vector<part_id> out = engine.stranded_parts();
+        if (std::exchange(own.stranded, out.size()) != out.size()) own.pause_ms = 0;
+        if (engine.now().ms_since(own.looked_at) < own.pause_ms) return {};
+        own.looked_at = engine.now();
+        own.pause_ms = std::clamp(2 * own.pause_ms, pause_ms_min, pause_ms_max);
+        return out;
     }
 
     [[nodiscard]] bool copies_attachments() const {
@@ -460,6 +477,10 @@ private:
         std::unique_ptr<worker> work;
         std::shared_ptr<attachment_copy> copy; // null until there is one
         result<void> outcome;                  // of its last run
+        std::size_t stranded = 0;              // parts, when they were last counted
+        instant next_count;
+        instant looked_at;
+        std::int64_t pause_ms = 0;
     } attachments_;
     // While the replica closes: whom to call at the end, and what the archive must have by then.
     std::function<void()> on_finished_;

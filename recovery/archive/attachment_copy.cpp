@@ -46,6 +46,8 @@ void attachment_copy::next() {
         area_ = some.key();
         for (auto& [sha256, entry] : some.mapped()) entries_.push_back(std::move(entry));
     }
+    if (entries_.empty() && !found_.empty()) return fetch_first();
+    if (entries_.empty() && !stranded_.empty()) return find_stranded();
     if (entries_.empty()) return unread_.empty() ? end({}) : read_entries(*member);
     auto there = there_.find(area_);
     if (there == there_.end()) {
@@ -91,6 +93,39 @@ void attachment_copy::read_entries(engine_port& member) {
     member.run().post([weak = weak_from_this()] { // links and callers come between two areas
         if (auto self = weak.lock()) self->next();
     });
+}
+
+void attachment_copy::find_stranded() {
+    auto some = stranded_.extract(stranded_.begin());
+    area_ = some.key();
+    on_store<std::set<std::string>>(
+        [](object_store&, object_store& area) { return attachment_objects(area); },
+        [this, parts = std::move(some.mapped())](std::set<std::string> names) {
+            for (const part_id& one : parts) {
+                if (names.contains(object_of_part(one.hash))) found_.insert(one);
+            }
+            there_[area_] = std::move(names);
+            next();
+        });
+}
+
+// A damaged part is left to `weft backups verify`, and a full disk to the member's own events.
+void attachment_copy::fetch_first() {
+    const part_id part = found_.extract(found_.begin()).value();
+    area_ = part.area;
+    on_store<bytes>([part](object_store&,
+                           object_store& area) { return get_part(area, part).value_or(bytes()); },
+                    [this, part](bytes data) {
+                        auto member = member_.lock();
+                        if (!member || member->closed() || data.empty() || member->has_part(part))
+                            return next();
+                        member->store_part(part, std::move(data),
+                                           [weak = weak_from_this()](const result<void>& stored) {
+                                               auto self = weak.lock();
+                                               if (self && !stored) self->found_.clear();
+                                               if (self) self->next();
+                                           });
+                    });
 }
 
 // Another member may have uploaded a part since the listing.

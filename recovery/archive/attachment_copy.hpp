@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace weft {
 
@@ -27,6 +28,10 @@ public:
     void add(attachment_entries some) {
         for (auto& [area, entries] : some) added_[area].merge(entries);
     }
+    // The other way: these are stored at the member, if the repository has them.
+    void bring_back(const std::vector<part_id>& parts) {
+        for (const part_id& one : parts) stranded_[one.area].insert(one);
+    }
     // Copies what was added, also meanwhile. After an error, another call goes on. `done` is not called if
     // this object is destroyed first.
     void run(std::function<void(result<void>)> done);
@@ -43,6 +48,8 @@ private:
                   std::function<void(Outcome)> then);
     void next();
     void read_entries(engine_port& member);
+    void find_stranded();
+    void fetch_first();
     void copy_first();
     void copy_part(const part_id& part);
     void leave_first_out();
@@ -56,7 +63,9 @@ private:
     attachment_entries added_;
     std::map<std::string, std::set<std::string>> there_; // by area, once it was listed
     std::string area_;
-    std::deque<attachment_entry> entries_; // of `area_`, still to be copied
+    std::deque<attachment_entry> entries_;              // of `area_`, still to be copied
+    std::map<std::string, std::set<part_id>> stranded_; // by area
+    std::set<part_id> found_;                           // of those, in the repository
     std::uint64_t lacking_ = 0;
     std::string first_lacking_;
 };

@@ -39,14 +39,12 @@ result<std::string> restore_parts(object_store& store, const std::set<std::strin
 } // namespace
 
 result<void> restore_attachments(object_store& whole, const std::string& area,
-                                 const keyspace& state, bool only_named, disk* into,
-                                 restore_report& report, const progress_function& progress) {
+                                 const keyspace& state, disk* into, restore_report& report,
+                                 const progress_function& progress) {
     if (!has_attachment_table(state)) return {};
-    const std::set<std::string> named =
-        only_named ? all_referenced_hashes(state) : std::set<std::string>();
     std::vector<attachment_entry> entries;
     for_each_attachment_entry(state, "", [&](attachment_entry one) {
-        if (!only_named || named.contains(one.sha256)) entries.push_back(std::move(one));
+        entries.push_back(std::move(one));
         return true;
     });
     auto store = open_area_objects(whole, area);

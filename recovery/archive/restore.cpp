@@ -75,11 +75,16 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
     };
     for (const auto& child : image.objects.root().children()) {
         std::string_view key = child.key.name();
-        if (!wanted(key)) continue;
+        if (!wanted(key) || key == attachments_key) continue;
         if (child.key.type().kind != type_kind::expiry)
             (void)out.objects.put({key, child.key.type()}, object(child.value));
         if (image.objects.may_hold_expiries())
             out.objects.put_moments(key, image.objects.moments_of(key));
+    }
+    if (const object* table = image.objects.root().find({attachments_key, {type_kind::map}})) {
+        object needed = table_of_only(*table, all_referenced_hashes(out.objects));
+        if (needed.live())
+            (void)out.objects.put({attachments_key, {type_kind::map}}, std::move(needed));
     }
     out.header.objects = out.objects.objects();
     out.header.digest = out.objects.digest();
@@ -498,8 +503,7 @@ private:
 
     result<void> write_attachments(const std::string& area, const restored& what, disk* into) {
         if (options_.without_attachments) return {};
-        return restore_attachments(store_, area, what.image.objects, !options_.prefixes.empty(),
-                                   into, report_, progress_);
+        return restore_attachments(store_, area, what.image.objects, into, report_, progress_);
     }
 
     result<void> write_pause(disk& files) {

@@ -22,7 +22,11 @@ public:
         if (!*objects_) return fail(objects_->error());
         result<void> good;
         for_each_attachment_entry(state, "", [&](const attachment_entry& one) {
-            if (!(*objects_)->contains(object_of_list(one))) {
+            auto is_there = [&](const sha256_digest& part) {
+                return (*objects_)->contains(object_of_part(part));
+            };
+            if (!(*objects_)->contains(object_of_list(one)) &&
+                !std::ranges::all_of(one.parts, is_there)) {
                 out.unarchived_attachments.push_back(shown_attachment("", one));
                 return true;
             }

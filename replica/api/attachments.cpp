@@ -85,10 +85,10 @@ result<attachment_entry> listed_entry(replica& area, std::string_view sha256) {
     if (read) read = area.check_synced();
     if (!read) return fail(read.error());
     const std::string& name = area.area_name();
-    return fail(errc::not_found,
-                (name.empty() ? "the common area" : "area '" + name + "'") + " has no attachment " +
-                    std::string(sha256) +
-                    ". A reference works only in the area in which its file was attached");
+    return fail(errc::not_found, (name.empty() ? "the common area" : "area '" + name + "'") +
+                                     " has no attachment " + std::string(sha256) +
+                                     ". Its file was attached in another area, or was collected "
+                                     "while no value named it: attach it again");
 }
 
 result<attachment_entry> listed_entry(replica& area, const attachment& what) {
@@ -385,14 +385,17 @@ result<attachment> attachment_at(const replica& area, const attachment_place& wh
     return out;
 }
 
-result<bool> names_attachment(const replica& area, std::string_view key,
-                              const std::string& sha256) {
-    std::set<std::string> hashes;
+result<attachment> attachment_under(const replica& area, std::string_view key,
+                                    const std::string& sha256) {
+    std::optional<attachment> out;
     auto read = area.read([&](const keyspace& state) {
-        if (!is_reserved(key) && !state.is_hidden(key)) add_referenced_hashes(state, key, hashes);
+        if (!is_reserved(key) && !state.is_hidden(key)) out = reference_under(state, key, sha256);
     });
     if (!read) return fail(read.error());
-    return hashes.contains(sha256);
+    if (!out)
+        return fail(errc::not_found,
+                    "'" + std::string(key) + "' holds no reference with that SHA-256");
+    return std::move(*out);
 }
 
 result<commit> attach_again(const replica& area, const attachment_place& where,

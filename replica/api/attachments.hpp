@@ -96,9 +96,9 @@ private:
 
 // The reference that a register holds. not_found if nothing is there, wrong_type if it is something else.
 [[nodiscard]] result<attachment> attachment_at(const replica& area, const attachment_place& where);
-// Whether the objects of that key hold a reference with that hash, at any depth, also inside a text or JSON.
-[[nodiscard]] result<bool> names_attachment(const replica& area, std::string_view key,
-                                            const std::string& sha256);
+// The reference with that hash under a key, at any depth, also inside a text or JSON. Else not_found.
+[[nodiscard]] result<attachment> attachment_under(const replica& area, std::string_view key,
+                                                  const std::string& sha256);
 // Writes the reference of an attachment that the area lists at one more place. not_found if it does not.
 [[nodiscard]] result<commit> attach_again(const replica& area, const attachment_place& where,
                                           const attachment& what);

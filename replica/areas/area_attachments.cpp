@@ -87,6 +87,10 @@ attachment_entries engine_port::take_whole_attachments() {
     return driver_.ties().all->attachments().take_whole();
 }
 
+std::vector<part_id> engine_port::stranded_parts() const {
+    return driver_.ties().all->attachments().stranded_parts();
+}
+
 bool engine_port::has_part(const part_id& part) const {
     return driver_.ties().all->attachments().store().has(part);
 }

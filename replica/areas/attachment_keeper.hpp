@@ -77,6 +77,8 @@ public:
     // For the archive: by area, the attachments that were found whole since the last call.
     [[nodiscard]] attachment_entries take_whole() { return std::exchange(whole_, {}); }
 
+    [[nodiscard]] std::vector<part_id> stranded_parts() const { return fetcher_.parked_parts(); }
+
     // ---- for the release of an area
 
     // Erases the area's parts once linked full members have shown that they have all that is here; without

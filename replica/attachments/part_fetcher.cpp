@@ -111,6 +111,13 @@ std::vector<std::string> part_fetcher::wanted_in(const std::string& area) const 
     return out;
 }
 
+std::vector<part_id> part_fetcher::parked_parts() const {
+    std::vector<part_id> out;
+    out.reserve(parked_.size());
+    for (const wanted* one : parked_) out.push_back(*one->id);
+    return out;
+}
+
 std::uint32_t part_fetcher::received_bytes(const part_id& part) const {
     auto found = parts_.find(part);
     if (found == parts_.end()) return 0;

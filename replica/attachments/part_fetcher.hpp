@@ -45,6 +45,8 @@ public:
     [[nodiscard]] bool wants(const std::string& area, const std::string& sha256) const;
     [[nodiscard]] std::vector<std::string> wanted_in(const std::string& area) const;
     [[nodiscard]] std::uint32_t received_bytes(const part_id& part) const;
+    // The parts for which no link can be asked.
+    [[nodiscard]] std::vector<part_id> parked_parts() const;
     // Why a wanted part is not here, for people.
     [[nodiscard]] std::string why_missing(const part_id& part, const std::string& self) const;
 

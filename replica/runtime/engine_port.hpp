@@ -287,9 +287,11 @@ public:
 
     // The areas that have some, or may have, sorted. Opens none.
     [[nodiscard]] std::vector<std::string> areas_with_attachments();
-    // By area and hash: those that were found whole since the last call. Only a member that archives finds any.
+    // By area and hash: those found whole since the last call. Only a member that archives finds any.
     [[nodiscard]] std::map<std::string, std::map<std::string, attachment_entry>>
     take_whole_attachments();
+    // The parts that are wanted here, and that no linked peer has.
+    [[nodiscard]] std::vector<part_id> stranded_parts() const;
     [[nodiscard]] bool has_part(const part_id& part) const;
     // Both check the part's hash.
     void read_part(const part_id& part, std::function<void(result<bytes>)> done);

@@ -103,39 +103,51 @@ bool writes_parts(const operation& op) {
            op.path[2] == attachment_parts_field;
 }
 
-void add_hashes_in(std::string_view text, std::set<std::string>& into) {
+// Gets the hash of a reference, and the text from the beginning of that reference on.
+using reference_visitor = std::function<void(std::string_view sha256, std::string_view text)>;
+
+void find_references_in(std::string_view text, const reference_visitor& visit) {
     for (std::size_t at = 0; (at = text.find(attachment_reference_prefix, at)) != text.npos;) {
+        std::string_view rest = text.substr(at);
         at += attachment_reference_prefix.size();
         if (auto hash = text.substr(at, 2 * sizeof(sha256_digest)); is_sha256_hex(hash))
-            into.emplace(hash);
+            visit(hash, rest);
     }
 }
 
-void add_hashes_in(const value& content, std::set<std::string>& into) {
-    if (auto text = content.as_text()) add_hashes_in(*text, into);
-    if (auto text = content.as_json()) add_hashes_in(*text, into);
-    if (auto data = content.as_binary()) add_hashes_in(as_text(*data), into);
+void find_references_in(const value& content, const reference_visitor& visit) {
+    if (auto text = content.as_text()) find_references_in(*text, visit);
+    if (auto text = content.as_json()) find_references_in(*text, visit);
+    if (auto data = content.as_binary()) find_references_in(as_text(*data), visit);
 }
 
-void add_hashes_in(const child_entry& child, std::set<std::string>& into) {
+void find_references_in(const child_entry& child, const reference_visitor& visit) {
     const object& here = child.value.unhidden();
-    add_hashes_in(child.key.name(), into);
+    find_references_in(child.key.name(), visit);
     if (const auto* writes = here.writes()) {
-        for (const auto& one : *writes) add_hashes_in(one.payload.content, into);
+        for (const auto& one : *writes) find_references_in(one.payload.content, visit);
     } else if (const auto* map = std::get_if<map_store>(&here.data())) {
-        for (const child_entry& one : map->children()) add_hashes_in(one, into);
+        for (const child_entry& one : map->children()) find_references_in(one, visit);
     } else if (is_set(child.key.type().kind)) {
-        for_each_set_element(&here,
-                             [&](const value& one, const auto&) { add_hashes_in(one, into); });
+        for_each_set_element(
+            &here, [&](const value& one, const auto&) { find_references_in(one, visit); });
     } else if (const auto* all = std::get_if<sequence_store>(&here.data())) {
         std::string text;
         all->items().for_each_shown(0, [&](item_id, std::string_view character, const value* one) {
             text += character;
-            if (one != nullptr) add_hashes_in(*one, into);
+            if (one != nullptr) find_references_in(*one, visit);
             return true;
         });
-        add_hashes_in(std::string_view(text), into);
+        find_references_in(std::string_view(text), visit);
     }
+}
+
+void find_references_under(const keyspace& state, std::string_view key,
+                           const reference_visitor& visit) {
+    const auto& all = state.root().children();
+    for (auto at = all.lower_bound(child_ref{key, before_all_types});
+         at != all.end() && at->key.name() == key; ++at)
+        find_references_in(*at, visit);
 }
 
 } // namespace
@@ -286,17 +298,37 @@ std::uint64_t newly_attached_bytes(const operation& op, const keyspace& state) {
 std::set<std::string> all_referenced_hashes(const keyspace& state) {
     std::set<std::string> out;
     for (const child_entry& one : state.root().children()) {
-        if (!is_reserved(one.key.name())) add_hashes_in(one, out);
+        if (!is_reserved(one.key.name()))
+            find_references_in(
+                one, [&](std::string_view sha256, std::string_view) { out.emplace(sha256); });
     }
     return out;
 }
 
 void add_referenced_hashes(const keyspace& state, std::string_view key,
                            std::set<std::string>& into) {
-    const auto& all = state.root().children();
-    for (auto at = all.lower_bound(child_ref{key, before_all_types});
-         at != all.end() && at->key.name() == key; ++at)
-        add_hashes_in(*at, into);
+    find_references_under(state, key,
+                          [&](std::string_view sha256, std::string_view) { into.emplace(sha256); });
+}
+
+std::optional<attachment> reference_under(const keyspace& state, std::string_view key,
+                                          std::string_view sha256) {
+    constexpr std::string_view characters = "abcdefghijklmnopqrstuvwxyz0123456789:/.+-_";
+    std::optional<attachment> out;
+    find_references_under(state, key, [&](std::string_view hash, std::string_view text) {
+        if (hash == sha256 && (!out || out->media_type.empty()))
+            out = attachment::parse(text.substr(0, text.find_first_not_of(characters)))
+                      .value_or(attachment{std::string(hash)});
+    });
+    return out;
+}
+
+object table_of_only(const object& table, const std::set<std::string>& hashes) {
+    object out = table;
+    out.as<map_store>().change_children([&](const child_key& which, object& entry) {
+        if (!hashes.contains(std::string(which.name()))) entry = object(map_store());
+    });
+    return out;
 }
 
 } // namespace weft

@@ -3,6 +3,7 @@
 #include "replica/state/catalogue.hpp"
 #include "replica/state/change.hpp"
 #include "replica/state/keyspace.hpp"
+#include "replica/types/attachment.hpp"
 
 #include <functional>
 #include <map>
@@ -103,6 +104,12 @@ void add_referenced_hashes(const keyspace& state, std::string_view key,
 
 // The same for all keys of users. It costs as much as the state is large.
 [[nodiscard]] std::set<std::string> all_referenced_hashes(const keyspace& state);
+
+// A reference with that hash in the objects of `key`. It has only the hash if the rest is malformed.
+[[nodiscard]] std::optional<attachment> reference_under(const keyspace& state, std::string_view key,
+                                                        std::string_view sha256);
+// A copy of the table with only those entries.
+[[nodiscard]] object table_of_only(const object& table, const std::set<std::string>& hashes);
 
 // Which entries may have changed.
 struct attachment_news {

@@ -182,7 +182,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
         return reply(refusal(
             404, {errc::not_found,
                   "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                  "watch, sql, tables, indexes, import, snapshot, backup, revert, verify, "
+                  "watch, yjs/KEY, sql, tables, indexes, import, snapshot, backup, revert, verify, "
                   "claim, reset, void, conflicts, "
                   "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                   "members, members/NAME, topology, primary, health, rights, dr, tokens, "
@@ -219,6 +219,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "keys") return reply(keys(request));
     if (path[1] == "sql")
         return reply(answer_sql(area_of(request), request, queries_.get_token(), sql_turns_));
+    if (path[1] == "yjs") return reply(answer_yjs(area_of(request), request));
     if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
     if (path[1] == "indexes") return indexes(request, reply);
     if (path[1] == "link") return reply(link(request));
@@ -329,7 +330,9 @@ http_response api::keys(const http_request& request) const {
 }
 
 bool api::reads_long(const http_request& request) {
-    if (request.path.size() == 3) return request.path[1] == "areas" && request.method == "DELETE";
+    if (request.path.size() == 3)
+        return request.path[1] == "yjs" ||
+               (request.path[1] == "areas" && request.method == "DELETE");
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
     return name == "sql" || name == "collect" || name == "tables" ||

@@ -107,7 +107,8 @@ public:
     // /replica and /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
-    // Whether the request counts keys, asks in SQL, collects or removes an area. That may take seconds, so
+    // Whether the request counts keys, asks in SQL, reads a Yjs document, collects or removes an area.
+    // That may take seconds, so
     // `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.

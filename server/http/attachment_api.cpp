@@ -133,15 +133,13 @@ result<attachment> asked_attachment(const replica& area, const http_request& req
                     ? attachment::parse(std::as_const(*place->element).as_text().value_or(""))
                     : attachment_at(area, place->where);
         if (sha256.empty() || (there && there->sha256 == sha256)) return there;
-        auto is_named = names_attachment(area, request.path[2], sha256);
-        if (!is_named) return fail(is_named.error());
-        if (!*is_named)
-            return fail(errc::not_found,
-                        "'" + request.path[2] + "' holds no reference with that SHA-256");
+        there = attachment_under(area, request.path[2], sha256);
+        if (!there) return there;
     }
     auto listed = permitted_attachment(area, request.by, sha256);
     if (!listed) return fail(listed.error());
-    return attachment{sha256, listed->size, media_type_of("")};
+    return attachment{sha256, listed->size,
+                      there && !there->media_type.empty() ? there->media_type : media_type_of("")};
 }
 
 // ---- downloads

@@ -1,6 +1,7 @@
 #include "server/http/sql_api.hpp"
 
 #include "find/sql.hpp"
+#include "find/yjs.hpp"
 #include "json/fields.hpp"
 #include "json/values.hpp"
 
@@ -97,6 +98,22 @@ http_response answer_sql(const replica& area, const http_request& request,
     }
     auto line = line_of(area.sql(query, how));
     return line ? http_response{200, std::move(*line)} : refusal(line.error());
+}
+
+http_response answer_yjs(const replica& area, const http_request& request) {
+    const std::map<std::string_view, yjs_form> forms{
+        {"text", yjs_form::text}, {"json", yjs_form::json}, {"delta", yjs_form::delta}};
+    auto form = forms.find(request.find_parameter("as").value_or("json"));
+    if (form == forms.end())
+        return refusal(
+            {errc::invalid_argument, "the parameter 'as' must be text, json or delta, not '" +
+                                         std::string(request.parameter("as")) + "'"});
+    auto content = read_yjs(area, request.path[2], form->second, request.find_parameter("root"));
+    if (!content) return refusal(content.error());
+    if (form->second == yjs_form::text) return ok(boost::json::string(*content));
+    http_response out = ok(nullptr);
+    out.body = std::move(*content) + '\n';
+    return out;
 }
 
 http_response answer_tables(const replica& area, const http_request& request) {

@@ -13,6 +13,8 @@ namespace weft {
                                        const std::stop_token& stop,
                                        std::shared_ptr<sql_limiter> turns);
 [[nodiscard]] http_response answer_tables(const replica& area, const http_request& request);
+// GET /v1/yjs/KEY
+[[nodiscard]] http_response answer_yjs(const replica& area, const http_request& request);
 
 // GET /v1/watch with `sql`. Both functions are called in the watch's own thread. Returns a function that ends
 // the watch.

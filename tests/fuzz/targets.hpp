@@ -33,6 +33,7 @@ void pieces(byte_view data);     // frames about pieces, over links that break
 void difference(byte_view data); // the questions and answers of a difference
 void packed(byte_view data);     // compressed frames of a link
 void mdns(byte_view data);       // a packet from the local network
+void yjs(byte_view data);        // an update of an editor
 void admitted(
     byte_view data); // well-formed runs of devices, and the state that the admitted ones make
 

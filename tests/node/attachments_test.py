@@ -236,6 +236,12 @@ class Http(AttachmentCase):
             self.assertEqual(got["Content-Disposition"], disposition + "; filename*=UTF-8''a%0D%0Ab.txt")
             self.assertTrue(got["Content-Security-Policy"].startswith("sandbox; default-src 'none'"))
 
+    def test_a_reference_in_json_keeps_its_media_type(self):
+        made = self.put("k?reference=false", b"photo", Content_Type="image/png")
+        self.node.ops({"op": "set", "key": "k", "value": [{"photo": made["reference"]}]})
+        got = self.get("/k?sha256=" + made["sha256"])
+        self.assertEqual((got.body, got.headers["Content-Type"]), (b"photo", "image/png"))
+
     def test_a_token_with_a_prefix_reaches_only_what_was_attached_under_its_keys(self):
         secret = self.put("boss:1", b"wages")
         token = self.node.do("token create", "t", "--role", "write", "--prefix", "user:7:").split()[-1]

@@ -41,7 +41,7 @@ def test_files_and_bytes_reach_another_member(office, size):
 
 def test_an_attachment_is_a_field_of_a_dataclass(office):
     visits = office.collection(Visit, "visit:")
-    photo, more = (office.attach("visit:1", None, data, write=False) for data in (b"a", b"b"))
+    photo, more = (office.attach("visit:1", None, data, write=False) for data in (b"a", bytearray(b"b")))
     assert "visit:1" not in office
     visits["visit:1"] = Visit("pump", photo, [more])
     found = visits["visit:1"]

@@ -98,6 +98,32 @@ BOOST_AUTO_TEST_CASE(the_archive_catches_up_after_an_outage_and_a_power_cut) {
         BOOST_TEST(s.has(copy, "a" + std::to_string(one.size % 2), one));
 }
 
+BOOST_AUTO_TEST_CASE(bytes_that_no_peer_has_come_from_the_archive) {
+    office_with_files s;
+    host& other = s.second_member();
+    attachment what = s.attach_at(s.hub, "site", "k", limits::attachment_part_bytes + 1);
+    s.run_ms(30'000);
+    for (host* at : {&s.hub, &other}) must_be(at->stop());
+    for (host* at : {&s.hub, &other}) {
+        for (const std::string& name : part_files_of(*at)) at->directory().alter(name, {});
+        s.start(*at);
+    }
+    for (host* at : {&s.hub, &other})
+        BOOST_TEST((read_in(s, *at, "site", what, 60'000) == noise_of(what.size, what.size)));
+}
+
+BOOST_AUTO_TEST_CASE(a_restore_of_some_keys_lists_only_their_files) {
+    office_with_files s;
+    attachment kept = s.attach_at(s.hub, "site", "new:1", 10);
+    attachment other = s.attach_at(s.hub, "site", "old:1", 20);
+    s.attach_at(s.hub, "", "old:2", 30);
+    s.run_ms(3'000);
+    host& copy = s.restored({.prefixes = {"new:"}});
+    BOOST_TEST(s.has(copy, "site", kept));
+    BOOST_TEST(fails_with(read_in(s, copy, "site", other), errc::not_found));
+    BOOST_TEST(part_files_of(copy).size() == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(a_clean_stop_waits_for_the_bytes) {
     office_with_files s;
     s.store.slow_ms = 50;

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""Are texts and lists in the order in which Yjs has them? usage: order_test.py PROGRAM NODE-MODULES"""
+"""Are texts and lists in the order in which Yjs has them? And do documents of editors agree with it?
+
+usage: order_test.py ORDER-PROGRAM STORE-PROGRAM NODE-MODULES"""
 import os
 import pathlib
 import shutil
@@ -7,7 +9,7 @@ import subprocess
 import sys
 import unittest
 
-PROGRAM, MODULES = sys.argv[1], sys.argv[2]
+PROGRAM, STORE_PROGRAM, MODULES = sys.argv[1:4]
 HISTORIES = pathlib.Path(__file__).with_name("histories.js")
 
 
@@ -19,6 +21,13 @@ class Order(unittest.TestCase):
         done = subprocess.run([PROGRAM], input=made.stdout, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               check=False)
         self.assertEqual(done.stdout.decode()[:2000], "2000 histories have the same order as in Yjs\n")
+
+    def test_the_store_agrees_in_200_random_histories(self):
+        first = 1000 * int(HISTORIES.parent.with_name("seed").read_text())
+        done = subprocess.run(["node", HISTORIES.with_name("store_histories.js"), STORE_PROGRAM, "200", str(first)],
+                              env={**os.environ, "NODE_PATH": MODULES}, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(done.stdout.decode()[:4000], "200 histories agree with Yjs\n")
 
 
 if __name__ == "__main__":

@@ -13,3 +13,4 @@
 #include "tests/fuzz/stores.cpp"
 #include "tests/fuzz/targets.cpp"
 #include "tests/fuzz/volumes.cpp"
+#include "tests/fuzz/yjs.cpp"

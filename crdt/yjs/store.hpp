@@ -1,0 +1,48 @@
+#pragma once
+#include "base/result.hpp"
+#include "crdt/yjs/item.hpp"
+
+#include <map>
+#include <vector>
+
+namespace weft::yjs {
+
+// By client: the clock up to which somebody has all its units.
+using state_vector = std::map<std::uint64_t, std::uint64_t>;
+[[nodiscard]] result<state_vector> parse_vector(byte_view data);
+
+// A Yjs update or a whole document: items by client and clock, and the deleted ranges. Both may have gaps. It
+// never orders the items; crdt/yjs/tree.hpp does that.
+class store {
+public:
+    // invalid_argument, with the place.
+    [[nodiscard]] static result<store> parse(byte_view update);
+
+    [[nodiscard]] bool empty() const { return items_.empty() && deleted_.empty(); }
+    [[nodiscard]] bool has_items() const { return !items_.empty(); }
+    // The part of `other` that this store lacks.
+    [[nodiscard]] store news_in(const store& other) const;
+    // Of two contents under one id, the first stays.
+    void add(const store& other);
+
+    // It ends at each client's first gap.
+    [[nodiscard]] bytes encode_vector() const;
+    // An update with all deletions, and the items that `has` does not cover. Deleted content is left out.
+    [[nodiscard]] bytes encode(const state_vector& has = {}) const;
+    // By client: those items, in the order of their clocks.
+    [[nodiscard]] std::map<std::uint64_t, std::vector<item>>
+    items(const state_vector& has = {}) const;
+
+private:
+    using item_row = std::map<std::uint64_t, item>;           // by clock; none overlap
+    using range_row = std::map<std::uint64_t, std::uint64_t>; // from, to; none touch
+
+    void add_items(std::uint64_t client, const item& whole, const store& unless_in);
+    void add_range(std::uint64_t client, std::uint64_t from, std::uint64_t to);
+
+    // No row is empty.
+    std::map<std::uint64_t, item_row> items_;
+    std::map<std::uint64_t, range_row> deleted_;
+};
+
+} // namespace weft::yjs

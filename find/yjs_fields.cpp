@@ -1,0 +1,71 @@
+#include "find/yjs_fields.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/state/object_content.hpp"
+
+namespace weft {
+
+std::string_view yjs_update_name(std::string_view field) {
+    if (!field.starts_with(yjs_field_prefix)) return {};
+    return field.substr(0, field.find('.', yjs_field_prefix.size()));
+}
+
+byte_view yjs_bytes_in(const value& content) {
+    return content.as_binary().value_or(as_bytes(content.as_text().value_or("")));
+}
+
+bytes yjs_fields::joined() const {
+    bytes out;
+    for (byte_view one : parts) out.insert(out.end(), one.begin(), one.end());
+    return out;
+}
+
+result<std::map<std::string_view, yjs_fields>> yjs_updates_at(const keyspace& state,
+                                                              std::string_view key) {
+    std::map<std::string_view, yjs_fields> out;
+    const object* document = state.find({&key, 1}, {type_kind::map});
+    if (document == nullptr) {
+        std::vector<type_id> types = state.types_at({&key, 1});
+        if (types.empty()) return out;
+        return fail(errc::wrong_type, "'" + std::string(key) + "' holds a " +
+                                          std::string(to_string(types.front())) +
+                                          ", and no document of an editor");
+    }
+    for (const child_entry& field : document->as<map_store>().children()) {
+        std::string_view name = yjs_update_name(field.key.name());
+        const auto* newest = name.empty() || field.value.writes() == nullptr
+                                 ? nullptr
+                                 : latest(*field.value.writes());
+        if (newest == nullptr) continue;
+        yjs_fields& update = out.try_emplace(out.end(), name)->second;
+        update.names.push_back(field.key.name());
+        update.parts.push_back(yjs_bytes_in(newest->payload.content));
+        update.written += static_cast<std::uint64_t>(newest->at.replica) + newest->at.counter;
+    }
+    return out;
+}
+
+result<std::string> read_yjs(const replica& area, std::string_view key, yjs_form form,
+                             std::optional<std::string_view> root) {
+    if (auto whole = area.check_synced(); !whole) return fail(whole.error());
+    std::vector<bytes> updates;
+    result<void> found = fail(errc::not_found, "nothing under '" + std::string(key) + "'");
+    auto read = area.read([&](const keyspace& state) {
+        if (is_reserved(key) || state.types_at({&key, 1}).empty()) return;
+        auto all = yjs_updates_at(state, key);
+        if (!all || all->empty()) {
+            found =
+                fail(all ? error{errc::wrong_type, "'" + std::string(key) +
+                                                       "' holds a map that no editor has written"}
+                         : all.error());
+            return;
+        }
+        found = {};
+        for (const auto& [name, one] : *all) updates.push_back(one.joined());
+    });
+    if (!read || !found) return fail(read ? found.error() : read.error());
+    return yjs_content(updates, form, root);
+}
+
+} // namespace weft

@@ -1,0 +1,54 @@
+#include "server/editors/hub.hpp"
+
+#include <utility>
+
+namespace weft {
+
+result<grant> editor_hub::grant_of(const std::string& token_hash) const {
+    std::optional<access_token> known;
+    auto read =
+        node.read([&](const keyspace& state) { known = find_access_token(state, token_hash); });
+    if (!read) return fail(read.error());
+    if (!known)
+        return fail(
+            errc::unauthenticated,
+            "this access token is not known here, or was revoked; 'weft token create' makes one");
+    return grant{known->role, known->prefix};
+}
+
+result<std::shared_ptr<editor_room>> editor_hub::room(const std::string& area,
+                                                      const std::string& key) {
+    if (auto known = rooms_.find({area, key}); known != rooms_.end()) {
+        if (auto open = known->second.lock()) return open;
+    }
+    auto opened = node.open_area(area);
+    if (!opened) return fail(opened.error());
+    auto made = std::make_shared<editor_room>(*this, std::move(*opened), key);
+    if (auto read = made->open(); !read) return fail(read.error());
+    rooms_[{area, key}] = made;
+    return made;
+}
+
+bool editor_hub::has_state(const replica& area) {
+    if (!area.area_name().empty()) return area.check_synced().has_value();
+    had_common_state_ = had_common_state_ || !node.status().value_or(replica_status()).awaits_state;
+    return had_common_state_;
+}
+
+void editor_hub::flush_soon(editor_room& which) {
+    const bool is_first = unflushed_.empty();
+    unflushed_[&which] = which.weak_from_this();
+    if (!is_first) return;
+    gather_([this] {
+        for (const auto& [unused, weak] : std::exchange(unflushed_, {})) {
+            if (auto open = weak.lock()) open->flush();
+        }
+    });
+}
+
+void editor_hub::tick() {
+    std::erase_if(rooms_, [](const auto& one) { return one.second.expired(); });
+    for (const auto& [name, weak] : rooms_) weak.lock()->tick();
+}
+
+} // namespace weft

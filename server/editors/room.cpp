@@ -1,0 +1,196 @@
+#include "server/editors/room.hpp"
+
+#include "base/sha256.hpp"
+#include "server/editors/hub.hpp"
+
+#include <utility>
+
+namespace weft {
+namespace {
+
+constexpr std::string_view cursors_question = "?";
+
+shared_bytes message_of(editor_message kind, std::optional<sync_step> step, byte_view payload) {
+    byte_writer out;
+    out.u8(static_cast<std::uint8_t>(kind));
+    if (step) out.u8(static_cast<std::uint8_t>(*step));
+    out.text(as_text(payload));
+    return shared_bytes(out.take());
+}
+shared_bytes message_of(sync_step step, byte_view payload) {
+    return message_of(editor_message::sync, step, payload);
+}
+shared_bytes message_of(const std::vector<editor_cursor>& some) {
+    return message_of(editor_message::cursors, {}, encode_cursors(some));
+}
+
+} // namespace
+
+// A key may be longer than a topic.
+editor_room::editor_room(editor_hub& hub, std::shared_ptr<replica> area, std::string key)
+    : hub_(hub), area_(std::move(area)), key_(std::move(key)),
+      topic_("weft-cursors:" + to_hex(sha256_of(as_bytes(key_)))),
+      document_(*area_, key_, hub.on_event) {}
+
+result<void> editor_room::open() {
+    auto in_room = [post = hub_.post,
+                    weak = weak_from_this()](std::function<void(editor_room&)> task) {
+        post([weak, task = std::move(task)] {
+            if (auto self = weak.lock()) task(*self);
+        });
+    };
+    auto touches = area_->on_touch(key_, [in_room] {
+        in_room([](editor_room& self) {
+            self.is_touched_ = true;
+            self.hub_.flush_soon(self);
+        });
+    });
+    if (!touches) return fail(touches.error());
+    subscriptions_.push_back(std::move(*touches));
+    auto messages = area_->on_message(topic_, [in_room](const message_event& one) {
+        if (!one.local) in_room([text = one.text](editor_room& self) { self.hear(text); });
+    });
+    if (!messages) return fail(messages.error());
+    subscriptions_.push_back(std::move(*messages));
+    if (auto read = document_.follow(); !read) return fail(read.error());
+    (void)area_->publish(topic_, cursors_question);
+    return {};
+}
+
+void editor_room::join(editor_seat& who) {
+    seats_.insert(&who);
+    send_cursors(who);
+}
+
+void editor_room::leave(editor_seat& who) {
+    write();
+    seats_.erase(&who);
+    unanswered_.erase(&who);
+    const std::vector<editor_cursor> gone = cursors_.remove_owner(&who);
+    for (const editor_cursor& one : gone) unsent_cursors_[one.client] = one;
+    publish(gone);
+    hub_.flush_soon(*this);
+}
+
+// ---- updates
+
+void editor_room::answer(editor_seat& who, yjs::state_vector has) {
+    unanswered_[&who] = std::move(has);
+    is_touched_ = true;
+    hub_.flush_soon(*this);
+}
+
+result<void> editor_room::take(editor_seat& from, const yjs::store& update,
+                               bool wants_confirmation) {
+    auto is_new = document_.take(update);
+    if (!is_new) return fail(is_new.error());
+    // What is not new may still be unwritten, from another client.
+    if (*is_new || !authors_.empty()) authors_.insert(&from);
+    if (wants_confirmation) ++unconfirmed_[&from];
+    hub_.flush_soon(*this);
+    return {};
+}
+
+void editor_room::write() {
+    const auto authors = std::exchange(authors_, {});
+    auto unconfirmed = std::exchange(unconfirmed_, {});
+    auto update = document_.write();
+    if (!update) {
+        for (editor_seat* one : authors) one->close(update.error());
+        return follow();
+    }
+    if (!update->empty())
+        send_to_all(message_of(sync_step::update, *update),
+                    authors.size() == 1 ? *authors.begin() : nullptr);
+    if (unconfirmed.empty()) return;
+    std::vector<std::pair<std::weak_ptr<editor_seat>, std::size_t>> waiting;
+    waiting.reserve(unconfirmed.size());
+    for (auto [seat, updates] : unconfirmed) waiting.emplace_back(seat->weak_from_this(), updates);
+    auto confirm = [waiting = std::move(waiting)](const result<void>& durable) {
+        for (const auto& [weak, updates] : waiting) {
+            if (auto seat = weak.lock())
+                durable ? seat->confirm(updates) : seat->close(durable.error());
+        }
+    };
+    if (!document_.last_change()) return confirm({});
+    constexpr std::int64_t disk_ms_max = 60'000;
+    document_.last_change()->when(ack_level::disk(), disk_ms_max,
+                                  [post = hub_.post, confirm](const result<void>& durable) {
+                                      post([confirm, durable] { confirm(durable); });
+                                  });
+}
+
+void editor_room::follow() {
+    auto changed = document_.follow();
+    if (!changed) {
+        unanswered_.clear();
+        for (editor_seat* one : seats_) one->close(changed.error());
+        return;
+    }
+    if (!changed->news.empty()) send_to_all(message_of(sync_step::update, changed->news.encode()));
+    if (changed->has_lost) send_to_all(message_of(sync_step::question, content().encode_vector()));
+}
+
+// The state is asked for before the document is read, so an answer has all of it.
+void editor_room::flush() {
+    write();
+    const bool answers = !unanswered_.empty() && hub_.has_state(*area_);
+    if (std::exchange(is_touched_, false) || answers) follow();
+    if (answers) {
+        const shared_bytes question = message_of(sync_step::question, content().encode_vector());
+        for (const auto& [seat, has] : std::exchange(unanswered_, {})) {
+            seat->send(message_of(sync_step::answer, content().encode(has)));
+            seat->send(question);
+        }
+    }
+    if (unsent_cursors_.empty()) return;
+    std::vector<editor_cursor> moved;
+    for (auto& [client, one] : std::exchange(unsent_cursors_, {})) moved.push_back(std::move(one));
+    send_to_all(message_of(moved));
+}
+
+// Clients take 30 s without a message for a broken link. A released area says so only when it is read.
+void editor_room::tick() {
+    constexpr int silent_s_max = 10;
+    cursors_.tick();
+    if (++silent_s_ >= silent_s_max) {
+        silent_s_ = 0;
+        send_to_all(message_of({}));
+    }
+    is_touched_ = is_touched_ || !area_->position();
+    if (is_touched_ || !unanswered_.empty()) hub_.flush_soon(*this);
+}
+
+void editor_room::send_to_all(const shared_bytes& message, const editor_seat* but) const {
+    for (editor_seat* one : seats_) {
+        if (one != but) one->send(message);
+    }
+}
+
+// ---- cursors
+
+void editor_room::take(editor_seat& from, const std::vector<editor_cursor>& some) {
+    for (const editor_cursor& one : some) {
+        if (!cursors_.take(one, &from)) continue;
+        unsent_cursors_[one.client] = one;
+        publish({one});
+        hub_.flush_soon(*this);
+    }
+}
+
+void editor_room::send_cursors(editor_seat& to) const { to.send(message_of(cursors_.all())); }
+
+void editor_room::hear(const std::string& text) {
+    if (text == cursors_question) return publish(cursors_.owned_here());
+    auto one = editor_cursor::parse(text);
+    if (!one || !cursors_.take(*one, nullptr)) return;
+    unsent_cursors_[one->client] = *one;
+    hub_.flush_soon(*this);
+}
+
+// A cursor that is lost comes again when its client renews it.
+void editor_room::publish(const std::vector<editor_cursor>& some) {
+    for (const editor_cursor& one : some) (void)area_->publish(topic_, one.text());
+}
+
+} // namespace weft

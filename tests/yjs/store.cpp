@@ -1,0 +1,46 @@
+// For store_histories.js. Each line of input has a state vector and updates, in hexadecimal. The answer has
+// what the store makes of them.
+#include "find/yjs_fields.hpp"
+
+#include <array>
+#include <iostream>
+#include <sstream>
+
+using namespace weft;
+
+namespace {
+
+std::string list_of(const std::vector<bytes>& all) {
+    std::string out;
+    for (const bytes& one : all) out += (out.empty() ? "\"" : ",\"") + to_hex(one) + '"';
+    return '[' + out + ']';
+}
+
+std::string answer_to(const std::string& line) {
+    std::istringstream words(line);
+    std::string word;
+    words >> word;
+    const yjs::state_vector behind = yjs::parse_vector(parse_hex_bytes(word).value()).value();
+    yjs::store all;
+    std::array<yjs::store, 3> groups;
+    std::vector<bytes> news;
+    for (std::size_t i = 0; words >> word; ++i) {
+        const yjs::store update = yjs::store::parse(parse_hex_bytes(word).value()).value();
+        if (yjs::store fresh = all.news_in(update); !fresh.empty()) news.push_back(fresh.encode());
+        all.add(update);
+        groups.at(i % groups.size()).add(update);
+    }
+    const std::vector<bytes> merged{groups[0].encode(), groups[1].encode(), groups[2].encode()};
+    return R"({"bytes":[)" + list_of({all.encode_vector()}) + ',' + list_of({all.encode()}) + ',' +
+           list_of({all.encode(behind)}) + ',' + list_of(merged) + ',' + list_of(news) +
+           R"(],"content":)" + yjs_content(merged, yjs_form::delta, {}).value() + '}';
+}
+
+} // namespace
+
+int main() try {
+    for (std::string line; std::getline(std::cin, line);) std::cout << answer_to(line) << '\n';
+} catch (const std::exception& why) {
+    std::cerr << why.what() << '\n';
+    return 1;
+}

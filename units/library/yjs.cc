@@ -1,0 +1,5 @@
+#include "crdt/yjs/item.cpp"
+#include "crdt/yjs/store.cpp"
+#include "crdt/yjs/tree.cpp"
+#include "find/yjs_content.cpp"
+#include "find/yjs_fields.cpp"

@@ -1,0 +1,6 @@
+#include "server/editors/cursors.cpp"
+#include "server/editors/hub.cpp"
+#include "server/editors/room.cpp"
+#include "server/editors/server.cpp"
+#include "server/editors/session.cpp"
+#include "server/editors/stored_document.cpp"
