@@ -72,6 +72,7 @@ const weft_value* hand_out_json(std::string_view json_text) {
     if (json_text.ends_with('\n')) json_text.remove_suffix(1);
     return hand_out_value([&](value_tree& tree) {
         weft_value out = tree.plain(must(parse_json(json_text)));
+        if (out.kind == WEFT_TEXT) return out;
         out.data = tree.text(json_text).data;
         out.size = json_text.size();
         return out;

@@ -24,6 +24,7 @@ enum class yjs_form : std::uint8_t {
 //
 //   not_found    there is no such document, or nobody has written into that root
 //   wrong_type   the key holds something else, or text is asked of a map or an array
+//   outdated     all its edits build on content that was deleted concurrently
 //   over_limit   it is nested more than 200 deep, or the answer would exceed 64 MiB
 [[nodiscard]] result<std::string> read_yjs(const replica& area, std::string_view key,
                                            yjs_form form = yjs_form::text,

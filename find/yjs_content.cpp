@@ -277,6 +277,8 @@ result<std::string> yjs_content(const std::vector<bytes>& updates, yjs_form form
     }
     auto document = yjs::tree::of(all);
     if (!document) return fail(document.error());
+    if (document->roots.empty() && all.has_gaps())
+        return fail(errc::outdated, "the document cannot be read: " + std::string(yjs_gaps_text));
     if (!root) return yjs::content_of_all_roots(*document, form);
     if (auto found = document->roots.find(std::string(*root)); found != document->roots.end())
         return yjs::content_writer(*document, form).root(found->second);

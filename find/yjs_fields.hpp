@@ -14,6 +14,10 @@ class keyspace;
 class value;
 
 inline constexpr std::string_view yjs_field_prefix = "yjs.";
+inline constexpr std::string_view yjs_gaps_text =
+    "it has edits that build on content which was deleted, reverted or moved while they were made. "
+    "They "
+    "show again once an export with that content is imported into this key";
 // yjs.NAME for a field of an update, else empty.
 [[nodiscard]] std::string_view yjs_update_name(std::string_view field);
 

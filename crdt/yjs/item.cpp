@@ -164,6 +164,17 @@ bool item::join(std::uint64_t client, const item& next) {
     return true;
 }
 
+item_home::item_home(const item& of) {
+    if (of.home.empty()) return;
+    byte_reader in(as_bytes(of.home));
+    if (in.varint() == 1) {
+        root = read_text(in);
+    } else {
+        parent = read_id(in);
+    }
+    if (of.has_key) key = read_text(in);
+}
+
 item item_cutter::deleted_part(std::uint64_t from, std::uint64_t to) const {
     if (whole_.kind == content::collected) return {from, to - from};
     if (from > whole_.clock)

@@ -74,6 +74,14 @@ struct item {
     [[nodiscard]] static item decode_from(byte_reader& in, byte_view all, unit_id at);
 };
 
+// `home` of an item, which must outlive this. All is empty for an item with a neighbour.
+struct item_home {
+    explicit item_home(const item& of);
+    std::optional<std::string_view> root;
+    std::optional<unit_id> parent;
+    std::string_view key;
+};
+
 [[nodiscard]] std::uint64_t read_number(byte_reader& in);
 [[nodiscard]] inline std::string_view read_text(byte_reader& in) { return in.text(SIZE_MAX); }
 [[nodiscard]] inline unit_id read_id(byte_reader& in) { return {read_number(in), read_number(in)}; }

@@ -106,6 +106,21 @@ void store::add_range(std::uint64_t client, std::uint64_t from, std::uint64_t to
     row.emplace_hint(at, from, to);
 }
 
+bool store::has_gaps() const {
+    auto is_missing = [this](const std::optional<unit_id>& unit) {
+        return unit && !gaps_in(items_, unit->client, unit->clock, unit->clock + 1).empty();
+    };
+    for (const auto& [client, row] : items_) {
+        for (std::uint64_t at = 0; const auto& [clock, one] : row) {
+            if (clock != at || is_missing(one.left) || is_missing(one.right) ||
+                is_missing(item_home(one).parent))
+                return true;
+            at = one.end();
+        }
+    }
+    return false;
+}
+
 store store::news_in(const store& other) const {
     store out;
     for (const auto& [client, row] : other.items_) {

@@ -20,6 +20,9 @@ public:
 
     [[nodiscard]] bool empty() const { return items_.empty() && deleted_.empty(); }
     [[nodiscard]] bool has_items() const { return !items_.empty(); }
+    [[nodiscard]] bool has_deletions() const { return !deleted_.empty(); }
+    // Whether an item builds on one that is missing. Yjs shows neither it, nor later ones of its client.
+    [[nodiscard]] bool has_gaps() const;
     // The part of `other` that this store lacks.
     [[nodiscard]] store news_in(const store& other) const;
     // Of two contents under one id, the first stays.

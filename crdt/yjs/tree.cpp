@@ -22,23 +22,6 @@ struct cell {
     std::vector<std::uint64_t> waiting = {}; // clients whose next cell needs this one
 };
 
-struct cell_home {
-    std::optional<std::string_view> root;
-    std::optional<unit_id> parent;
-    std::string_view key;
-
-    explicit cell_home(const item& of) {
-        if (of.home.empty()) return;
-        byte_reader in(as_bytes(of.home));
-        if (in.varint() == 1) {
-            root = read_text(in);
-        } else {
-            parent = read_id(in);
-        }
-        if (of.has_key) key = read_text(in);
-    }
-};
-
 class tree_builder {
 public:
     explicit tree_builder(const store& document) { cut(document.items()); }
@@ -107,7 +90,7 @@ private:
     }
 
     bool try_to_place(cell& fresh) {
-        const cell_home home(fresh.what);
+        const item_home home(fresh.what);
         bool can = true;
         auto needed = [&](const std::optional<unit_id>& unit) {
             cell* found = unit && can ? find(*unit) : nullptr;

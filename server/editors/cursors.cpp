@@ -90,9 +90,12 @@ std::vector<editor_cursor> cursor_table::owned_here() const {
 }
 
 void cursor_table::tick() {
-    constexpr int kept_s = 30; // clients renew theirs after 15 s
+
     for (auto& [client, one] : by_client_) ++one.age_s;
-    std::erase_if(by_client_, [](const auto& one) { return one.second.age_s > kept_s; });
+    std::erase_if(by_client_, [](const auto& one) {
+        constexpr int kept_s = 30; // clients renew theirs after 15 s
+        return one.second.age_s > kept_s;
+    });
 }
 
 } // namespace weft

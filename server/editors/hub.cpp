@@ -23,16 +23,17 @@ result<std::shared_ptr<editor_room>> editor_hub::room(const std::string& area,
     }
     auto opened = node.open_area(area);
     if (!opened) return fail(opened.error());
+    if (auto here = check_state(**opened); !here) return fail(here.error());
     auto made = std::make_shared<editor_room>(*this, std::move(*opened), key);
     if (auto read = made->open(); !read) return fail(read.error());
     rooms_[{area, key}] = made;
     return made;
 }
 
-bool editor_hub::has_state(const replica& area) {
-    if (!area.area_name().empty()) return area.check_synced().has_value();
+result<void> editor_hub::check_state(const replica& area) {
+    if (!area.area_name().empty()) return area.check_synced();
     had_common_state_ = had_common_state_ || !node.status().value_or(replica_status()).awaits_state;
-    return had_common_state_;
+    return had_common_state_ ? result<void>() : fail(errc::not_here_yet, why_awaited({}));
 }
 
 void editor_hub::flush_soon(editor_room& which) {

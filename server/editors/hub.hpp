@@ -26,15 +26,16 @@ public:
 
     // unauthenticated if the access token of that hash is not known.
     [[nodiscard]] result<grant> grant_of(const std::string& token_hash) const;
-    // A room closes when nobody holds it any more.
+    // A room closes when nobody holds it any more. not_here_yet while the area's state is on its way.
     [[nodiscard]] result<std::shared_ptr<editor_room>> room(const std::string& area,
                                                             const std::string& key);
-    // False while a document that is missing there may be on its way from another member.
-    [[nodiscard]] bool has_state(const replica& area);
+
     void flush_soon(editor_room& which);
     void tick(); // once a second
 
 private:
+    [[nodiscard]] result<void> check_state(const replica& area);
+
     std::function<void(task)> gather_;
     std::map<std::pair<std::string, std::string>, std::weak_ptr<editor_room>>
         rooms_; // by area and key

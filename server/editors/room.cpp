@@ -53,6 +53,7 @@ result<void> editor_room::open() {
     if (!messages) return fail(messages.error());
     subscriptions_.push_back(std::move(*messages));
     if (auto read = document_.follow(); !read) return fail(read.error());
+    document_.report_gaps();
     (void)area_->publish(topic_, cursors_question);
     return {};
 }
@@ -66,6 +67,7 @@ void editor_room::leave(editor_seat& who) {
     write();
     seats_.erase(&who);
     unanswered_.erase(&who);
+    if (seats_.empty()) document_.shrink();
     const std::vector<editor_cursor> gone = cursors_.remove_owner(&who);
     for (const editor_cursor& one : gone) unsent_cursors_[one.client] = one;
     publish(gone);
@@ -131,12 +133,10 @@ void editor_room::follow() {
     if (changed->has_lost) send_to_all(message_of(sync_step::question, content().encode_vector()));
 }
 
-// The state is asked for before the document is read, so an answer has all of it.
 void editor_room::flush() {
     write();
-    const bool answers = !unanswered_.empty() && hub_.has_state(*area_);
-    if (std::exchange(is_touched_, false) || answers) follow();
-    if (answers) {
+    if (std::exchange(is_touched_, false)) follow();
+    if (!unanswered_.empty()) {
         const shared_bytes question = message_of(sync_step::question, content().encode_vector());
         for (const auto& [seat, has] : std::exchange(unanswered_, {})) {
             seat->send(message_of(sync_step::answer, content().encode(has)));
@@ -151,14 +151,16 @@ void editor_room::flush() {
 
 // Clients take 30 s without a message for a broken link. A released area says so only when it is read.
 void editor_room::tick() {
-    constexpr int silent_s_max = 10;
+    constexpr int pause_s = 10;
     cursors_.tick();
-    if (++silent_s_ >= silent_s_max) {
-        silent_s_ = 0;
+    if (++ticks_ >= pause_s) {
+        ticks_ = 0;
         send_to_all(message_of({}));
+        write();
+        document_.shrink();
     }
     is_touched_ = is_touched_ || !area_->position();
-    if (is_touched_ || !unanswered_.empty()) hub_.flush_soon(*this);
+    if (is_touched_) hub_.flush_soon(*this);
 }
 
 void editor_room::send_to_all(const shared_bytes& message, const editor_seat* but) const {

@@ -43,9 +43,8 @@ public:
 
     void join(editor_seat& who);
     void leave(editor_seat& who);
-    [[nodiscard]] bool empty() const { return seats_.empty(); }
 
-    // Sends what the client lacks, once the area's state is here, and asks for what the document lacks.
+    // Sends what the client lacks, and asks for what the document lacks.
     void answer(editor_seat& who, yjs::state_vector has);
     [[nodiscard]] const yjs::store& content() const { return document_.content(); }
     [[nodiscard]] result<void> take(editor_seat& from, const yjs::store& update,
@@ -75,7 +74,7 @@ private:
     std::map<editor_seat*, std::size_t> unconfirmed_; // how many updates
     std::map<std::uint64_t, editor_cursor> unsent_cursors_;
     bool is_touched_ = false;
-    int silent_s_ = 0;
+    int ticks_ = 0;
     std::vector<scoped_subscription> subscriptions_;
 };
 

@@ -113,6 +113,9 @@ void editor_session::log_in(const std::string& name, byte_reader& in) {
                     : fail(errc::over_limit, "one connection can have " +
                                                  std::to_string(limits::editor_documents_max) +
                                                  " documents");
+    // Hocuspocus soon connects again after a close, but not after a refused login.
+    if (!made && (made.error().code == errc::not_here_yet || made.error().code == errc::not_held))
+        return close(made.error());
     if (!made) {
         to_.report(made.error());
         return to_.send(head_of(name), login_message(login_step::refused, made.error().detail));

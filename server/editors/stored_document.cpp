@@ -60,11 +60,9 @@ result<stored_document::difference> stored_document::follow() {
             found.add(*parsed);
             bytes_ += one.second.size();
         } else if (!before.contains(name)) {
-            on_event_(
-                {severity::warning, "editors.bad_field",
-                 "editors do not get the field '" + name + "' of '" + key_ + "'" +
-                     (area_.area_name().empty() ? "" : " in area '" + area_.area_name() + "'") +
-                     ": " + parsed.error().detail});
+            on_event_({severity::warning, "editors.bad_field",
+                       "editors do not get the field '" + name + "' of " + shown_key() + ": " +
+                           parsed.error().detail});
         }
     }
     difference out{content_.news_in(found), begins_anew && !found.news_in(content_).empty()};
@@ -96,6 +94,7 @@ result<bool> stored_document::take(const yjs::store& update) {
     bytes_ = size;
     content_.add(news);
     unwritten_.add(news);
+    may_shrink_ = may_shrink_ || news.has_deletions();
     return true;
 }
 
@@ -108,6 +107,25 @@ result<bytes> stored_document::write() {
     if (!written) return fail(written.error());
     if (known_.size() > limits::editor_updates_max) merge();
     return update;
+}
+
+void stored_document::shrink() {
+    constexpr std::size_t worth_bytes_min = 64U << 10U;
+    if (!std::exchange(may_shrink_, false) || is_ahead_ || bytes_ < worth_bytes_min) return;
+    if (const bytes all = content_.encode(); 2 * all.size() < bytes_)
+        (void)replace(valid_updates(), all);
+}
+
+void stored_document::report_gaps() const {
+    if (content_.has_gaps())
+        on_event_(
+            {severity::warning, "editors.hidden_edits",
+             "editors do not show all of " + shown_key() + ": " + std::string(yjs_gaps_text)});
+}
+
+std::string stored_document::shown_key() const {
+    return "'" + key_ + "'" +
+           (area_.area_name().empty() ? "" : " in area '" + area_.area_name() + "'");
 }
 
 // `update` has all that `old` has. outdated if somebody has changed one of those meanwhile.
@@ -189,10 +207,17 @@ void stored_document::merge() {
         for (const auto& [name, one] : chosen)
             merged.add(yjs::store::parse(updates[name]).value_or(yjs::store()));
         const bytes update = merged.encode();
-        if (update.size() <= limits::editor_document_bytes_max)
-            return (void)replace(chosen, update);
-        chosen.erase(
-            std::ranges::max_element(chosen, {}, [](const auto& one) { return one.second.size; }));
+        if (update.size() <= limits::editor_document_bytes_max) {
+            auto done = replace(chosen, update);
+            if (done || done.error().code != errc::over_limit)
+                return; // a device has smaller changes
+        }
+        for (std::size_t left_out = 0; !chosen.empty() && left_out <= update.size() / 2;) {
+            auto largest = std::ranges::max_element(
+                chosen, {}, [](const auto& one) { return one.second.size; });
+            left_out += largest->second.size;
+            chosen.erase(largest);
+        }
     }
 }
 

@@ -33,6 +33,10 @@ public:
     // Writes all that was taken as one update, and gives that; empty if there is none. After an error it is
     // forgotten.
     [[nodiscard]] result<bytes> write();
+    // Merges all updates if most of their bytes are deleted content. Nothing may be unwritten.
+    void shrink();
+    // Reports the event if some edits cannot be shown.
+    void report_gaps() const;
 
 private:
     struct known_update {
@@ -46,6 +50,7 @@ private:
     [[nodiscard]] known_updates valid_updates() const;
     [[nodiscard]] known_updates updates_to_merge() const;
     void merge();
+    [[nodiscard]] std::string shown_key() const;
 
     replica& area_;
     std::string key_;
@@ -56,6 +61,7 @@ private:
     std::size_t bytes_ = 0;     // of the valid updates, and of what was taken
     bool is_ahead_ = false;     // `content_` has what the replica has refused
     bool replaces_all_ = false; // the next write does, because the updates together are too large
+    bool may_shrink_ = false;   // a client here has deleted something since the last look
     std::optional<commit> last_change_;
 };
 

@@ -224,3 +224,9 @@ def test_a_watch_gives_no_delta_that_a_whole_list_holds_already(r):
         assert (whole["now"], inner["now"], "delta" in inner) == (["b?", "a"], "b?", False)
         r.apply({"op": "insert", "key": "l", "field": [0], "values": ["!"]})
         assert next(changes).changes[0]["delta"] == [{"retain": 2}, {"insert": "!"}]
+
+
+def test_a_document_of_an_editor_is_read():
+    with weft.open("editors", name="editors") as replica:
+        replica["notes"] = {"yjs.a": bytes([1, 1, 7, 0, 4, 1, 1]) + b"t\x02hi\0"}
+        assert (replica.ask("GET", "yjs/notes"), replica.ask("GET", "yjs/notes", root="t")) == ({"t": "hi"}, "hi")

@@ -71,7 +71,7 @@ class Client {
                 this.on("error", () => {}); // one that is closed while it connects
             }
         }
-        const closed = ({code, reason}) => code >= 4000 && this.refusals.push(`${code} ${reason}`);
+        const closed = ({code, reason}) => (code >= 4000 || code === 1013) && this.refusals.push(`${code} ${reason}`);
         if (this.kind === "y-websocket") {
             this.provider = new WebsocketProvider(`${scheme}://${node.editors}/yjs`, this.key, this.doc,
                 {WebSocketPolyfill: Socket, disableBc: true, params: {...query, ...token && {token}}});

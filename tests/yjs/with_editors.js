@@ -48,7 +48,7 @@ stories.three_nodes_agree_through_cuts_and_kills = async draw => {
     await eventually("all agree", () => clients.every(one => agrees(contentOf(one.doc)) && isSaved(one))
         && nodes.every(one => agrees(stored(one, "doc"))));
     assert.ok(agrees(contentOf((await new Client(plain, nodes[2], "doc").synced()).doc)));
-    assert.deepEqual(clients.flatMap(one => one.refusals), []);
+    assert.deepEqual(clients.flatMap(one => one.refusals).filter(why => !why.startsWith("1013")), []);
     for (const one of nodes) assert.equal(await one.end(), 0);
 };
 
@@ -121,6 +121,9 @@ stories.a_bad_or_large_update_closes_the_connection_and_stores_nothing = async (
         await eventually("it is stored", () => a.text("doc") === watcher.text.toString());
     }
     assert.deepEqual(watcher.refusals, []);
+    watcher.text.delete(4, watcher.text.length - 4);
+    watcher.leave();
+    await eventually("the deleted content is gone", () => /^.{1,1000}\n$/.test(a.run("export").stdout));
     a.do("set", "number", "1");
     await new Client(plain, a, "number").refused(/^4400 'number' holds a/);
 };
@@ -178,15 +181,13 @@ stories.an_area_is_answered_once_its_state_is_here = async () => {
     await a.end();
     const b = await Node.start("b", ...Node.peers("a"), "--hold", "site:7");
     await new Client(hocuspocus, b, "doc", {area: "site:8"}).refused(/site:8/);
-    const reader = new Client(plain, b, "doc", {area: "site:7"});
-    await eventually("it is connected", () => reader.provider.wsconnected);
-    await sleep(300);
-    assert.equal(reader.provider.synced, false);
+    const readers = [plain, hocuspocus].map(kind => new Client(kind, b, "doc", {area: "site:7"}));
+    for (const one of readers) await one.refused(/^1013 the state of area/);
     await a.restart();
-    assert.equal((await reader.synced()).text.toString(), "pump");
+    for (const one of readers) assert.equal((await one.synced()).text.toString(), "pump");
     assert.equal(a.do("keys"), "");
     b.do("release", "site:7");
-    await eventually("it is closed", () => !reader.provider.synced);
+    await eventually("they are closed", () => readers.every(one => !one.provider.synced));
 };
 
 stories.fields_that_others_write_are_followed = async () => {
@@ -208,6 +209,28 @@ stories.fields_that_others_write_are_followed = async () => {
     assert.ok(["yjs.bad", "title"].every(one => a.fields("doc").includes(one)));
     a.do("delete", "doc");
     await eventually("an open editor brings it back", () => a.text("doc") === client.text.toString());
+};
+
+stories.edits_beside_a_delete_are_reported_and_can_be_brought_back = async () => {
+    const [a, b] = [await Node.start("a"), await Node.start("b", ...Node.peers("a"))];
+    const append = async (node, words) => {
+        const client = await new Client(hocuspocus, node, "doc").synced();
+        client.text.insert(client.text.length, words);
+        await eventually("it is saved", () => isSaved(client));
+        client.leave();
+    };
+    await append(a, "day ");
+    await eventually("it has come", () => b.text("doc") === "day");
+    fs.writeFileSync("export", a.do("export"));
+    b.do("link", "pause", "a");
+    await append(b, "night");
+    a.do("delete", "doc");
+    b.do("link", "resume", "a");
+    await eventually("it is refused", () => /build on content/.test(a.run("get", "doc", "--yjs", "json").stderr));
+    const reader = await new Client(plain, a, "doc").synced();
+    await eventually("it is reported", () => a.events().includes("editors.hidden_edits"));
+    a.do("import", "export");
+    await reader.reads("day night");
 };
 
 stories.commands_and_sql_read_the_content = async () => {
