@@ -271,10 +271,7 @@ result<std::string> content_of_all_roots(const tree& document, yjs_form form) {
 
 result<std::string> yjs_content(const std::vector<bytes>& updates, yjs_form form,
                                 std::optional<std::string_view> root) {
-    yjs::store all;
-    for (const bytes& one : updates) {
-        if (auto parsed = yjs::store::parse(one)) all.add(*parsed);
-    }
+    const yjs::store all = yjs_store_of(updates);
     auto document = yjs::tree::of(all);
     if (!document) return fail(document.error());
     if (document->roots.empty() && all.has_gaps())

@@ -46,6 +46,14 @@ result<std::map<std::string_view, yjs_fields>> yjs_updates_at(const keyspace& st
     return out;
 }
 
+yjs::store yjs_store_of(const std::vector<bytes>& updates) {
+    yjs::store out;
+    for (const bytes& one : updates) {
+        if (auto parsed = yjs::store::parse(one)) out.add(*parsed);
+    }
+    return out;
+}
+
 result<std::string> read_yjs(const replica& area, std::string_view key, yjs_form form,
                              std::optional<std::string_view> root) {
     if (auto whole = area.check_synced(); !whole) return fail(whole.error());

@@ -36,7 +36,9 @@ struct yjs_fields {
 [[nodiscard]] result<std::map<std::string_view, yjs_fields>> yjs_updates_at(const keyspace& state,
                                                                             std::string_view key);
 
-// As read_yjs. Invalid updates are passed over, as the server does.
+// Invalid updates are passed over.
+[[nodiscard]] yjs::store yjs_store_of(const std::vector<bytes>& updates);
+// As read_yjs.
 [[nodiscard]] result<std::string> yjs_content(const std::vector<bytes>& updates, yjs_form form,
                                               std::optional<std::string_view> root);
 

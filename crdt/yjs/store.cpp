@@ -139,6 +139,17 @@ void store::add(const store& other) {
     for (const auto& [client, row] : other.items_) {
         for (const auto& [clock, one] : row) add_items(client, one, *this);
     }
+    add_deletions(other);
+}
+
+void store::add_outline(const store& other) {
+    for (const auto& [client, row] : other.items_) {
+        for (const auto& [clock, one] : row) add_items(client, {clock, one.length}, *this);
+    }
+    add_deletions(other);
+}
+
+void store::add_deletions(const store& other) {
     for (const auto& [client, row] : other.deleted_) {
         for (auto [from, to] : row) add_range(client, from, to);
     }

@@ -27,6 +27,8 @@ public:
     [[nodiscard]] store news_in(const store& other) const;
     // Of two contents under one id, the first stays.
     void add(const store& other);
+    // Adds only which clocks `other` has, in little memory. Such a store is for `news_in` and `encode_vector`.
+    void add_outline(const store& other);
 
     // It ends at each client's first gap.
     [[nodiscard]] bytes encode_vector() const;
@@ -41,6 +43,7 @@ private:
     using range_row = std::map<std::uint64_t, std::uint64_t>; // from, to; none touch
 
     void add_items(std::uint64_t client, const item& whole, const store& unless_in);
+    void add_deletions(const store& other);
     void add_range(std::uint64_t client, std::uint64_t from, std::uint64_t to);
 
     // No row is empty.

@@ -130,16 +130,18 @@ void editor_room::follow() {
         return;
     }
     if (!changed->news.empty()) send_to_all(message_of(sync_step::update, changed->news.encode()));
-    if (changed->has_lost) send_to_all(message_of(sync_step::question, content().encode_vector()));
+    if (changed->has_lost) send_to_all(message_of(sync_step::question, outline().encode_vector()));
 }
 
 void editor_room::flush() {
     write();
     if (std::exchange(is_touched_, false)) follow();
     if (!unanswered_.empty()) {
-        const shared_bytes question = message_of(sync_step::question, content().encode_vector());
+        const shared_bytes question = message_of(sync_step::question, outline().encode_vector());
+        const auto content = document_.content();
         for (const auto& [seat, has] : std::exchange(unanswered_, {})) {
-            seat->send(message_of(sync_step::answer, content().encode(has)));
+            content ? seat->send(message_of(sync_step::answer, content->encode(has)))
+                    : seat->close(content.error());
             seat->send(question);
         }
     }

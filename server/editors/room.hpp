@@ -46,7 +46,7 @@ public:
 
     // Sends what the client lacks, and asks for what the document lacks.
     void answer(editor_seat& who, yjs::state_vector has);
-    [[nodiscard]] const yjs::store& content() const { return document_.content(); }
+    [[nodiscard]] const yjs::store& outline() const { return document_.outline(); }
     [[nodiscard]] result<void> take(editor_seat& from, const yjs::store& update,
                                     bool wants_confirmation);
     void take(editor_seat& from, const std::vector<editor_cursor>& some);

@@ -178,7 +178,7 @@ result<void> editor_session::take_sync(seat& at, sync_step step, byte_view paylo
         !asked_.key && (step == sync_step::update || std::exchange(at.counts_answer, false));
     if (at.may_write) return at.room->take(at, *update, is_counted);
     // The answer of a client that never edits may have deletions: Yjs deletes replaced map entries.
-    const yjs::store news = at.room->content().news_in(*update);
+    const yjs::store news = at.room->outline().news_in(*update);
     const bool is_refused = step == sync_step::update ? !news.empty() : news.has_items();
     const error why{errc::forbidden, hub_.node.read_only()
                                          ? "an edit is not stored: this node only reads"

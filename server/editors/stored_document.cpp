@@ -65,25 +65,34 @@ result<stored_document::difference> stored_document::follow() {
                            parsed.error().detail});
         }
     }
-    difference out{content_.news_in(found), begins_anew && !found.news_in(content_).empty()};
-    if (begins_anew) {
-        content_ = std::move(found);
-    } else {
-        content_.add(out.news);
-    }
+    difference out{outline_.news_in(found), begins_anew && !found.news_in(outline_).empty()};
+    if (begins_anew) outline_ = {};
+    outline_.add_outline(found);
     is_ahead_ = false;
+    return out;
+}
+
+result<yjs::store> stored_document::content() const {
+    std::vector<bytes> updates;
+    auto read = read_updates(area_, key_, [&](const auto& all) {
+        for (const auto& [name, one] : all) updates.push_back(one.joined());
+    });
+    if (!read) return fail(read.error());
+    yjs::store out = yjs_store_of(updates);
+    out.add(unwritten_);
     return out;
 }
 
 // A deletion is always taken: members that were cut off may together have made the document too large.
 result<bool> stored_document::take(const yjs::store& update) {
-    const yjs::store news = content_.news_in(update);
+    const yjs::store news = outline_.news_in(update);
     if (news.empty()) return false;
     std::size_t size = bytes_ + news.encode().size();
     if (size > limits::editor_document_bytes_max && news.has_items()) {
-        yjs::store all = content_;
-        all.add(news);
-        size = all.encode().size();
+        auto all = content();
+        if (!all) return fail(all.error());
+        all->add(news);
+        size = all->encode().size();
         if (size > limits::editor_document_bytes_max)
             return fail(errc::over_limit,
                         "the document would have more than " +
@@ -92,7 +101,7 @@ result<bool> stored_document::take(const yjs::store& update) {
         replaces_all_ = true;
     }
     bytes_ = size;
-    content_.add(news);
+    outline_.add_outline(news);
     unwritten_.add(news);
     may_shrink_ = may_shrink_ || news.has_deletions();
     return true;
@@ -100,9 +109,9 @@ result<bool> stored_document::take(const yjs::store& update) {
 
 result<bytes> stored_document::write() {
     if (unwritten_.empty()) return bytes();
+    const auto all = std::exchange(replaces_all_, false) ? std::optional(content()) : std::nullopt;
     bytes update = std::exchange(unwritten_, {}).encode();
-    auto written = std::exchange(replaces_all_, false) ? replace(valid_updates(), content_.encode())
-                                                       : replace({}, update);
+    auto written = all && *all ? replace(valid_updates(), (*all)->encode()) : replace({}, update);
     is_ahead_ = !written;
     if (!written) return fail(written.error());
     if (known_.size() > limits::editor_updates_max) merge();
@@ -112,12 +121,14 @@ result<bytes> stored_document::write() {
 void stored_document::shrink() {
     constexpr std::size_t worth_bytes_min = 64U << 10U;
     if (!std::exchange(may_shrink_, false) || is_ahead_ || bytes_ < worth_bytes_min) return;
-    if (const bytes all = content_.encode(); 2 * all.size() < bytes_)
-        (void)replace(valid_updates(), all);
+    auto all = content();
+    if (!all) return;
+    if (const bytes merged = all->encode(); 2 * merged.size() < bytes_)
+        (void)replace(valid_updates(), merged);
 }
 
 void stored_document::report_gaps() const {
-    if (content_.has_gaps())
+    if (auto all = content(); all && all->has_gaps())
         on_event_(
             {severity::warning, "editors.hidden_edits",
              "editors do not show all of " + shown_key() + ": " + std::string(yjs_gaps_text)});

@@ -10,15 +10,17 @@
 
 namespace weft {
 
-// A Yjs document in memory, which follows the fields of its key: find/yjs_fields.hpp.
+// An open Yjs document, which follows the fields of its key: find/yjs_fields.hpp. Only the replica holds
+// its content.
 class stored_document {
 public:
     // `area` outlives this.
     stored_document(replica& area, std::string key, std::function<void(const log_event&)> on_event)
         : area_(area), key_(std::move(key)), on_event_(std::move(on_event)) {}
 
-    // It has what `take` has accepted. So call `write` before a client hears of it.
-    [[nodiscard]] const yjs::store& content() const { return content_; }
+    // Both have what `take` has accepted. So call `write` before a client hears of them.
+    [[nodiscard]] const yjs::store& outline() const { return outline_; }
+    [[nodiscard]] result<yjs::store> content() const;
     // The change that wrote the last update.
     [[nodiscard]] const std::optional<commit>& last_change() const { return last_change_; }
 
@@ -55,11 +57,11 @@ private:
     replica& area_;
     std::string key_;
     std::function<void(const log_event&)> on_event_;
-    yjs::store content_;
+    yjs::store outline_;
     known_updates known_; // by name
     yjs::store unwritten_;
     std::size_t bytes_ = 0;     // of the valid updates, and of what was taken
-    bool is_ahead_ = false;     // `content_` has what the replica has refused
+    bool is_ahead_ = false;     // `outline_` has what the replica has refused
     bool replaces_all_ = false; // the next write does, because the updates together are too large
     bool may_shrink_ = false;   // a client here has deleted something since the last look
     std::optional<commit> last_change_;

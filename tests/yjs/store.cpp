@@ -22,17 +22,20 @@ std::string answer_to(const std::string& line) {
     words >> word;
     const yjs::state_vector behind = yjs::parse_vector(parse_hex_bytes(word).value()).value();
     yjs::store all;
+    yjs::store outline;
     std::array<yjs::store, 3> groups;
     std::vector<bytes> news;
     for (std::size_t i = 0; words >> word; ++i) {
         const yjs::store update = yjs::store::parse(parse_hex_bytes(word).value()).value();
-        if (yjs::store fresh = all.news_in(update); !fresh.empty()) news.push_back(fresh.encode());
+        if (yjs::store fresh = outline.news_in(update); !fresh.empty())
+            news.push_back(fresh.encode());
         all.add(update);
+        outline.add_outline(update);
         groups.at(i % groups.size()).add(update);
     }
     const std::vector<bytes> merged{groups[0].encode(), groups[1].encode(), groups[2].encode()};
-    return R"({"bytes":[)" + list_of({all.encode_vector()}) + ',' + list_of({all.encode()}) + ',' +
-           list_of({all.encode(behind)}) + ',' + list_of(merged) + ',' + list_of(news) +
+    return R"({"bytes":[)" + list_of({outline.encode_vector()}) + ',' + list_of({all.encode()}) +
+           ',' + list_of({all.encode(behind)}) + ',' + list_of(merged) + ',' + list_of(news) +
            R"(],"content":)" + yjs_content(merged, yjs_form::delta, {}).value() + '}';
 }
 
