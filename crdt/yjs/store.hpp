@@ -27,7 +27,7 @@ public:
     [[nodiscard]] store news_in(const store& other) const;
     // Of two contents under one id, the first stays.
     void add(const store& other);
-    // Adds only which clocks `other` has, in little memory. Such a store is for `news_in` and `encode_vector`.
+    // Adds only which clocks `other` has, in little memory. The result is for `news_in` and `encode_vector`.
     void add_outline(const store& other);
 
     // It ends at each client's first gap.
