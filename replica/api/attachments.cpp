@@ -138,6 +138,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
         : area(std::move(of)), where(std::move(at)), how(std::move(options)) {}
     state(const state&) = delete;
     state& operator=(const state&) = delete;
+    // NOLINTNEXTLINE(bugprone-exception-escape): of lack of memory only, and then it should end
     ~state() {
         if (drafts.empty()) return;
         auto member = area->engine().member();

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "find/collection.hpp"
 #include "recovery/archive/attachment_objects.hpp"
 #include "tests/sim/archiving_office.hpp"
 #include "tests/sim/attaching.hpp"
@@ -128,7 +129,7 @@ BOOST_AUTO_TEST_CASE(a_clean_stop_waits_for_the_bytes) {
     office_with_files s;
     s.store.slow_ms = 50;
     attachment what = s.attach_at(s.hub, "site", "k", 3 * limits::attachment_part_bytes);
-    must_be(s.answer<void>([&](auto done) { s.hub->close_then(done); }));
+    must_be(s.answer<void>([&](const auto& done) { s.hub->close_then(done); }));
     s.run_ms(10'000);
     BOOST_TEST(s.has(s.restored({}), "site", what));
 }

@@ -29,9 +29,9 @@ inline result<attached> try_attach(simulation& s, host& at, std::string_view are
                                    const upload_options& how = {}) {
     auto upload = attachment_upload::begin(at->area(area), where, how);
     if (!upload) return fail(upload.error());
-    auto stored = outcome_in<void>(s, [&](auto done) { upload->append(data, done); });
+    auto stored = outcome_in<void>(s, [&](const auto& done) { upload->append(data, done); });
     if (!stored) return fail(stored.error());
-    return outcome_in<attached>(s, [&](auto done) { upload->finish(done); });
+    return outcome_in<attached>(s, [&](const auto& done) { upload->finish(done); });
 }
 
 inline attachment attach_in(simulation& s, host& at, std::string_view area,
@@ -46,7 +46,7 @@ inline result<bytes> read_in(simulation& s, host& at, std::string_view area, con
     auto reader = attachment_reader::open(at->area(area), what);
     if (!reader) return fail(reader.error());
     for (bytes out;;) {
-        auto part = outcome_in<bytes>(s, [&](auto done) { reader->next(timeout_ms, done); });
+        auto part = outcome_in<bytes>(s, [&](const auto& done) { reader->next(timeout_ms, done); });
         if (!part) return part;
         if (part->empty()) return out;
         out.insert(out.end(), part->begin(), part->end());

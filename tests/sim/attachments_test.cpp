@@ -34,7 +34,8 @@ struct hub_story : story {
         wait_until([&] { return status_at(at, area, what).is_here; }, ms_max);
     }
     result<void> release(host& at, std::int64_t timeout_ms) {
-        return outcome_in<void>(*this, [&](auto done) { at->release("site", timeout_ms, done); });
+        return outcome_in<void>(*this,
+                                [&](const auto& done) { at->release("site", timeout_ms, done); });
     }
     static void damage_a_part(host& at) {
         std::string name = part_files_of(at).at(0);
@@ -63,7 +64,7 @@ BOOST_AUTO_TEST_CASE(a_file_passes_over_a_hub_and_is_stored_once_in_each_area) {
             s.expect_here(s.right, area, what);
             BOOST_TEST((attachment_at(s.right->area(area), {"note", "photo"}).value() == what));
             BOOST_TEST((read_in(s, s.right, area, what).value() == file));
-            BOOST_TEST(outcome_in<void>(s, [&](auto done) {
+            BOOST_TEST(outcome_in<void>(s, [&](const auto& done) {
                            when_kept(s.left->area(area), what, 1, 5'000, done);
                        }).has_value());
             BOOST_TEST(status_at(s.left, area, what).kept_by == std::vector<std::string>{"hub"});

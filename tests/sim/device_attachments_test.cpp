@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_device_uploads_into_its_area_and_reads_what_it_is_granted
     BOOST_TEST(fails_with(try_attach(s, tab, "manuals", "k", manual), errc::forbidden));
     BOOST_TEST(fails_with(try_attach(s, tab, "", "k", manual), errc::forbidden));
     s.network().heal_all();
-    BOOST_TEST(outcome_in<void>(s, [&](auto done) {
+    BOOST_TEST(outcome_in<void>(s, [&](const auto& done) {
                    when_kept(tab->area("a"), own, 2, 60'000, done);
                }).has_value());
     BOOST_TEST((read_in(s, s.other, "a", own).value() == photo));
@@ -146,11 +146,12 @@ BOOST_AUTO_TEST_CASE(a_device_keeps_its_bytes_through_a_reset) {
     s.grant("tab", {.read = {"a"}});
     s.network().heal_all();
     s.run_ms(20'000);
-    BOOST_REQUIRE(outcome_in<reset_summary>(s, [&](auto done) { tab->area("a").reset({}, done); }));
+    BOOST_REQUIRE(
+        outcome_in<reset_summary>(s, [&](const auto& done) { tab->area("a").reset({}, done); }));
     BOOST_TEST(status_at(tab, "a", what).sha256.empty());
     s.grant("tab", {.write = {"a"}});
     s.run_ms(20'000);
-    BOOST_TEST(outcome_in<std::uint64_t>(s, [&](auto done) {
+    BOOST_TEST(outcome_in<std::uint64_t>(s, [&](const auto& done) {
                    tab->area("a").settle_void(void_action::retry, {}, done);
                }).value() == 1U);
     s.wait_until([&] { return status_at(s.other, "a", what).is_here; });
