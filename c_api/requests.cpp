@@ -21,7 +21,7 @@ namespace {
 
 // Takes one step of a request, and waits for its answer.
 template <class Step>
-http_response answer_to(const replica_call& call, bool locks, Step step) {
+http_response answer_to(const replica_call& call, bool locks, const Step& step) {
     auto promised = std::make_shared<std::promise<http_response>>();
     std::future<http_response> coming = promised->get_future();
     {

@@ -215,7 +215,8 @@ private:
             byte_reader in(as_bytes(one.body));
             if (one.kind == content::mark) {
                 std::string_view name = read_text(in);
-                if ((marks[name] = read_text(in)) == "null") marks.erase(name);
+                marks[name] = read_text(in);
+                if (marks[name] == "null") marks.erase(name);
                 marks_changed = true;
                 continue;
             }

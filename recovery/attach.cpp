@@ -123,8 +123,8 @@ result<void> read_attachment(const replica& area, const attachment& what, const 
 result<void> read_attachment(const replica& area, const attachment& what, std::ostream& into,
                              const attachment_read_options& how) {
     auto write = [&](byte_view data) -> result<void> {
-        if (into.write(as_text(data).data(), static_cast<std::streamsize>(data.size())).flush())
-            return {};
+        std::string_view text = as_text(data);
+        if (into.write(text.data(), static_cast<std::streamsize>(text.size())).flush()) return {};
         return fail(errc::io_failed, "the stream does not take the bytes of the attachment");
     };
     return read_into(area, what, write, how);
