@@ -339,7 +339,7 @@ constexpr std::size_t buffer_share(std::uint64_t of_bytes) {
 // Attachments.
 inline constexpr std::uint64_t attachment_bytes_max = std::uint64_t{4} << 30U;
 inline constexpr std::size_t attachment_part_bytes = 4U << 20U; // of each part but the last
-inline constexpr std::size_t media_type_bytes_max = 128;
+inline constexpr std::size_t media_type_bytes_max = 128;        // such as image/jpeg
 
 // The node's HTTP interface.
 inline constexpr std::size_t http_connections_max = 4'096; // at each entrance

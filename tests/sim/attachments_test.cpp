@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_reference_works_only_in_its_area_and_keeps_its_key_there)
     hub_story s;
     attachment what = attach_in(s, s.hub, "site", {"note:1", "photo"}, noise_of(1'000, 1));
     BOOST_REQUIRE(s.hub->area("other").lww_register("copy").set(what.text()));
-    BOOST_TEST(fails_with(read_in(s, s.hub, "other", what), errc::not_found, "only in the area"));
+    BOOST_TEST(fails_with(read_in(s, s.hub, "other", what), errc::not_found, "in another area"));
     BOOST_TEST(fails_with(attach_again(s.hub->area("other"), "again", what), errc::not_found));
     BOOST_TEST(attach_again(s.hub->area("site"), "again", what).has_value());
     BOOST_TEST(
