@@ -58,7 +58,7 @@ enum {
 const char* weft_why(void);
 // Such as "not_found".
 const char* weft_code_name(weft_code code);
-// Of the library, such as "0.3.0".
+// Of the library, such as "0.4.0".
 const char* weft_version(void);
 
 // Frees any handle, or a value that weft gave, in any order. Null is allowed.
