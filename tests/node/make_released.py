@@ -6,15 +6,20 @@ usage: tests/node/make_released.py PATH_TO_WEFT VERSION
 `clean.tar.gz` is the directory of a node that was stopped, `killed.tar.gz` that of one that was killed,
 `partial.tar.gz` that of a partial member, and `member.tar.gz` that of a primary. `archive.tar.gz` is the encrypted
 archive of the first two, with its key, and `changes.bundle` holds the changes for a courier.
-`expected.json` says what they read."""
+`expected.json` says what they read.
+
+`office.tar.gz` has the encrypted directories of a member and of its device, with their keys and the member's archive.
+They hold attachments, an editor's document, a moved element and a revoked device. The device has a change and an
+attachment that the member lacks. `office.json` says what they read."""
 import json
 import pathlib
+import secrets
 import sys
 import tarfile
 import unittest
 
-from all_types import read, write_all_types, write_conflicts, write_format_level_4
-from program import Case, Node, eventually
+from all_types import read, write_all_types, write_conflicts, write_format_level_4, written
+from program import DONE, Case, Node, eventually, run
 
 VERSION = sys.argv.pop()
 OUT = pathlib.Path(__file__).resolve().parent / "released" / VERSION
@@ -30,8 +35,47 @@ class Make(Case):
             for part in parts:
                 out.add(self.place / part, arcname=part)
 
+    def test_write_an_office(self):
+        for key in ("dir.key", "archive.key"):
+            (self.place / key).touch(0o600)
+            (self.place / key).write_text(secrets.token_hex(32) + "\n")
+        self.assertEqual(run("secret", "new", self.place / "devices.key").returncode, DONE)
+        encrypted = ("--dir-key", self.place / "dir.key")
+        office = Node(self, "office", *encrypted, "--archive", self.place / "archive", "--archive-interval", "0.2",
+                      "--key", self.place / "archive.key", "--listen-devices", "tls://127.0.0.1:0",
+                      "--device-key", self.place / "devices.key", cluster="golden")
+        for name in ("tab", "stolen"):
+            office.do("device add", name, "--read", "prices", "--write", "site:1",
+                      "--file", self.place / f"{name}.invite")
+        office.do("device revoke", "stolen")
+        office.do("set", "milk", 1.2, "--area", "prices")
+        tab = Node(self, "tab", *encrypted, "--invitation", self.place / "tab.invite", listen=None)
+        eventually("the device has its areas", lambda: tab.weft("get", "milk", "--area", "prices").out)
+
+        def attach(node, key, *more):
+            (self.place / "photo.png").write_text(f"the photo of {key}")
+            node.do("attach", key, "photo", self.place / "photo.png", "--area", "site:1", *more)
+
+        # What Yjs encodes for getText("body").insert(0, "Hi") of the client 7.
+        update = {"bytes": "01010700040104626f647902486900"}
+        steps = [{"do": "serve"}, {"do": "wash"}]
+        written(office, {"op": "put", "key": "notes", "field": "yjs.first", "value": update},
+                {"op": "insert", "key": "steps", "at": 0, "as": "map", "values": steps})
+        written(office, {"op": "move", "key": "steps", "at": 0, "to": 1})
+        attach(tab, "in:snapshot", "--kept", 1)
+        for node in (office, tab):
+            node.do("snapshot")
+        attach(tab, "in:log", "--kept", 1)
+        tab.do("incr", "visits", 1, "--area", "site:1", "--ack", "replicated=2")
+        expected = {area: read(office, area) for area in ("", "prices", "site:1")}
+        self.assertEqual(office.stop(), 0)
+        attach(tab, "on:device")
+        tab.do("incr", "visits", 1, "--area", "site:1")
+        self.assertEqual(tab.stop(), 0)
+        self.pack("office", "office", "tab", "archive", "dir.key", "archive.key", "devices.key", "stolen.invite")
+        (OUT / "office.json").write_text(json.dumps(expected, indent=1, sort_keys=True) + "\n")
+
     def test_write(self):
-        OUT.mkdir(parents=True)
         (self.place / "key").write_text("0123456789abcdef" * 4 + "\n")
         archive = ("--archive", self.place / "archive", "--key", self.place / "key", "--archive-interval", "0.2")
         a = Node(self, "clean", *archive, cluster="golden")
@@ -76,4 +120,5 @@ class Make(Case):
 
 
 if __name__ == "__main__":
+    OUT.mkdir(parents=True)
     unittest.main()

@@ -8,11 +8,12 @@ usage: tests/node/released_test.py PATH_TO_WEFT [unittest arguments]
 wrote its own; they are never written again. make_released.py says what else there is from 0.1.0 on."""
 import json
 import pathlib
+import re
 import tarfile
 import urllib.parse
 
 from all_types import read
-from program import DONE, Case, Node, main, run
+from program import DONE, Case, Node, eventually, main, run
 
 RELEASED = pathlib.Path(__file__).resolve().parent / "released"
 
@@ -86,6 +87,12 @@ class Released(Case):
     def test_0_3_0(self):
         self.opens(RELEASED / "0.3.0")
 
+    def test_0_4_0(self):
+        self.opens(RELEASED / "0.4.0")
+
+    def test_the_archive_of_0_4_0(self):
+        self.restores(RELEASED / "0.4.0")
+
     def test_the_archive_of_0_3_0(self):
         self.restores(RELEASED / "0.3.0")
 
@@ -111,7 +118,7 @@ class Released(Case):
         self.has_areas(node, expected)
 
     def test_bundles(self):
-        for version in (RELEASED / "0.1.0", RELEASED / "0.2.0", RELEASED / "0.3.0"):
+        for version in (RELEASED / "0.1.0", RELEASED / "0.2.0", RELEASED / "0.3.0", RELEASED / "0.4.0"):
             node = Node(self, version.name, cluster="golden")
             node.do("apply", version / "changes.bundle")
             self.assertEqual(node.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
@@ -121,6 +128,9 @@ class Released(Case):
 
     def test_a_partial_member_of_0_3_0(self):
         self.is_partial(RELEASED / "0.3.0")
+
+    def test_a_partial_member_of_0_4_0(self):
+        self.is_partial(RELEASED / "0.4.0")
 
     def is_partial(self, version):
         self.unpack(version, "partial")
@@ -140,6 +150,9 @@ class Released(Case):
     def test_a_member_and_primary_of_0_3_0(self):
         self.is_member_and_primary(RELEASED / "0.3.0")
 
+    def test_a_member_and_primary_of_0_4_0(self):
+        self.is_member_and_primary(RELEASED / "0.4.0")
+
     def is_member_and_primary(self, version):
         expected = json.loads((version / "expected.json").read_text())["member"]
         self.unpack(version, "member")
@@ -150,6 +163,38 @@ class Released(Case):
         self.assertTrue(found["enabled"])
         self.assertGreaterEqual(found["failovers"][-1]["token"], expected["token"])
         return node
+
+    def has_photo(self, node, key):
+        node.do("attachment get", key, "photo", "--area", "site:1", "--output", self.place / "copy")
+        self.assertEqual((self.place / "copy").read_text(), f"the photo of {key}")
+
+    def reads_as_the_office(self, node, version):
+        for area, objects in json.loads((version / "office.json").read_text()).items():
+            self.assertEqual(read(node, area), objects)
+        self.assertEqual(node.value("steps"), [{"do": "wash"}, {"do": "serve"}])
+        self.assertEqual(node.do("get", "notes", "--yjs", "text"), "Hi")
+        for key in ("in:snapshot", "in:log"):
+            self.has_photo(node, key)
+
+    def test_an_encrypted_office_of_0_4_0_and_its_device(self):
+        self.unpack(RELEASED / "0.4.0", "office")
+        encrypted = ("--dir-key", self.place / "dir.key")
+        office = Node(self, "office", *encrypted, "--listen-devices", "tls://127.0.0.1:0",
+                      "--device-key", self.place / "devices.key", cluster="golden")
+        self.reads_as_the_office(office, RELEASED / "0.4.0")
+        door = ("--peer", re.search(r"devices on (\S+)", office.ready).group(1))
+        tab = Node(self, "tab", *encrypted, *door, listen=None)
+        self.assertEqual(tab.value("milk", "--area", "prices"), 1.2)
+        eventually("what only the device had has come", lambda: office.value("visits", "--area", "site:1") == 2)
+        self.has_photo(office, "on:device")
+        stolen = Node(self, "stolen", "--invitation", self.place / "stolen.invite", *door, listen=None)
+        eventually("the revoked device is refused", lambda: "revoked" in stolen.do("status"))
+
+    def test_the_archive_of_an_office_of_0_4_0(self):
+        self.unpack(RELEASED / "0.4.0", "office")
+        told = run("restore", self.place / "archive", "--key", self.place / "archive.key", "--dir", self.place / "new")
+        self.assertEqual(told.returncode, DONE, told.err)
+        self.reads_as_the_office(Node(self, "new"), RELEASED / "0.4.0")
 
 
 if __name__ == "__main__":

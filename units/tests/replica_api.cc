@@ -5,6 +5,7 @@
 #include "tests/replica/api/frozen_state_test.cpp"
 #include "tests/replica/api/released_0_1_0_test.cpp"
 #include "tests/replica/api/released_0_2_0_test.cpp"
+#include "tests/replica/api/released_0_4_0_test.cpp"
 #include "tests/replica/api/released_api_test.cpp"
 #include "tests/replica/api/replica_test.cpp"
 #include "tests/replica/api/sequences_test.cpp"
