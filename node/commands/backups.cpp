@@ -236,6 +236,10 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
     json::array listed;
     std::map<std::string, bool> areas; // whether all of each is good
     std::set<std::string> unarchived;
+    const bool has_areas =
+        std::ranges::any_of(*all, [](const verified_moment& one) { return !one.area.empty(); });
+    const bool has_broken_area = std::ranges::any_of(
+        *all, [](const verified_moment& one) { return !one.area.empty() && one.problem; });
     for (const verified_moment& one : *all) {
         good = good && !one.problem;
         for (const std::string& name : one.unarchived_attachments)
@@ -259,8 +263,10 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
             print_line((one.area.empty() ? "" : "area " + one.area + ", ") + one.name +
                        ": BROKEN: " + one.problem->detail);
         } else if (one.area.empty()) {
-            print_line(one.name + ": good; " + digest_text(one.compared, one.unchecked) + "; " +
+            print_line((has_broken_area ? "common area, " : "") + one.name + ": good; " +
+                       digest_text(one.compared, one.unchecked) + "; " +
                        counted(one.changes, "change") + " replayed" +
+                       (has_areas ? " in the common area" : "") +
                        (one.newest_ms == 0 ? "" : ", the newest of " + time_text(one.newest_ms)) +
                        "; readable and writable after " + std::to_string(one.readable_ms) + " ms");
         }
@@ -276,10 +282,12 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
     } else {
         auto whole =
             std::count_if(areas.begin(), areas.end(), [](const auto& a) { return a.second; });
-        if (!areas.empty())
-            print_line(std::to_string(whole) + " of " + counted(areas.size(), "area") + ": good");
+        const std::string of_all = " of " + counted(areas.size(), "area");
+        if (whole > 0) print_line(std::to_string(whole) + of_all + ": good");
+        if (whole < std::ssize(areas))
+            print_line(std::to_string(std::ssize(areas) - whole) + of_all + ": BROKEN");
         for (const std::string& name : unarchived)
-            print_line("only a reference: " + name + "; its bytes have not reached the archive");
+            print_line("only a reference: " + name + "; a restore lacks its bytes");
         for (const missing_runs& one : holes->gaps) {
             print_line(
                 "gap: no member had " + to_string(one) +

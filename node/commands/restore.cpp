@@ -25,7 +25,7 @@ void print(const restore_command& args, const restore_report& r) {
                (r.areas == 0 ? "" : ", with " + counted(r.areas, "area") + ",") + " into " +
                args.dir + ", as cluster '" + r.cluster + "'");
     print_line("from       " + (r.from.empty() ? "the first change on" : "backup " + r.from) +
-               (r.areas > 1 ? " (areas may begin with backups of their own), " : ", ") +
+               (r.areas > 0 ? " (areas may begin with backups of their own), " : ", ") +
                counted(r.changes, "change") + " replayed");
     if (r.newest_ms > 0) print_line("newest     change of " + time_text(r.newest_ms));
     print_line("complete   " +

@@ -106,7 +106,8 @@ void print_end(const json::object& done, const revert_request& asked) {
     }
     print_skipped(done, asked.dry_run);
     print_attachments(done);
-    if (keys == 0 && number_in(done, "skipped") > 0) return print_line("nothing else to do");
+    if (keys == 0 && number_in(done, "skipped") + number_in(done, "returned_attachments") > 0)
+        return print_line("nothing else to do");
     if (keys == 0 && asked.deleted) return print_line("nothing to do: nothing was deleted since");
     if (keys == 0) return print_line("nothing to do: all keys look" + to);
     std::string operations = counted(number_in(done, "operations"), "operation");
@@ -174,7 +175,7 @@ int run(const revert_command& args) {
             wanted.to = {plain(would.at("to")), {}};
             wanted.since = plain(would.at("since"));
         }
-        if (number_in(would, "keys") == 0) {
+        if (number_in(would, "keys") == 0 && wanted.archive.empty()) { // else files may come back
             print_end(would, wanted);
             return done;
         }

@@ -1,6 +1,7 @@
 #include "recovery/archive/attachment_restore.hpp"
 
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/unlisted_references.hpp"
 #include "replica/attachments/part_files.hpp"
 
 namespace weft {
@@ -41,6 +42,12 @@ result<std::string> restore_parts(object_store& store, const std::set<std::strin
 result<void> restore_attachments(object_store& whole, const std::string& area,
                                  const keyspace& state, disk* into, restore_report& report,
                                  const progress_function& progress) {
+    auto leave_out = [&](const attachment_entry& one, const std::string& why) {
+        if (report.lost_attachments++ < lost_attachments_named_max)
+            report.lost_attachment_names.push_back(shown_attachment(area, one) + ": " + why);
+    };
+    for (const attachment_entry& one : unlisted_references(state))
+        leave_out(one, "the area had only its reference");
     if (!has_attachment_table(state)) return {};
     std::vector<attachment_entry> entries;
     for_each_attachment_entry(state, "", [&](attachment_entry one) {
@@ -64,8 +71,8 @@ result<void> restore_attachments(object_store& whole, const std::string& area,
         if (lost->empty()) {
             ++report.attachments;
             report.attachment_bytes += one.size;
-        } else if (report.lost_attachments++ < lost_attachments_named_max) {
-            report.lost_attachment_names.push_back(shown_attachment(area, one) + ": " + *lost);
+        } else {
+            leave_out(one, *lost);
         }
     }
     return {};

@@ -6,18 +6,20 @@
 
 namespace weft {
 
-void attachment_return::run(const keyspace& then, const std::set<std::string, std::less<>>& keys,
+void attachment_return::want(const keyspace& state, std::string_view key) {
+    std::set<std::string> hashes;
+    add_referenced_hashes(state, key, hashes);
+    for (const std::string& one : hashes) wanted_[one].emplace_back(key);
+}
+
+void attachment_return::run(bool fetches_unkept,
                             const std::function<result<std::shared_ptr<object_store>>()>& open,
                             std::function<void()> done) {
     done_ = std::move(done);
-    for (const std::string& key : keys) {
-        std::set<std::string> hashes;
-        add_referenced_hashes(then, key, hashes);
-        for (const std::string& one : hashes) wanted_[one].push_back(key);
-    }
-    area_.lock()->with_state([this](locked_state& locked) {
+    area_.lock()->with_state([&](locked_state& locked) {
         std::erase_if(wanted_, [&](const auto& e) {
-            return find_attachment_entry(locked.objects(), e.first).has_value();
+            auto entry = find_attachment_entry(locked.objects(), e.first);
+            return entry && !(fetches_unkept && entry->kept_by.empty());
         });
     });
     if (!wanted_.empty()) whole_ = open();
@@ -52,11 +54,13 @@ void attachment_return::next() {
             if (*found && has_whole_attachment(***objects, **found)) return std::move(**found);
             return fail(errc::not_found, "the archive does not have it");
         },
-        [this](const attachment_entry& entry) { list(entry); });
+        [this](const attachment_entry& entry) {
+            auto listed = list(entry); // first, so nothing takes the parts for unused
+            listed ? fetch(entry, 0) : give_up(listed.error().detail);
+        });
 }
 
-// The entry comes first, so nothing takes the parts for unused.
-void attachment_return::list(const attachment_entry& entry) {
+result<void> attachment_return::list(const attachment_entry& entry) {
     auto listed = area_.lock()->with_state([&](locked_state& locked) {
         return locked.change([&] {
             result<void> done;
@@ -66,7 +70,18 @@ void attachment_return::list(const attachment_entry& entry) {
             return done;
         });
     });
-    listed ? fetch(entry, 0) : give_up(listed.error().detail);
+    return listed ? result<void>() : fail(listed.error());
+}
+
+// Once a collected file is listed again, a member whose archive has it fetches it.
+void attachment_return::leave_to_others() {
+    auto area = area_.lock();
+    if (!area || area->closed()) return;
+    auto entry = area->with_state([this](locked_state& locked) {
+        return find_attachment_entry(locked.objects(), wanted_.begin()->first,
+                                     collected_entries::included);
+    });
+    if (entry && entry->collected_ms) (void)list(*entry); // the report names it in any case
 }
 
 void attachment_return::fetch(const attachment_entry& entry, std::size_t index) {
@@ -90,6 +105,7 @@ void attachment_return::fetch(const attachment_entry& entry, std::size_t index) 
 }
 
 void attachment_return::give_up(const std::string& why) {
+    leave_to_others();
     auto lost = wanted_.extract(wanted_.begin());
     if (report_.lost_attachments++ < limits::reverted_keys_listed_max) {
         report_.lost_attachment_names.push_back(

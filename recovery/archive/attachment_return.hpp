@@ -22,8 +22,11 @@ public:
     attachment_return(const std::shared_ptr<engine_port>& area, worker& work, revert_report& report)
         : area_(area), work_(work), report_(report) {}
 
+    // Before `run`: asks for the files that `key` names in that state.
+    void want(const keyspace& state, std::string_view key);
     // `open` gives the archive, and is called only if that is needed. `done` may be called at once.
-    void run(const keyspace& then, const std::set<std::string, std::less<>>& keys,
+    // With `fetches_unkept` it also brings the listed files that no full member has.
+    void run(bool fetches_unkept,
              const std::function<result<std::shared_ptr<object_store>>()>& open,
              std::function<void()> done);
 
@@ -32,7 +35,8 @@ private:
     void on_store(std::function<result<Outcome>(object_store&)> job,
                   std::function<void(Outcome)> then);
     void next();
-    void list(const attachment_entry& entry);
+    [[nodiscard]] result<void> list(const attachment_entry& entry);
+    void leave_to_others();
     void fetch(const attachment_entry& entry, std::size_t index);
     void give_up(const std::string& why);
 

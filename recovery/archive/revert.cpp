@@ -344,14 +344,27 @@ private:
         if (!possible) return finish(fail(possible.error()));
 
         if (request_.dry_run) return find_writers();
-        if (keys_.empty()) return clean_up();
         report_.operations = 0;
         next_ = resumes_ ? keys_.upper_bound(record_.done) : keys_.begin();
         auto engine = engine_.lock();
         attachments_ = std::make_shared<attachment_return>(engine, *worker_, report_);
+        for (const std::string& key : keys_) attachments_->want(then_, key);
+        const bool has_archive = !request_.archive.empty();
+        if (has_archive) { // an earlier revert without it may have brought only references
+            for (const child_entry& one : begun_.root().children()) {
+                std::string_view key = one.key.name();
+                if (!is_reserved(key) && wanted_(key) && !keys_.contains(key))
+                    attachments_->want(begun_, key);
+            }
+        }
         attachments_->run(
-            then_, keys_, [&] { return open_archive(*engine, "it was collected"); },
-            [this] { write_some(); });
+            has_archive,
+            [&] {
+                return open_archive(
+                    *engine,
+                    "it was collected, and comes back by itself only if another member archives");
+            },
+            [this] { keys_.empty() ? clean_up() : write_some(); });
     }
 
     void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {

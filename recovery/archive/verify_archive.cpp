@@ -4,6 +4,7 @@
 #include "recovery/archive/attachment_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/unlisted_references.hpp"
 
 #include <set>
 
@@ -15,8 +16,11 @@ class attachment_check {
 public:
     explicit attachment_check(object_store& store) : store_(store) {}
 
-    result<void> check(const keyspace& state, verified_moment& out,
+    // `copier` is the member that has copied all the files which it had at that moment; empty if none has.
+    result<void> check(const keyspace& state, const std::string& copier, verified_moment& out,
                        const progress_function& progress) {
+        for (const attachment_entry& one : unlisted_references(state))
+            out.unarchived_attachments.push_back(shown_attachment("", one));
         if (!has_attachment_table(state)) return {};
         if (!objects_) objects_ = attachment_objects(store_);
         if (!*objects_) return fail(objects_->error());
@@ -25,7 +29,8 @@ public:
             auto is_there = [&](const sha256_digest& part) {
                 return (*objects_)->contains(object_of_part(part));
             };
-            if (!(*objects_)->contains(object_of_list(one)) &&
+            if (std::ranges::count(one.kept_by, copier) == 0 &&
+                !(*objects_)->contains(object_of_list(one)) &&
                 !std::ranges::all_of(one.parts, is_there)) {
                 out.unarchived_attachments.push_back(shown_attachment("", one));
                 return true;
@@ -61,8 +66,8 @@ private:
 };
 
 verified_moment verify_one(archive_reader& from, attachment_check& attachments, time_source& time,
-                           std::string name, const moment& when,
-                           const progress_function& progress) {
+                           std::string name, const moment& when, const progress_function& progress,
+                           const std::string& copier = {}) {
     verified_moment out;
     instant begun = time.now();
     out.name = std::move(name);
@@ -76,7 +81,7 @@ verified_moment verify_one(archive_reader& from, attachment_check& attachments, 
     out.unchecked = built->unchecked;
     out.changes = built->changes;
     out.newest_ms = built->image.header.newest.ms();
-    if (auto good = attachments.check(built->image.objects, out, progress); !good)
+    if (auto good = attachments.check(built->image.objects, copier, out, progress); !good)
         out.problem = good.error();
     return out;
 }
@@ -107,12 +112,14 @@ result<void> check_object(const std::string& whole_name, bytes content) {
     return {};
 }
 
-// The same of a backup; the runs may lead to its moment even without its own state.
+// The same of a backup; the runs may lead to its moment even without its own state. `has_files`: its
+// attachments were copied.
 verified_moment verify_backup(archive_reader& from, attachment_check& attachments,
-                              time_source& time, const listed_backup& one,
+                              time_source& time, const listed_backup& one, bool has_files,
                               const progress_function& progress) {
     verified_moment out =
-        verify_one(from, attachments, time, one.name, archive_reader::at_backup(one), progress);
+        verify_one(from, attachments, time, one.name, archive_reader::at_backup(one), progress,
+                   has_files ? one.what.member : "");
     std::string missing = from.missing_part(one);
     if (missing.empty() || out.problem) return out;
     out.problem =
@@ -138,13 +145,15 @@ void verify_area(object_store& whole, const std::string& area, area_request requ
     auto archive = archive_reader::open(*store);
     if (!archive) return add({.name = "?", .problem = archive.error()});
     attachment_check attachments(*store);
+    const std::set<std::string> finished = request.backups; // files are copied after all areas
     if (request.all) {
         for (const error& why : archive->damaged()) add({.name = "?", .problem = why});
         for (const listed_backup& one : archive->backups()) request.backups.insert(one.name);
     }
     for (const std::string& name : request.backups) {
         auto one = archive->find(name);
-        add(one ? verify_backup(*archive, attachments, time, **one, progress)
+        add(one ? verify_backup(*archive, attachments, time, **one, finished.contains(name),
+                                progress)
                 : verified_moment{.name = name, .problem = one.error()});
     }
     if (!request.latest || (archive->runs().all().empty() && archive->backups().empty())) return;
@@ -263,13 +272,13 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     if (!name.empty() && name != "latest") {
         auto one = archive->find(name);
         if (!one) return fail(one.error());
-        out.push_back(verify_backup(*archive, attachments, time, **one, progress));
+        out.push_back(verify_backup(*archive, attachments, time, **one, true, progress));
         return with_areas();
     }
     if (name.empty()) {
         for (const error& why : archive->damaged()) out.push_back({.name = "?", .problem = why});
         for (const listed_backup& one : archive->backups())
-            out.push_back(verify_backup(*archive, attachments, time, one, progress));
+            out.push_back(verify_backup(*archive, attachments, time, one, true, progress));
     }
     auto newest = archive->latest();
     if (!newest) return fail(newest.error());

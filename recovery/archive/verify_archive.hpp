@@ -20,7 +20,8 @@ struct verified_moment {
     std::int64_t readable_ms = 0; // how long it took until the state could be read and written
     std::string area = {};
     std::uint64_t attachments = 0; // whose parts were read, and are good
-    // Attachments that this moment lists, and whose bytes were never archived. They are no `problem`.
+    // Attachments of which this moment has only the reference: the bytes were not archived yet, or the area
+    // did not have the file. They are no `problem`.
     std::vector<std::string> unarchived_attachments = {};
 };
 

@@ -4,6 +4,7 @@
 #include "crdt/sequence/object_name.hpp"
 #include "replica/afresh/described.hpp"
 #include "replica/afresh/given_up.hpp"
+#include "replica/afresh/void_attachments.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
@@ -97,6 +98,17 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
                 moments[std::string(op.path.front())] = sets ? moment_in(op) : op.moment;
         }
     });
+    void_attachments files;
+    auto write_with_files = [&](const attempt& at) {
+        auto done = write_again(at);
+        // Members ask a device only for the files that it has attached.
+        const std::string by = options_.is_device() ? options_.name : "";
+        for (const catalogue_write& one :
+             files.writes_for(at.old.change.operations, history_.state(), by)) {
+            if (done) done = changes_.write_reserved(attachments_key, one);
+        }
+        return done;
+    };
     const version_vector is_here = arrived(all);
     for_each_void_change(all, [&](const old_change& old) {
         if (is_here.covers(old.id()) ||
@@ -121,8 +133,9 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
                            (why == all.refused.end() || !why->second.starts_with(given_up_mark));
             open_change::made made;
             auto done = changes_.make(
-                wall_ms, [&] { return write_again({all, old, moments, order, first, insists}); },
-                &made, keeps_stamp ? old.change.stamp : any_stamp);
+                wall_ms,
+                [&] { return write_with_files({all, old, moments, order, first, insists}); }, &made,
+                keeps_stamp ? old.change.stamp : any_stamp);
             if (done) {
                 newest_ = {history_.last_operation(), made.stamp};
                 order.note_span(old.branch, {order.span_for(old.branch, first),
@@ -132,6 +145,7 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
             bool oversold = done.error().code == errc::bound_exceeded;
             all.refused[old.id()] = (oversold ? "oversold: " : "refused: ") + done.error().detail;
         }
+        files.note(old.change.operations);
         out.left_own = out.left_own || old.branch.own;
     });
     return out;

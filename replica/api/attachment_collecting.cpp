@@ -22,6 +22,7 @@ std::vector<catalogue_write> plan_collecting(const keyspace& state, std::uint64_
     auto plan = [&](const attachment_entry& one) {
         const std::uint64_t since_ms = one.unused_ms.value_or(now_ms);
         if (named.contains(one.sha256)) {
+            if (one.collected_ms) out.push_back(write_of_parts(one)); // an archive may have it
             if (one.unused_ms && !one.collected_ms) out.push_back(write_of_unused(one, {}));
         } else if (one.collected_ms) {
             if (age_of(*one.collected_ms) >= collected_entry_ms)

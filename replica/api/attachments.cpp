@@ -87,8 +87,8 @@ result<attachment_entry> listed_entry(replica& area, std::string_view sha256) {
     const std::string& name = area.area_name();
     return fail(errc::not_found, (name.empty() ? "the common area" : "area '" + name + "'") +
                                      " has no attachment " + std::string(sha256) +
-                                     ". Its file was attached in another area, or was collected "
-                                     "while no value named it: attach it again");
+                                     ". Its file was attached in another area or by a void change, "
+                                     "or was collected while no value named it: attach it again");
 }
 
 result<attachment_entry> listed_entry(replica& area, const attachment& what) {
@@ -120,6 +120,22 @@ result<void> write_reference(transaction& t, const attachment_place& where,
                                           ", and a reference needs a register: name a field");
     }
     return place->set(what.text());
+}
+
+// On a device, the notes of members may be among the changes that a restored cluster has lost. On the loop.
+result<void> check_notes_hold(replica& area, const attachment& what) {
+    std::shared_ptr<driver> member = area.engine().member();
+    if (!member || !member->options().is_device()) return {};
+    for (const device_wait& one : member->ties().all->status_of_device(*member).waits) {
+        const errc why = one.why.code;
+        bool differs =
+            why == errc::not_here_yet || why == errc::outdated || why == errc::dot_reused;
+        if (one.area.empty() || (one.area == area.area_name() && differs)) {
+            return fail(errc::timed_out, "it is not known whether a member still has attachment " +
+                                             what.sha256 + ": " + one.why.detail);
+        }
+    }
+    return {};
 }
 
 result<void> check_attachment_size(std::uint64_t size) {
@@ -459,7 +475,8 @@ void when_kept(const replica& area, const attachment& what, std::uint32_t member
         auto status = find_attachment(*of, what.sha256);
         if (!status) return fail(status.error());
         std::erase(status->kept_by, of->name());
-        if (status->kept_by.size() >= members) return {};
+        if (status->kept_by.size() >= members)
+            return members == 0 ? result<void>() : check_notes_hold(*of, what);
         return fail(
             errc::timed_out,
             "attachment " + what.sha256 + " is attached, and " +

@@ -108,11 +108,17 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
                      "' is a full member, and holds all areas: only a member that was started "
                      "with --hold gives one up"));
     }
-    if (devices_.own && std::ranges::count(devices_.own->named_areas(), name) > 0) {
+    auto is_refused = [this] { // a revoked device keeps its last grants
+        return member_ != nullptr && std::ranges::count(status_of_device(*member_).waits,
+                                                        std::string(), &device_wait::area) > 0;
+    };
+    if (devices_.own && std::ranges::count(devices_.own->named_areas(), name) > 0 &&
+        !is_refused()) {
         return done(fail(errc::invalid_argument,
                          "a grant names area '" + name +
                              "', so this device would take it again: "
-                             "first take the grant away at a member, with 'weft device set'"));
+                             "first take the grant away at a member, with 'weft device set'. A "
+                             "revoked device can release it once a member has refused its link"));
     }
     auto kept = open(name);
     if (!kept) return done(fail(kept.error()));

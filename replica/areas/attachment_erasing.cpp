@@ -3,6 +3,9 @@
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
+#include <algorithm>
+#include <iterator>
+
 namespace weft {
 namespace {
 
@@ -37,7 +40,13 @@ bool attachment_keeper::erase_collected(core& locked,
     const std::set<std::string> named = all_referenced_hashes(locked.state());
     for (const attachment_entry& one : collected) {
         if (!named.contains(one.sha256)) continue;
-        revivals.push_back(write_of_parts(one));
+        // Members ask a device only for the files that it has attached.
+        if (member_.options().is_device() && is_here(area, one) && !one.keys.empty()) {
+            std::ranges::move(writes_of_attaching(one, member_.options().name, one.keys.front()),
+                              std::back_inserter(revivals));
+        } else {
+            revivals.push_back(write_of_parts(one));
+        }
         for (std::size_t i = 0; i < one.parts.size(); ++i) unused.erase(one.part(area, i));
     }
     if (!unused.empty())

@@ -268,7 +268,8 @@ result<void> check_attachment_quota(std::uint64_t held_bytes, std::uint64_t adde
                 "the area holds " + std::to_string(held_bytes) +
                     " bytes with its attachments, so " + std::to_string(added_bytes) +
                     " more would be over this device's quota of " + std::to_string(quota_bytes) +
-                    ". At a member, 'weft device set' with --max-area-bytes allows more");
+                    ". At a member, 'weft device set' with --max-area-bytes allows more. The files "
+                    "of deleted keys count until 'weft attachments collect' frees them");
 }
 
 result<void> remove_count::add(const operation& op) {

@@ -87,13 +87,17 @@ struct named_place {
     std::optional<value> element = {};
 };
 
+// The parameter `field` as an array; null without it.
+json::value fields_of_attachment(const http_request& request) {
+    auto field = request.find_parameter("field");
+    if (!field) return nullptr;
+    auto parsed = parse_json(*field);
+    if (parsed && parsed->is_array()) return std::move(*parsed);
+    return json::array(1, json::string(*field));
+}
+
 result<named_place> place_in_request(const replica& area, const http_request& request) {
-    json::value below;
-    if (auto field = request.find_parameter("field")) {
-        auto parsed = parse_json(*field);
-        below =
-            parsed && parsed->is_array() ? std::move(*parsed) : json::value(json::string(*field));
-    }
+    const json::value below = fields_of_attachment(request);
     auto found = find_below(area, request.path[2], below.is_null() ? nullptr : &below);
     if (!found) return fail(found.error());
     named_place out{{request.path[2]}};
@@ -104,6 +108,20 @@ result<named_place> place_in_request(const replica& area, const http_request& re
                 out.element = content_of_list(now, path).at(*found->position).value_or(value());
         });
     if (!read) return fail(read.error());
+    return out;
+}
+
+// A write needs no first state, unless it names a position in a list.
+result<named_place> place_of_upload(const replica& area, const http_request& request) {
+    auto found = place_in_request(area, request);
+    if (found || found.error().code != errc::not_here_yet) return found;
+    named_place out{{request.path[2]}};
+    const json::value below = fields_of_attachment(request);
+    if (below.is_null()) return out;
+    for (const json::value& part : below.get_array()) {
+        if (!part.is_string()) return found;
+        out.where.fields.emplace_back(part.get_string().subview());
+    }
     return out;
 }
 
@@ -296,7 +314,7 @@ http_response api::begin_upload(const http_request& request) {
     auto writes_reference = !in_document                          ? in_document
                             : request.query.contains("reference") ? flag(request, "reference")
                                                                   : true;
-    auto place = writes_reference ? place_in_request(area_of(request), request)
+    auto place = writes_reference ? place_of_upload(area_of(request), request)
                                   : fail(writes_reference.error());
     if (place && place->element)
         place = fail(errc::wrong_type, "a value in a list cannot take an attachment: name a field");

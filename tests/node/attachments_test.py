@@ -7,6 +7,7 @@ import json
 import pathlib
 import random
 import re
+import shutil
 import socket
 import subprocess
 
@@ -187,6 +188,45 @@ class Backups(AttachmentCase):
         eventually("it is erased", lambda: not list((a.dir / "attachments").iterdir()))
         self.assertIn("1 attachment came back", a.do("revert", "k", "--area", "site", "--to", "before", "--yes"))
         a.do("attachment get", "k", "--area", "site", "-o", self.place / "copy", "--timeout", "0")
+        self.same(photo, self.place / "copy")
+
+    def test_a_second_revert_brings_the_file_from_a_backup(self):
+        a = Node(self, "a")
+        photo = self.file("photo.jpg", 1000)
+        a.do("attach", "k", photo)
+        a.do("backup", self.place / "backups", "--name", "before")
+        deletion = json.loads(a.do("delete", "k", "--json"))["first_change"]
+        a.do("attachments collect", "--unused", "0")
+        eventually("it is erased", lambda: not list((a.dir / "attachments").iterdir()))
+        self.assertIn("--archive URL", a.weft("revert", "k", "--before", deletion).err)
+        told = a.do("revert", "k", "--deleted", "--to", "before", "--archive", self.place / "backups")
+        self.assertIn("1 attachment came back", told)
+        a.do("attachment get", "k", "-o", self.place / "copy", "--timeout", "0")
+        self.same(photo, self.place / "copy")
+
+    def test_verify_names_a_bare_reference_and_fails_if_a_backup_has_lost_all_files(self):
+        a = Node(self, "a")
+        backups = self.place / "backups"
+        a.do("attach", "k", self.file("photo.jpg", 1000), "--area", "site")
+        a.do("set", "copy", a.value("k", "--area", "site"))
+        a.do("backup", backups)
+        told = run("backups", "verify", backups)
+        self.assertEqual(told.returncode, DONE, told.out)
+        self.assertIn("only a reference: the attachment of 'copy'", told.out)
+        shutil.rmtree(backups / "areas/site/attachments")
+        told = run("backups", "verify", backups)
+        self.assertEqual(told.returncode, DATA, told.out)
+        self.assertIn("1 of 1 area: BROKEN", told.out)
+
+    def test_a_new_member_attaches_before_its_first_link(self):
+        url = f"unix:{self.place}/hub.sock"
+        till = Node(self, "till", "--join", url, "--hold", "site")
+        photo = self.file("photo.jpg", 1000)
+        till.do("attach", "k", "photo", photo, "--area", "site")
+        self.refused(till.weft("attachment get", "other", "--area", "site", "-o", "-"), DATA, "not_here_yet")
+        hub = Node(self, "hub", listen=url)
+        get = ("attachment get", "k", "photo", "--area", "site", "-o", self.place / "copy")
+        eventually("it has come", lambda: hub.weft(*get).returncode == DONE)
         self.same(photo, self.place / "copy")
 
 

@@ -299,6 +299,38 @@ BOOST_AUTO_TEST_CASE(a_revert_brings_back_what_was_collected_or_names_it) {
     BOOST_TEST(!read_in(s, s.hub, "site", lost));
 }
 
+BOOST_AUTO_TEST_CASE(after_a_revert_at_a_gateway_the_office_fetches_the_file_from_its_archive) {
+    office_with_files s;
+    host& gateway = s.gateway("gw", "site");
+    attachment what = s.attach_at(gateway, "site", {"note", "photo"}, 1'000);
+    s.run_ms(5'000);
+    std::string then = s.now();
+    must_be(s.hub->area("site").remove("note"));
+    BOOST_TEST(s.collect("site").freed == 1U);
+    s.run_ms(15'000);
+    BOOST_TEST(must_be(s.revert_in(gateway, "site", {.prefixes = {"note"}, .to = {then}}))
+                   .lost_attachments == 1U);
+    s.run_ms(60'000);
+    BOOST_TEST(s.has(gateway, "site", what));
+}
+
+BOOST_AUTO_TEST_CASE(a_reference_without_a_file_is_named_and_collect_brings_the_file_back) {
+    office_with_files s;
+    attachment what = s.attach_at(s.hub, "site", "k", 1'000);
+    s.run_ms(3'000);
+    must_be(s.hub->area("site").remove("k"));
+    BOOST_TEST(s.collect("site").freed == 1U);
+    must_be(s.hub->area("site").map("again").put("photo", what.text()));
+    s.run_ms(3'000);
+    restore_report told;
+    s.restored({}, &told);
+    BOOST_TEST_REQUIRE(told.lost_attachment_names.size() == 1U);
+    BOOST_TEST(told.lost_attachment_names[0].starts_with("the attachment of 'again'"));
+    s.collect("site");
+    s.run_ms(60'000);
+    BOOST_TEST(s.has(s.hub, "site", what));
+}
+
 BOOST_AUTO_TEST_CASE(an_attachment_is_a_member_of_a_struct) {
     office_with_files s;
     auto file = [&](std::size_t size) {

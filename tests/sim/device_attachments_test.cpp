@@ -160,6 +160,60 @@ BOOST_AUTO_TEST_CASE(a_device_keeps_its_bytes_through_a_reset) {
          photo));
 }
 
+BOOST_AUTO_TEST_CASE(a_record_that_is_retried_alone_brings_its_file) {
+    for (bool drops_first : {false, true}) {
+        device_story s;
+        s.add_in(s.hub, "a");
+        host& tab = s.open_device("tab", {.write = {"a"}});
+        s.expect_count(tab, "a", 1);
+        s.partition(std::array{tab.name()}, sim_partition::stall);
+        s.run_ms(10'000);
+        const bytes photo = noise_of(10'000, 1);
+        attachment what =
+            try_attach(s, tab, "a", "note", photo, {.writes_reference = false}).value().what;
+        BOOST_REQUIRE(tab->area("a").map("note").put("photo", what.text()));
+        attachment other = attach_in(s, tab, "a", "other", noise_of(100, 2));
+        s.grant("tab", {.read = {"a"}});
+        s.network().heal_all();
+        s.run_ms(20'000);
+        BOOST_REQUIRE(outcome_in<reset_summary>(
+            s, [&](const auto& done) { tab->area("a").reset({}, done); }));
+        s.grant("tab", {.write = {"a"}});
+        s.run_ms(20'000);
+        auto listed = outcome_in<std::vector<void_change>>(s, [&](const auto& done) {
+                          tab->area("a").void_changes(done);
+                      }).value();
+        BOOST_TEST_REQUIRE(listed.size() == 3U);
+        auto settle = [&](void_action how, const std::vector<dot>& which) {
+            return outcome_in<std::uint64_t>(
+                       s, [&](const auto& done) { tab->area("a").settle_void(how, which, done); })
+                .value();
+        };
+        if (drops_first) settle(void_action::drop, {listed[0].first});
+        BOOST_TEST(settle(void_action::retry, {listed[1].first}) == 1U);
+        settle(void_action::drop, {});
+        s.run_ms(5'000);
+        BOOST_TEST((read_in(s, s.other, "a", what, 10'000) == photo));
+        BOOST_TEST(fails_with(read_in(s, s.other, "a", other), errc::not_found));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_device_gives_back_a_collected_file_whose_reference_it_has_copied) {
+    device_story s;
+    const bytes photo = noise_of(10'000, 1);
+    attachment what = attach_in(s, s.hub, "a", "first", photo);
+    host& tab = s.open_device("tab", {.write = {"a"}});
+    s.wait_until([&] { return status_at(tab, "a", what).is_here; });
+    s.partition(std::array{tab.name()}, sim_partition::stall);
+    BOOST_REQUIRE(tab->area("a").map("copy").put("photo", what.text()));
+    BOOST_REQUIRE(s.hub->area("a").remove("first"));
+    BOOST_TEST(collect_attachments(s.hub->area("a"), {.unused_ms = 0}).value().freed == 1U);
+    s.wait_until([&] { return part_files_of(s.hub).empty() && part_files_of(s.other).empty(); });
+    s.network().heal_all();
+    s.run_ms(30'000);
+    BOOST_TEST((read_in(s, s.other, "a", what, 10'000) == photo));
+}
+
 BOOST_AUTO_TEST_CASE(many_small_files_are_no_offence) {
     device_story s;
     host& tab = s.open_device("tab", {.write = {"a"}});

@@ -1,6 +1,7 @@
 #include "tests/run_forger.hpp"
 #include "tests/sanitized.hpp"
 #include "tests/sim/archiving_office.hpp"
+#include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
 #include "tests/sim/device_world.hpp"
 
@@ -225,6 +226,42 @@ BOOST_AUTO_TEST_CASE(an_area_without_a_grant_is_discarded_with_its_changes) {
     must_be(answer_in<void>(s, [&](auto done) { s.tab->discard("a", done); }));
     BOOST_TEST(s.tab->areas()->empty());
     BOOST_TEST(!answer_in<void>(s, [&](auto done) { s.hub->discard("a", done); }));
+}
+
+BOOST_AUTO_TEST_CASE(a_revoked_device_can_erase_an_area_of_its_grants) {
+    waiting_story s;
+    auto discard = [&] {
+        return answer_in<void>(s, [&](auto done) { s.tab->discard("a", done); });
+    };
+    BOOST_TEST(fails_with(discard(), errc::invalid_argument, "a grant names"));
+    must_be(s.hub->revoke_device("tab"));
+    s.run_ms(5'000);
+    must_be(discard());
+    BOOST_TEST(s.tab->areas()->empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_file_that_a_restore_has_lost_does_not_count_as_kept) {
+    restoring_story s;
+    host& tab = s.device("tab");
+    s.keep_backup();
+    attachment last;
+    auto kept = [&] {
+        return answer_in<void>(
+            s, [&](auto done) { when_kept(tab->area("a"), last, 1, 10'000, done); });
+    };
+    for (std::uint64_t i : {1U, 2U}) {
+        last = attach_in(s, tab, "a", std::to_string(i), noise_of(1'000, i));
+        must_be(kept());
+    }
+    s.restore_hub({.replace = "hub"});
+    s.expect_wait(tab, "", "weft devices resume");
+    BOOST_TEST(fails_with(kept(), errc::timed_out, "weft devices resume"));
+    must_be(s.hub->resume_devices());
+    s.expect_wait(tab, "a", "weft reset --area a");
+    BOOST_TEST(fails_with(kept(), errc::timed_out, "weft reset --area a"));
+    must_be(reset_in(s, tab, {.write_again = true}));
+    must_be(kept());
+    BOOST_TEST((read_in(s, s.hub, "a", last) == noise_of(1'000, 2)));
 }
 
 BOOST_AUTO_TEST_CASE(after_a_restore_and_a_reset_the_changes_of_a_device_are_there_once) {
