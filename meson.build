@@ -149,7 +149,10 @@ endif
 # Programs allocate with mimalloc, where it is installed: what one thread frees, others use again, and what nobody
 # uses goes back to the system.
 mimalloc = declare_dependency()
-allocator = meson.get_compiler('cpp').find_library('mimalloc', has_headers: 'mimalloc.h', required: false)
+allocator = dependency('', required: false)
+if with_program or wheel
+  allocator = meson.get_compiler('cpp').find_library('mimalloc', has_headers: 'mimalloc.h', required: false)
+endif
 with_mimalloc = allocator.found() and get_option('b_sanitize') == 'none'
 if with_mimalloc
   mimalloc = declare_dependency(dependencies: allocator,
