@@ -30,7 +30,8 @@ BOOST_AUTO_TEST_CASE(a_device_uploads_a_photo_and_is_revoked) {
         here.open("office", {}, {}, {.listen_devices = {"inproc:released-office"}});
     auto added = office->add_device("tab", {.grants = {.read = {"prices"}, .write = {"site:1"}}});
     BOOST_REQUIRE(added.has_value());
-    auto opened = weft::open_replica((here.path / "tab").string(), {.invitation = added->invitation});
+    auto opened =
+        weft::open_replica((here.path / "tab").string(), {.invitation = added->invitation});
     BOOST_REQUIRE(opened.has_value());
     weft::durable_replica tablet = std::move(*opened);
     BOOST_REQUIRE(tablet->wait_until_synced("site:1").has_value());
@@ -87,7 +88,8 @@ BOOST_AUTO_TEST_CASE(a_document_of_an_editor_is_read) {
     // What Yjs encodes for getText("body").insert(0, "Hi") of the client 7.
     constexpr std::string_view update = "\1\1\7\0\4\1\4body\2Hi\0"sv;
     const auto* first = reinterpret_cast<const std::byte*>(update.data());
-    BOOST_REQUIRE(r->map("notes").put("yjs.first", weft::bytes(first, first + update.size())).has_value());
+    BOOST_REQUIRE(
+        r->map("notes").put("yjs.first", weft::bytes(first, first + update.size())).has_value());
     BOOST_TEST(weft::read_yjs(*r, "notes").value() == "Hi");
     BOOST_TEST(weft::read_yjs(*r, "notes", weft::yjs_form::json, "body").value() == "\"Hi\"");
     BOOST_TEST(weft::tests::code_of(weft::read_yjs(*r, "notes", weft::yjs_form::text, "title")) ==
