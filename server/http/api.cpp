@@ -339,6 +339,13 @@ bool api::reads_long(const http_request& request) {
            (name == "keys" && request.query.contains("count"));
 }
 
+bool api::writes_long(const http_request& request) {
+    if (request.body.size() > limits::http_large_body_bytes) return true;
+    if (request.path.size() != 2) return false;
+    const std::string& name = request.path[1];
+    return name == "import" || name == "apply" || name == "move";
+}
+
 void api::indexes(const http_request& request, const reply_function& reply) {
     std::optional<commit> made;
     if (request.method != "GET") {

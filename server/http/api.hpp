@@ -70,7 +70,7 @@ template <class Number>
 // "memory", "disk", "replicated=3", "majority".
 [[nodiscard]] std::optional<ack_level> parse_ack(std::string_view text);
 
-// Serves the routes of docs/http.md on one replica. Use it from one thread.
+// Serves the routes of docs/http.md on one replica. Use it from one thread at a time.
 class api {
 public:
     using reply_function = std::function<void(http_response)>;
@@ -111,6 +111,8 @@ public:
     // That may take seconds, so
     // `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
+    // Whether the request imports, applies a bundle, moves keys, or has a large body. That may take seconds.
+    [[nodiscard]] static bool writes_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.
     [[nodiscard]] static bool is_supervisor(const http_request& request);
 

@@ -377,15 +377,32 @@ private:
     std::stop_source left_;
 };
 
+net::awaitable<void> as_task(std::function<void()> call) {
+    call();
+    co_return;
+}
+
 } // namespace
+
+// Makes a call to the routes, which take one at a time. A long one runs on the writer's thread, because this
+// thread has to answer /livez meanwhile: clients take a silent node for hung. Later calls queue behind it.
+net::awaitable<void> http_connection::in_turn(std::function<void()> call, bool is_long) {
+    if (!server_.writer || (!is_long && server_.at_writer == 0)) co_return call();
+    counted_in queued(server_.at_writer);
+    auto task = as_task(std::move(call));
+    co_await net::co_spawn(*server_.writer, std::move(task), net::use_awaitable);
+}
 
 net::awaitable<http_response>
 http_connection::next_step(std::function<void(api::reply_function)> step) {
     stream_->expires_never();
     rented<answer_box> box(context_);
-    step([promised = std::make_shared<promised_answer>(box.shared())](http_response response) {
-        promised->give(std::move(response));
-    });
+    std::function<void()> call = [&] {
+        step([promised = std::make_shared<promised_answer>(box.shared())](http_response response) {
+            promised->give(std::move(response));
+        });
+    };
+    co_await in_turn(std::move(call), false);
     while (!box->arrived) co_await box->woken();
     co_return std::move(box->response);
 }
@@ -416,7 +433,8 @@ net::awaitable<http_response> http_connection::answer(http_request request, bool
     } else if (probe) {
         reply(routes_.probe(request));
     } else {
-        routes_.answer(request, reply);
+        std::function<void()> call = [&] { routes_.answer(request, reply); };
+        co_await in_turn(std::move(call), api::writes_long(request));
     }
     reply = {};                       // the holders of its copies owe the answer
     std::string().swap(request.body); // frees the body, which the wait does not need

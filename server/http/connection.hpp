@@ -64,12 +64,14 @@ struct http_server::state {
     own_names names;
     std::atomic<std::size_t> supervisors = 0; // connections of 'weft primary run'
     std::atomic<std::size_t> answering = 0;   // requests
+    std::atomic<std::size_t> at_writer = 0;   // calls that `writer` runs, or has yet to run
     std::atomic<bool> leaving = false;        // each connection ends with its answer
     std::shared_ptr<buffers> counted;
     std::shared_ptr<newest_change> newest = std::make_shared<newest_change>();
     bool threaded;
     std::optional<net::thread_pool> probe_pool; // for probes
     std::optional<net::thread_pool> readers;    // for api::reads_long
+    std::optional<net::thread_pool> writer;     // for api::writes_long
     std::thread thread;
     std::thread watching_thread;
 };
@@ -107,6 +109,7 @@ private:
     void done_with_body();
     void done_with_answer();
     net::awaitable<http_response> answer(http_request request, bool probe);
+    net::awaitable<void> in_turn(std::function<void()> call, bool is_long);
     net::awaitable<http_response> next_step(std::function<void(api::reply_function)> step);
     net::awaitable<std::optional<http_response>> pass_body(http_response wanting);
     net::awaitable<bool> send(http_response response, bool keep_alive);

@@ -649,7 +649,7 @@ class Import(Case):
         text = b"".join(b'{"id":%d,"a":%d,"b":"%s"}\n' % (n, n * n, b"x" * 50) for n in range(30_000))
         file = self.file("f", gzip.compress(text))
         outcome = self.node.weft("import", file, "--batch", "100000", "--progress")
-        self.assertEqual((outcome.returncode, outcome.out), (DONE, "30000 lines imported, 0 skipped\n"))
+        self.assertEqual((outcome.returncode, outcome.out), (DONE, "30000 lines imported, 0 skipped\n"), outcome.err)
         self.assertEqual(self.node.do("keys", "--count"), "30000")
         self.assertIn("/s", outcome.err)
         status = self.node.status()

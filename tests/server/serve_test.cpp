@@ -8,6 +8,7 @@
 #include <array>
 #include <filesystem>
 #include <future>
+#include <latch>
 #include <stdexcept>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -22,13 +23,16 @@ public:
     socket_client(const std::string& path, const std::string& request) {
         sockaddr_un to{AF_UNIX, {}};
         path.copy(to.sun_path, sizeof to.sun_path - 1);
+        timeval patience{120, 0};
+        BOOST_REQUIRE(::setsockopt(socket_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience) ==
+                      0);
         BOOST_REQUIRE(::connect(socket_, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0);
         BOOST_REQUIRE(::write(socket_, request.data(), request.size()) == std::ssize(request));
     }
     socket_client(const socket_client&) = delete;
     ~socket_client() { ::close(socket_); }
 
-    // Reads until that text comes. False if the connection ends before.
+    // Reads until that text comes. False if the connection ends before, or stays silent.
     [[nodiscard]] bool reads(std::string_view text) const {
         std::array<char, 4'096> part{};
         for (std::string all; all.find(text) == all.npos;) {
@@ -47,9 +51,44 @@ struct served_replica : temporary_directory {
     [[nodiscard]] socket_client ask(const std::string& line) const {
         return {control, line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"};
     }
+    [[nodiscard]] socket_client post(const std::string& target, const std::string& body) const {
+        return {control, "POST " + target +
+                             " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" +
+                             "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body};
+    }
+    // The server reads from its connections in turn, so after these probes it has also read what was sent
+    // before them.
+    [[nodiscard]] bool answers_probes() const {
+        for (int round = 0; round < 200; ++round) {
+            if (!ask("GET /livez").reads("HTTP/1.1")) return false;
+        }
+        return true;
+    }
 
     std::string control = path + "/a/control.sock";
     durable_replica r = open_replica(path + "/a", {.name = "a"}).value();
+};
+
+// Keeps a transaction open, so that other writes last until this object ends.
+class open_transaction {
+public:
+    explicit open_transaction(replica& at)
+        : thread_([this, &at] {
+              (void)at.transact([this](transaction&) {
+                  begun_.count_down();
+                  ended_.wait();
+                  return result<void>();
+              });
+          }) {
+        begun_.wait();
+    }
+    open_transaction(const open_transaction&) = delete;
+    ~open_transaction() { ended_.count_down(); }
+
+private:
+    std::latch begun_{1};
+    std::latch ended_{1};
+    std::jthread thread_;
 };
 
 bool is_refused(const result<servers>& outcome, errc code, std::string_view text) {
@@ -119,6 +158,39 @@ BOOST_AUTO_TEST_CASE(a_check_of_the_application_decides_whether_it_is_ready) {
         serve(r, {.checks = {{.name = "printer", .look = broken, .needed = true}}}).value();
     while (!ask("GET /health").reads("no paper")) std::this_thread::yield();
     BOOST_TEST(ask("GET /readyz").reads(" 503 "));
+}
+
+BOOST_AUTO_TEST_CASE(a_long_write_holds_later_requests_but_no_probe) {
+    auto admin = serve(r).value();
+    std::string large = R"([{"op":"set","key":"ops","value":"written"}])" +
+                        std::string(limits::http_large_body_bytes, ' ');
+    for (const auto& [route, body] : {std::pair<std::string, std::string>("ops", large),
+                                      {"import", R"({"id":"import","v":"written"})"}}) {
+        std::optional<open_transaction> held(*r);
+        socket_client writer = post("/v1/" + route, body);
+        BOOST_REQUIRE(answers_probes());
+        socket_client reader = ask("GET /v1/objects/" + route);
+        BOOST_REQUIRE(answers_probes());
+        held.reset();
+        BOOST_TEST(writer.reads("200 OK"));
+        BOOST_TEST(reader.reads("written"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(servers_end_while_requests_wait_behind_a_long_write) {
+    std::optional<servers> admin = serve(r).value();
+    std::jthread ending;
+    std::optional<open_transaction> held(*r);
+    socket_client writer = post("/v1/import", R"({"id":"k","v":1})");
+    BOOST_REQUIRE(answers_probes());
+    socket_client reader = ask("GET /v1/objects/k");
+    BOOST_REQUIRE(answers_probes());
+    ending = std::jthread([&] { admin.reset(); });
+    while (std::filesystem::exists(control)) std::this_thread::yield();
+    held.reset();
+    ending.join();
+    BOOST_TEST(!reader.reads("HTTP/1.1"));
+    BOOST_TEST(r->counter("n").increment().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(the_replica_outlives_servers_whose_clients_wait) {
