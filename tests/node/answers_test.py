@@ -7,9 +7,10 @@ import random
 import socket
 import struct
 import subprocess
+import time
 import urllib.parse
 
-from program import DATA, DONE, WEFT, Case, Node, eventually, main, run
+from program import DATA, DONE, PATIENCE_S, WEFT, Case, Node, eventually, main, run
 from redis_wire import Door, RealRedis, free_port, request
 
 
@@ -257,19 +258,22 @@ class Words(Case):
         address = urllib.parse.urlsplit(node.http_url)
 
         def ask(query):
-            client = socket.create_connection((address.hostname, address.port))
+            client = socket.create_connection((address.hostname, address.port), PATIENCE_S)
             client.sendall(b"POST /v1/sql HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" %
                            (len(query), query))
             return client
 
         counting = b"with recursive up(v) as (select 1 union all select v + 1 from up %s) select count(*) from up"
-        for _ in range(30):
-            with ask(counting % b"") as leaving:  # with a reset
-                leaving.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-        with ask(counting % b"limit 2000000") as client, client.makefile("rb") as answer:
+        # These keep the short query waiting while the node looks for clients that have left, four times a second.
+        endless = [ask(counting % b"") for _ in range(30)]
+        with ask(counting % b"limit 20000") as client, client.makefile("rb") as answer:
             client.setsockopt(socket.SOL_SOCKET, socket.SO_OOBINLINE, 1)  # proxies pass no urgent byte
             client.shutdown(socket.SHUT_WR)
-            self.assertRegex(answer.read(), rb"(?s)^HTTP/1.1 200 .*2000000")
+            time.sleep(1)
+            for leaving in endless:
+                leaving.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # with a reset
+                leaving.close()
+            self.assertRegex(answer.read(), rb"(?s)^HTTP/1.1 200 .*20000")
 
     def test_cells_that_do_not_fit_their_column(self):
         for at, (table, options, values, note) in enumerate((
