@@ -61,7 +61,7 @@ foreach folder, sources : programs
   endif
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
-      priority: name in ['sim', 'transport', 'recovery', 'replica_api'] ? 1 : 0, # the longest begin first
+      priority: {'sim': 2, 'transport': 1, 'recovery': 1}.get(name, 0), # the longest begin first
       timeout: 2400, suite: folder.contains('/') ? [name, folder.split('/')[0]] : name)
   endforeach
 endforeach
