@@ -136,7 +136,7 @@ BUGS = [
      "    weight_.add(weighed());", "    if (!PLANTED) weight_.add(weighed());"),
     ("subscribers_hear_it_twice", "replica/step/subscribers.cpp",
      "        step.ask(std::move(one));\n        wanted = true;",
-     "        if (PLANTED && !what.local) step.ask(notify{who, what});\n"
+     "        if (PLANTED && !what.local) step.ask(weft::notify{who, what});\n"
      "        step.ask(std::move(one));\n        wanted = true;"),
 
     # Snapshots, state transfer, retention.
