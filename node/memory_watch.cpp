@@ -23,7 +23,7 @@ constexpr std::uint64_t much = std::uint64_t{24} << 20U;
 memory_watch::memory_watch(replica& node, std::function<void(const std::function<void()>&)> server)
     : node_(node), server_(std::move(server)), round_(give_back_rounds), patience_(polls_min) {
     leave_freed_memory_to_application();
-    reserve_addresses(192 << 20); // each thread that begins to allocate takes 32 MiB
+    reserve_addresses(224 << 20); // each thread that begins to allocate takes 32 MiB
     ask_for_state_bytes();
 }
 

@@ -84,9 +84,12 @@ std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes) {
          {std::pair(RLIMIT_AS, "VmSize:"), std::pair(RLIMIT_DATA, "VmData:")}) {
         rlimit limit{};
         if (::getrlimit(which, &limit) != 0 || limit.rlim_cur > INT64_MAX / 2) continue;
+        // Only writable addresses count as data. They grow by 32 MiB at once, also after writes are refused.
+        constexpr std::int64_t writable_bytes_max = 80 << 20;
+        std::int64_t reserved = reserved_address_bytes;
+        if (which == RLIMIT_DATA) reserved = std::min(reserved, writable_bytes_max);
         if (auto used = number_in_file("/proc/self/status", name))
-            out.bound(static_cast<std::int64_t>(limit.rlim_cur),
-                      (*used * 1024) + (reserved_address_bytes / (which == RLIMIT_AS ? 1 : 4)));
+            out.bound(static_cast<std::int64_t>(limit.rlim_cur), (*used * 1024) + reserved);
     }
     std::ifstream groups("/proc/self/cgroup");
     for (std::string line; std::getline(groups, line);) {

@@ -12,7 +12,7 @@ namespace weft {
 // The larger the states are, the more is kept in reserve.
 [[nodiscard]] std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes);
 // `ulimit -v` and `-d` count addresses, of which new threads and some allocators take many at once. This
-// keeps so many more in reserve; a quarter of that under `-d`, which counts only the writable ones.
+// keeps so many more in reserve; at most 80 MiB under `-d`, which counts only the writable ones.
 void reserve_addresses(std::int64_t bytes);
 
 // Gives back to the system what the C library keeps of freed memory, for all threads. Where another allocator
