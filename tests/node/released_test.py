@@ -197,5 +197,58 @@ class Released(Case):
         self.reads_as_the_office(Node(self, "new"), RELEASED / "0.4.0")
 
 
+class LastCommitOf040(Case):
+    """b74fd09 wrote these. What they hold is given as exports."""
+
+    folder = RELEASED / "b74fd09"
+    expected = json.loads((folder / "expected.json").read_text())
+
+    def unpack(self, name):
+        with tarfile.open(self.folder / f"{name}.tar.gz") as packed:
+            packed.extractall(self.place)
+
+    def restored(self, name, *options):
+        told = run("restore", self.place / "archive", "--dir", self.place / name, "--name", name, *options)
+        self.assertEqual(told.returncode, DONE, told.err)
+        return Node(self, name)
+
+    def exports(self, node, common):
+        for area, lines in {"": common, **self.expected["areas"]}.items():
+            self.assertEqual(node.weft("export", "--area", area).out, lines)
+
+    def test_directories(self):
+        for name in ("clean", "killed"):
+            self.unpack(name)
+            self.exports(Node(self, name, cluster="golden"), self.expected["export"])
+        self.unpack("partial")
+        partial = Node(self, "partial", cluster="golden")
+        self.assertEqual(partial.weft("export", "--area", "site:1").out, self.expected["partial"])
+
+    def test_the_archive(self):
+        self.unpack("archive")
+        self.exports(self.restored("latest"), self.expected["export"])
+        moment = self.expected["archive"]
+        self.exports(self.restored("earlier", "--at", moment["at"]), moment["export"])
+
+    def test_a_hub_and_a_killed_device_with_unsent_work(self):
+        def file_at(node, field):
+            node.do("attachment get", "visit", field, "--area", "tab", "--output", self.place / "copy")
+            return (self.place / "copy").read_bytes()
+
+        self.unpack("devices")
+        encrypted = ("--dir-key", self.place / "dir.key")
+        hub = Node(self, "hub", *encrypted, "--listen-devices", "tls://127.0.0.1:0",
+                   "--device-key", self.place / "devices.key")
+        for node in (hub, self.restored("new")):
+            content = [node.weft("export", "--area", area).out for area in ("", "prices", "tab")]
+            self.assertEqual([*content, node.weft("get", "notes", "--yjs", "text").out],
+                             json.loads((self.place / "expected.json").read_text()))
+            self.assertEqual(file_at(node, "photo"), bytes(range(256)) * 40)
+        self.assertEqual([one["name"] for one in json.loads(hub.do("devices", "--json"))["devices"]], ["tab"])
+        Node(self, "tab", *encrypted, "--peer", re.search(r"devices on (\S+)", hub.ready).group(1), listen=None)
+        eventually("the unsent change has come", lambda: hub.value("visits", "--area", "tab") == 11)
+        self.assertEqual(file_at(hub, "late"), b"taken offline\n" * 100)
+
+
 if __name__ == "__main__":
     main()
