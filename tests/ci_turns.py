@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Chooses what CI runs beside the tests and lint. Prints the name of one turn: there is no time for more.
+"""Chooses what CI runs beside the tests and lint. Prints the name of one turn, and its usual minutes.
 
 usage: tests/ci_turns.py [TURN_THAT_CANNOT_RUN...]
 
@@ -17,12 +17,16 @@ TURNS = [
     ("packages", ["debian/*", "CMakeLists.txt", "meson.build", "pyproject.toml", "subprojects/*", "tests/install/*",
                   "units/*"]),
     ("release", ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*"]),
+    ("asan", ["server/*", "node/*", "c_api/*", "python/*"]),
     ("tsan", ["replica/runtime/*", "replica/api/*", "replica/state/read_gate.*", "transport/*", "server/http/*"]),
     ("arm64", ["base/*", "replica/state/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),
     ("newest", ["transport/*", "json/*", "server/http/*", "tests/newest/*"]),
     ("fuzz", ["*codec*", "transport/wire*", "json/*", "server/import/*", "server/redis/*", "recovery/disk/*",
               "recovery/stores/*", "tests/fuzz/*"]),
 ]
+# On two cores, after the steps of every commit. Estimated from the builds that each turn needs.
+USUAL_MINUTES = {"install": 22, "packages": 15, "release": 20, "asan": 18, "tsan": 12, "arm64": 15, "newest": 7,
+                 "fuzz": 20}
 
 
 def git(*arguments):
@@ -45,4 +49,5 @@ def choose(changed, commits, turns=TURNS):
 if __name__ == "__main__":
     paths = git("log", f"-{RECENT_COMMITS}", "--name-only", "--format=")
     count = int((git("rev-list", "--count", "HEAD") or [0])[0])
-    print(choose(paths, count, [turn for turn in TURNS if turn[0] not in sys.argv[1:]]))
+    chosen = choose(paths, count, [turn for turn in TURNS if turn[0] not in sys.argv[1:]])
+    print(chosen, USUAL_MINUTES[chosen])

@@ -22,7 +22,8 @@ types_doc_test = custom_target('types_doc_test',
   output: 'types_doc_test.cpp',
   depend_files: files('docs/extract.py'))
 
-# One program for each folder, so that `./dev test replica/links` builds little.
+# One program for each folder, so that `./dev test replica/links` builds little. The suite `compiled` has all test
+# programs in C++ and C, which every run of CI repeats under sanitizers.
 programs = {
   'crdt': [unit['tests/crdt'], types_doc_test],
   'find': [unit['tests/find'], sqlite.found() ? 'find/sql_test.cpp' : []],
@@ -62,7 +63,7 @@ foreach folder, sources : programs
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
       priority: {'sim': 2, 'transport': 1, 'recovery': 1}.get(name, 0), # the longest begin first
-      timeout: 2400, suite: folder.contains('/') ? [name, folder.split('/')[0]] : name)
+      timeout: 2400, suite: [name, 'compiled'] + (folder.contains('/') ? [folder.split('/')[0]] : []))
   endforeach
 endforeach
 
@@ -91,7 +92,7 @@ yjs_store = executable('yjs_store', 'yjs/store.cpp', dependencies: [weft, precom
 test('yjs', import('python').find_installation(),
   args: [files('yjs/order_test.py'), yjs_order, yjs_store,
     meson.project_source_root() / 'build/npm/tests/yjs/node_modules'],
-  timeout: 600)
+  timeout: 600, suite: 'compiled')
 
 test('compiler_messages', import('python').find_installation(),
   args: [files('compiler_messages_test.py'), meson.get_compiler('cpp').cmd_array()], timeout: 600)
@@ -101,7 +102,7 @@ if get_option('b_sanitize') != 'none'
   c_compiler += '-fsanitize=' + get_option('b_sanitize')
 endif
 test('c', import('python').find_installation(), args: [files('c/c_test.py'), weft_exe, c_shared, ' '.join(c_compiler)],
-  timeout: 1800, suite: 'c')
+  timeout: 1800, suite: ['c', 'compiled'])
 
 if python_package.length() > 0
   test('python', find_program('python/run_pytest'), args: [meson.project_build_root(), c_compiler],

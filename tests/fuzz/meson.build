@@ -17,13 +17,13 @@ test('fuzz',
   executable('corpus_test', 'corpus_test.cpp', link_with: fuzz_targets,
     dependencies: [weft, tomlplusplus, precompiled['program']], include_directories: root,
     override_options: without_work),
-  args: meson.current_source_dir() / 'corpus', timeout: 1200, suite: 'fuzz')
+  args: meson.current_source_dir() / 'corpus', timeout: 1200, suite: ['fuzz', 'compiled'])
 
 test('http',
   executable('http_test', 'http_test.cpp', link_whole: test_main, link_with: fuzz_targets,
     dependencies: [test_needs, tomlplusplus, precompiled['tests']], cpp_args: test_arguments,
     include_directories: root, override_options: of_cases),
-  timeout: 600, suite: 'fuzz')
+  timeout: 600, suite: ['fuzz', 'compiled'])
 
 # Writes the corpora's beginnings: make_corpus tests/fuzz/corpus
 executable('make_corpus', 'make_corpus.cpp', link_with: fuzz_targets, dependencies: [weft, tomlplusplus],
