@@ -1,4 +1,5 @@
 #include "base/descriptors.hpp"
+#include "node/address_limit.hpp"
 #include "node/commands.hpp"
 #include "node/drill/fence.hpp"
 #include "node/terminal.hpp"
@@ -9,6 +10,7 @@
 #include <openssl/crypto.h>
 
 int main(int argc, char** argv) try {
+    weft::fit_allocator_to_address_limit(argv);
     weft::streams_reserved until_the_end; // keeps 0 to 2 taken, even if they were closed
     std::signal(SIGPIPE, SIG_IGN);        // a write fails with EPIPE instead
     std::set_new_handler([] { // in any thread, where the exception may end the process unseen

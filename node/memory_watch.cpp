@@ -1,5 +1,6 @@
 #include "node/memory_watch.hpp"
 
+#include "node/address_limit.hpp"
 #include "node/unused_memory.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
@@ -23,7 +24,7 @@ constexpr std::uint64_t much = std::uint64_t{24} << 20U;
 memory_watch::memory_watch(replica& node, std::function<void(const std::function<void()>&)> server)
     : node_(node), server_(std::move(server)), round_(give_back_rounds), patience_(polls_min) {
     leave_freed_memory_to_application();
-    reserve_addresses(224 << 20); // each thread that begins to allocate takes 32 MiB
+    reserve_addresses(address_reserve_bytes());
     ask_for_state_bytes();
 }
 
@@ -47,6 +48,7 @@ std::uint64_t memory_watch::unused_bytes() const {
 }
 
 void memory_watch::give_back() const {
+    if (has_changed_allocator()) return give_back_freed_memory();
     auto step = [round = round_] { give_back_unused(round); };
     step();
     server_(step);

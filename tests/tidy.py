@@ -123,7 +123,8 @@ FOREIGN = [
     (r"tl/expected", ["base/result.hpp"]),
     (r"CLI/", ["node/*.cpp"]),
     (r"toml\+\+/", ["node/toml_reader.hpp"]),
-    (r"[a-z]mmintrin|sys/auxv", ["base/frame.cpp"]),
+    (r"[a-z]mmintrin", ["base/frame.cpp"]),
+    (r"sys/auxv", ["base/frame.cpp", "node/address_limit.cpp"]),
     # What is left with a .h is POSIX.
     (r".*\.h$", ["base/descriptors.cpp", "base/file_owner.cpp", "base/host_name.cpp", "base/offer_line.cpp",
                  "base/secret_file.cpp",
@@ -147,7 +148,8 @@ TIME_AND_CHANCE = re.compile(
 LINUX_FILES = ["base/descriptors.cpp", "base/file_owner.cpp", "base/frame.cpp", "transport/sockets.cpp",
                "recovery/stores/directory_store.cpp", "recovery/disk/filesystem_id.cpp",
                "recovery/disk/posix_disk.cpp", "recovery/working_memory.cpp", "node/guarded_program.cpp",
-               "node/large_pages.cpp", "node/process_info.cpp", "node/unused_memory_mimalloc.cpp"]
+               "node/large_pages.cpp", "node/process_info.cpp", "node/unused_memory_mimalloc.cpp",
+               "node/address_limit.cpp"]
 LINUX = re.compile(
     r"\b(O_PATH|O_TMPFILE|TIOCOUTQ|AT_EMPTY_PATH|statx|renameat2|prctl|signalfd|eventfd|timerfd_\w+|epoll_\w+|"
     r"inotify_\w+|fstatfs|statfs|sendfile|copy_file_range|getrandom|gettid|malloc_trim|sync_file_range)\s*[(|,;)]"

@@ -2,6 +2,7 @@
 """A node in a container, under limits, and on a machine that sleeps.
 
 usage: tests/node/machines_test.py PATH_TO_WEFT [unittest arguments]"""
+import concurrent.futures
 import pathlib
 import random
 import subprocess
@@ -64,6 +65,18 @@ class OtherMachine(Case):
             self.assertIn("OOM", next(one for one in answers if one != "OK"))
             node.do("snapshot")
             self.assertEqual(node("get", 0), noise)
+
+    def test_under_ulimit_v_records_have_room_and_a_full_node_can_use_all_its_threads(self):
+        records = self.place / "records.jsonl"
+        records.write_text("".join(f'{{"id":"r:{n}","name":"customer number {n}","visits":{n},"town":"Berlin"}}\n'
+                                   for n in range(900_000)))
+        node = Door(self, "a", under=("prlimit", f"--as={512 * MIB}"))
+        self.assertIn("over_budget", node.weft("import", records).err)
+        jobs = [("sql", "select sum(visits) from r")] * 2 + [("snapshot",), ("backup", self.place / "backups")]
+        with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
+            list(pool.map(lambda job: node.weft(*job), jobs))
+        self.assertEqual(node("keys", "x*"), [])
+        self.assertGreater(node.status()["objects"], 265_000)
 
     def test_keys_that_expired_in_a_sleep_are_removed(self):
         node = Door(self, "a", under=self.under)

@@ -1,0 +1,53 @@
+#include "node/address_limit.hpp"
+
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <sys/auxv.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+namespace weft {
+namespace {
+
+// From here on, the reserve that grows with the state is enough for all threads.
+constexpr rlim_t ample_address_bytes = rlim_t{8} << 30U;
+// Tells the new process what LD_PRELOAD was, so that the programs which it starts get that.
+constexpr const char* outer_preload_name = "WEFT_OUTER_PRELOAD";
+
+bool is_allocator_changed = false;
+
+void restore_environment(const std::string& preload) {
+    preload.empty() ? ::unsetenv("LD_PRELOAD") : ::setenv("LD_PRELOAD", preload.c_str(), 1);
+    ::unsetenv("MALLOC_ARENA_MAX");
+    ::unsetenv(outer_preload_name);
+}
+
+} // namespace
+
+void fit_allocator_to_address_limit(char** argv) {
+    if (const char* outer = std::getenv(outer_preload_name)) {
+        is_allocator_changed = true;
+        return restore_environment(outer);
+    }
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur >= ample_address_bytes) return;
+    const char* given = std::getenv("LD_PRELOAD");
+    const std::string preload = given == nullptr ? "" : given;
+    const bool can_preload = ::getauxval(AT_BASE) != 0 && ::getauxval(AT_SECURE) == 0;
+    const bool is_chosen = preload.find("malloc") != std::string::npos; // by the user
+    std::error_code failed;
+    const auto program = std::filesystem::read_symlink("/proc/self/exe", failed);
+    if (!can_preload || is_chosen || failed) return;
+    ::setenv(outer_preload_name, preload.c_str(), 1);
+    ::setenv("LD_PRELOAD", (preload + " libstdc++.so.6 libc.so.6").c_str(), 1);
+    ::setenv("MALLOC_ARENA_MAX", "1", 1);
+    ::execv(program.c_str(), argv);
+    restore_environment(preload);
+}
+
+bool has_changed_allocator() { return is_allocator_changed; }
+
+std::int64_t address_reserve_bytes() { return is_allocator_changed ? 160 << 20 : 224 << 20; }
+
+} // namespace weft
