@@ -117,6 +117,20 @@ write_list write_list::take() {
     return out;
 }
 
+result<void> write_list::check_first(transaction& change) const {
+    const char* next = bytes_.data();
+    for (const write& one : writes_) {
+        if (one.what != kind::record || !records_.at(one.at).is_checked_first) break;
+        std::vector<std::string_view> path;
+        while (path.size() < one.depth) next += path.emplace_back(next).size() + 1;
+        const transaction::blind_reads of_types(change);
+        place_below place = place_of(change, path);
+        if (place.is_value) return fail(json_value_refusal(std::span(path).first(path.size() - 1)));
+        if (auto fits = records_.at(one.at).check(place.at); !fits) return fits;
+    }
+    return {};
+}
+
 void write_list::apply_to(transaction& change) const {
     if (refused) std::rethrow_exception(refused);
     transaction* to = &change;

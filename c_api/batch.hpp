@@ -35,6 +35,8 @@ public:
     [[nodiscard]] bool empty() const { return writes_.empty() && !refused; }
     // The areas that the writes name.
     [[nodiscard]] const std::vector<std::string>& areas() const { return areas_; }
+    // As WEFT_CHECK_FIRST describes it.
+    [[nodiscard]] result<void> check_first(transaction& change) const;
     void apply_to(transaction& change) const;
     // Moves the writes out, and leaves room for about as many.
     [[nodiscard]] write_list take();

@@ -104,9 +104,10 @@ weft_value object_of(value_tree& tree,
 
 record_write::record_write(std::string_view key, weft_shape* of, const weft_value* as_read,
                            const weft_value* edited, weft_names named, std::uint32_t flags)
-    : shape(find<shape_handle>(of)->shape),
-      is_document((checked_flags(flags, WEFT_DOCUMENT | WEFT_FOR_UPDATE) & WEFT_DOCUMENT) != 0),
-      is_current((flags & WEFT_FOR_UPDATE) != 0) {
+    : shape(find<shape_handle>(of)->shape), is_document((flags & WEFT_DOCUMENT) != 0),
+      is_current((flags & WEFT_FOR_UPDATE) != 0),
+      is_checked_first((flags & WEFT_CHECK_FIRST) != 0) {
+    checked_flags(flags, WEFT_DOCUMENT | WEFT_FOR_UPDATE | WEFT_CHECK_FIRST);
     if (is_current && !is_in_transaction())
         misuse("WEFT_FOR_UPDATE is for a record that was read in the same weft_transact");
     const std::string place = shown({&key, 1});
@@ -119,6 +120,10 @@ record_write::record_write(std::string_view key, weft_shape* of, const weft_valu
         if (member == after.parts.end()) misuse("the shape has no member '" + name + "'");
         member->is_named = true;
     }
+}
+
+result<void> record_write::check(const untyped_handle& at) const {
+    return at.check_record(before ? &*before : nullptr, after, {.is_document = is_document});
 }
 
 void record_write::apply(const untyped_handle& at) const {

@@ -18,6 +18,7 @@ struct record_write {
     // The arguments of weft_write. Throws wrong_type if a record does not fit the shape.
     record_write(std::string_view key, weft_shape* of, const weft_value* as_read,
                  const weft_value* edited, weft_names named, std::uint32_t flags);
+    [[nodiscard]] result<void> check(const untyped_handle& at) const;
     void apply(const untyped_handle& at) const;
 
     std::shared_ptr<const whole_shape> shape;
@@ -25,6 +26,7 @@ struct record_write {
     member_tree after;
     bool is_document;
     bool is_current;
+    bool is_checked_first;
 };
 
 } // namespace weft::c

@@ -34,7 +34,8 @@ void make_change(replica& in, std::vector<std::string> areas, Change change, wef
 }
 
 // The batch is not locked while the replica is: another thread's transaction may use it.
-void commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
+// An error that is returned leaves an open transaction as it was; one that is thrown fails it.
+result<void> commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
     auto batch = find<batch_handle>(which);
     std::unique_lock hold(batch->mutex);
     const write_list writes = batch->writes.take();
@@ -42,15 +43,18 @@ void commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
     if (transaction* part = open_part(replica)) {
         if (out != nullptr)
             misuse("inside weft_transact a commit gives no change: `out` must be null");
-        return writes.apply_to(*part);
+        auto checked = writes.check_first(*part);
+        if (checked) writes.apply_to(*part);
+        return checked;
     }
     replica_call call(replica);
     // It stands for the earlier changes, and a device needs no grant to wait for those.
     if (writes.empty() && out != nullptr && is_device_name(call.area().name())) {
         *out = hand_out_change(must(call.area().last_commit()));
-        return;
+        return {};
     }
     make_change(call.area(), writes.areas(), [&](transaction& t) { writes.apply_to(t); }, out);
+    return {};
 }
 
 } // namespace
@@ -83,12 +87,14 @@ ack_level ack_of(const char* text) {
 
 extern "C" weft_code weft_commit(weft_replica* replica, weft_batch* batch, weft_change** out) {
     return guarded([&] {
+        result<void> checked;
         try {
-            commit_batch(replica, batch, out);
+            checked = commit_batch(replica, batch, out);
         } catch (...) {
             if (inside != nullptr && !inside->failure) inside->failure = std::current_exception();
             throw;
         }
+        must(std::move(checked));
     });
 }
 

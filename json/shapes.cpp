@@ -62,9 +62,9 @@ private:
 
     void parse_record(std::string_view record, const json::value& members) {
         place_ = " of '" + std::string(record) + "'";
-        if (!members.is_array() || members.get_array().empty())
-            refuse("must be an array of members");
         std::vector<shape_member>& all = *records_.at(record);
+        if (!members.is_array() || (members.get_array().empty() && &all == shape_.top.members))
+            refuse("must be an array of members");
         std::set<std::string, std::less<>> taken;
         for (const json::value& one : members.get_array()) {
             place_ = " of '" + std::string(record) + "'";

@@ -116,6 +116,8 @@ std::string plain(const json::value& content) {
 std::string readable(const json::value& content) {
     constexpr std::int64_t year_10000_ms = 253'402'300'800'000;
     std::string out = plain(content);
+    static const bool is_for_person = ::isatty(STDOUT_FILENO) == 1;
+    if (!is_for_person) return out;
     auto held = out.starts_with(R"({"time":)") ? value_of(content) : result<value>();
     std::int64_t ms = held ? held->as_time_ms().value_or(INT64_MAX) : INT64_MAX;
     return ms < -year_10000_ms / 5 || ms >= year_10000_ms ? out : exact_time_text(ms);

@@ -112,7 +112,7 @@ bool note_missing_area(client& node, const std::string& area);
 // A value for people: text as it is, all else as JSON. `plain_or_dash` gives "-" for null.
 [[nodiscard]] std::string plain(const boost::json::value& content);
 [[nodiscard]] std::string plain_or_dash(const boost::json::value& content);
-// A user's value, as `plain` gives it, but a timestamp as a date.
+// A user's value, as `plain` gives it, but on a terminal a timestamp as a date.
 [[nodiscard]] std::string readable(const boost::json::value& content);
 // The values as `plain` gives them, with `separator` between them.
 [[nodiscard]] std::string plain_list(const boost::json::value& array, const char* separator = ", ");

@@ -241,6 +241,9 @@ typedef struct weft_shape weft_shape;
 enum {
     WEFT_FOR_UPDATE = 1, // the record is read, and then written, in one weft_transact
     WEFT_DOCUMENT = 2,   // a new record is a document, whose removal wins over concurrent edits
+    // Inside weft_transact, a commit first checks the records with this flag that begin its batch. If one is
+    // gone, is empty or would replace another type, the commit writes nothing, and the transaction can go on.
+    WEFT_CHECK_FIRST = 4,
 };
 
 // A shape serves any replica, also after fork.

@@ -4,7 +4,6 @@ import functools
 import inspect
 import json
 from collections.abc import Callable, ItemsView, Iterator, Sequence, ValuesView
-from contextlib import suppress
 from functools import partial
 from typing import Any, TypeVar
 
@@ -16,19 +15,15 @@ from ._query import Condition, Gaps, comparable_field
 from ._store import DELETE, RECORD, Store, Write
 
 T = TypeVar("T")
-FOR_UPDATE, DOCUMENT = 1, 2  # as in weft.h
+FOR_UPDATE, DOCUMENT, CHECK_FIRST = 1, 2, 4  # as in weft.h
 
 
 @functools.lru_cache
-def _shape_of(record: Record) -> object:
+def _shape_of(record: Record, for_query: bool = False) -> object:
     records: Records = {}
     record.shape(records)
-    return _native.shape(json.dumps(dict(records.values())))
-
-
-@dataclasses.dataclass
-class _AnyMap:
-    _weft_unused: Any = None
+    first = {"query": [one.shape(records, for_query) for one in record.members]} if for_query else {}
+    return _native.shape(json.dumps(first | dict(records.values())))
 
 
 class Collection(LiveMapping[T]):
@@ -39,7 +34,7 @@ class Collection(LiveMapping[T]):
             raise TypeError(f"a collection needs a dataclass with fields, not {kind!r:.80}")
         self._store, self._area, self._record = store, Map(store, ()), record_for(kind)
         self._shape = _shape_of(self._record)
-        self._prefix, self._flags = prefix, DOCUMENT if of_documents else 0
+        self._prefix, self._flags = prefix, CHECK_FIRST | (DOCUMENT if of_documents else 0)
 
     def edit(self, key: str, function: Callable[[T], object] | None = None, /, **fields: Any) -> T:
         """Changes an object in one transaction, and returns it.
@@ -82,7 +77,7 @@ class Collection(LiveMapping[T]):
         """Assigns several keys as one change. To change fields of one object, use `edit`."""
         if isinstance(other, str):
             raise TypeError("update takes a mapping; to change fields of one object, use edit")
-        self._store.write(*[self._put(key, value) for key, value in dict(other, **more).items()])
+        self._store.write(*[self._write(key, None, value) for key, value in dict(other, **more).items()])
 
     def find(self, *conditions: Condition, order_by: str | Sequence[str] = (), first: int | None = None,
              gaps: Gaps | None = None) -> dict[str, T]:
@@ -127,10 +122,15 @@ class Collection(LiveMapping[T]):
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
     def _found(self, query: dict[str, Any]) -> tuple[dict[str, T], Gaps]:
-        answer = _native.find(self._store.handle, self._prefix, self._shape, json.dumps(query))
+        computed = {one.name for one in self._record.members if not one.declared.init and one.has_default()}
+        shape = _shape_of(self._record, True) if computed else self._shape
+        answer = _native.find(self._store.handle, self._prefix, shape, json.dumps(query))
         found, gaps = {}, Gaps({one["key"]: one["why"] for one in answer["unreadable"]}, answer["is_complete"])
         for key, stored in answer["records"].items():
             try:
+                if computed:  # the answer does not tell a stored value from a default
+                    for name in computed.difference(_native.read(self._store.handle, (key,), self._shape, 0) or stored):
+                        stored.pop(name, None)
                 found[key] = self._record.read((key,), stored)
             except WrongType as why:
                 gaps.unreadable[key] = str(why)
@@ -156,13 +156,6 @@ class Collection(LiveMapping[T]):
             raise InvalidArgument(f"the key {key!r:.80} must begin with the prefix {self._prefix!r}")
         return RECORD, (key,), self._shape, as_read, self._record.flat((key,), edited), named, self._flags | flags
 
-    def _put(self, key: str, value: T) -> Write:
-        write = self._write(key, None, value)
-        if _native.in_transaction():  # a refused write would end it, so first raise if the key holds no map
-            with suppress(NotHereYet):
-                _native.read(self._store.handle, (key,), _shape_of(record_for(_AnyMap)), FOR_UPDATE)
-        return write
-
     def _is_own(self, key: object) -> bool:
         return isinstance(key, str) and key.startswith(self._prefix)
 
@@ -177,7 +170,7 @@ class Collection(LiveMapping[T]):
         return one
 
     def __setitem__(self, key: str, value: T) -> None:
-        self._store.write(self._put(key, value))
+        self._store.write(self._write(key, None, value))
 
     def __delitem__(self, key: str) -> None:
         if not self._is_own(key):

@@ -4,12 +4,34 @@ import os
 import select
 import threading
 from contextlib import suppress
+from datetime import datetime, timezone
 
 from . import _native
 from ._errors import Error, in_pythons_words
 
 LEVELS = {"debug": logging.DEBUG, "info": logging.INFO, "warning": logging.WARNING, "error": logging.ERROR}
 logger = logging.getLogger("weft")
+_with_level: set[str] = set()  # the directories that were opened with `log_level`
+
+
+def _is_dropped_unawares(level: int) -> bool:
+    """Whether `logging` would drop an event, in a program that has not set up the logger "weft"."""
+    if logger.level != logging.NOTSET or logger.handlers or not logger.propagate:
+        return False
+    handlers = logging.root.handlers or [logging.lastResort]
+    return not logger.isEnabledFor(level) or not any(one and one.level <= level for one in handlers)
+
+
+def _log(event: dict[str, str]) -> None:
+    level, text = LEVELS[event["level"]], in_pythons_words(event["text"])
+    if event["directory"] in _with_level and _is_dropped_unawares(level):
+        now = datetime.now(timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+        line = "".join(one if one.isprintable() else repr(one)[1:-1] for one in text)
+        with suppress(OSError):
+            os.write(2, f"{now} {event['level']} {event['event']} {line}\n".encode())
+    else:
+        logger.log(level, "%s %s", event["event"], text,
+                   extra={"event": event["event"], "directory": event["directory"]})
 
 
 class _Forwarder:
@@ -31,8 +53,7 @@ class _Forwarder:
     def forward(self) -> None:
         try:
             while event := _native.next(self.queue, 0):
-                logger.log(LEVELS[event["level"]], "%s %s", event["event"], in_pythons_words(event["text"]),
-                           extra={"event": event["event"], "directory": event["directory"]})
+                _log(event)
         except Error:  # too many have waited; later ones go to standard error
             self.has_ended = True
 
@@ -41,8 +62,9 @@ _forwarders: list[_Forwarder] = []  # the last one gets the events of new replic
 os.register_at_fork(after_in_child=_forwarders.clear)
 
 
-def begin() -> str:
+def begin(directory: str, has_level: bool) -> str:
     """To be called before a replica is opened. Gives the lowest level that the logger wants."""
+    (_with_level.add if has_level else _with_level.discard)(directory)
     if not _forwarders or _forwarders[-1].has_ended:
         _forwarders.append(_Forwarder())
     return next((name for name, level in LEVELS.items() if logger.isEnabledFor(level)), "error")

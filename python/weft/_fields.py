@@ -265,9 +265,11 @@ class Member(typing.NamedTuple):
         return self.declared.default is not dataclasses.MISSING or \
             self.declared.default_factory is not dataclasses.MISSING
 
-    def shape(self, records: Records) -> dict[str, Any]:
+    def shape(self, records: Records, for_query: bool = False) -> dict[str, Any]:
         out = {"name": self.name, "type": self.field.shape(records), "key": Key in self.marks,
                "formerly": [name for mark in self.marks if isinstance(mark, Formerly) for name in mark.names]}
+        if not self.declared.init and not for_query:  # the default would replace what __post_init__ computes
+            return out
         # Queries need the default. One that does not fit its field is given to the object unchecked.
         if out["type"] in ("value", "any") and self.declared.default is not dataclasses.MISSING:
             try:

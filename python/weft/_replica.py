@@ -132,7 +132,7 @@ def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: flo
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
     `secret`, which names a file. `dir_key` encrypts the directory: it names a key file, or is the key as bytes."""
     checked_ack(ack)
-    level = _events.begin()
+    level = _events.begin(os.fsdecode(directory), options.get("log_level") is not None)
     if options.get("log_level") is None and options.get("log_format") != "json":
         options["log_level"] = level
     key = bytes(options.pop("dir_key")) if isinstance(options.get("dir_key"), (bytes, bytearray, memoryview)) else None
@@ -161,7 +161,7 @@ def connect(directory: str | os.PathLike[str] | Area, **options: Any) -> Connect
     if isinstance(directory, Area):
         if options:
             raise TypeError("options are for a directory, and this replica is open already")
-        return directory.connection()
+        return Connection(directory._store, lambda: None)
     options.setdefault("must_exist", "join" not in options and "peer" not in options)
     opened = open(directory, **options)
     return Connection(opened._store, opened.close)

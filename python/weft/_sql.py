@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import date, datetime, time
 from typing import Any, NoReturn
@@ -14,6 +15,8 @@ from ._values import encode
 from ._waiting import interruptible
 
 Row = tuple[Any, ...]
+# Every table begins empty, so these notes are no sign of a mistake.
+NOTE_OF_NO_ROWS = re.compile(r"no key begins with |.* has no rows here, ")
 
 
 class TypeObject:
@@ -56,7 +59,9 @@ def stored_form(parameter: Any) -> Any:
 
 
 class Cursor:
-    """The rows of a query. `notes` says why they may not be what was meant, as after a typo; each is a warning, too."""
+    """The rows of a query. `notes` says why they may not be what was meant, as after a typo.
+
+    Each note is a warning, too, unless it only says that a table has no rows."""
 
     def __init__(self, store: Store, connection: Connection | None = None) -> None:
         self._store, self._connection, self._is_closed = store, connection, False
@@ -69,6 +74,8 @@ class Cursor:
         """Runs a query. Each ? in it takes one of `parameters`."""
         if isinstance(parameters, (str, bytes, Mapping)):
             raise TypeError("parameters must be a list or tuple, with a value for each ?")
+        if self._connection is None or self._connection._on_close is None:
+            self._is_closed = False
         self._check_open()
         self._rows, self.description, self.rowcount = None, None, -1
         self._store.check_synced()
@@ -80,7 +87,8 @@ class Cursor:
         self.notes, self.rowcount = answer["notes"], len(rows)
         self._rows = map(tuple, rows)
         for note in self.notes:
-            warn(note)
+            if not NOTE_OF_NO_ROWS.match(note):
+                warn(note)
         return self
 
     def executemany(self, query: str, parameters: object) -> NoReturn:
@@ -106,7 +114,7 @@ class Cursor:
         """Does nothing."""
 
     def close(self) -> None:
-        """Drops the rows that are left. Later calls raise InterfaceError."""
+        """Drops the rows that are left. The cursor can execute again, unless `weft.connect` made its connection."""
         self._rows, self._is_closed = None, True
 
     def _check_open(self) -> None:
@@ -140,9 +148,11 @@ class Connection:
     rollback = commit
 
     def close(self) -> None:
-        """Later calls raise InterfaceError. The replica stays open, unless `weft.connect` has opened it."""
-        self._is_closed = True
+        """Ends a connection of `weft.connect`, and closes the replica if that call has opened it.
+
+        Does nothing for a connection of `Area.connection`, which lasts as long as its replica."""
         if self._on_close is not None:
+            self._is_closed = True
             self._on_close()
 
     def _check_open(self) -> None:

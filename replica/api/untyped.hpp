@@ -99,6 +99,10 @@ public:
     // Writes a record, as write_members does. With `before`, not_found if the record is gone.
     result<void> write_record(const member_tree* before, const member_tree& after,
                               record_writing how) const;
+    // The error that write_record would give for the record as a whole: it is gone, is empty, or would
+    // replace another type. This error does not fail a transaction.
+    [[nodiscard]] result<void> check_record(const member_tree* before, const member_tree& after,
+                                            record_writing how) const;
     // These add and remove members of a set. If several sets have this name, the members' kind selects one.
     result<void> add(std::span<const value> members) const;
     // Removes these members of a set.

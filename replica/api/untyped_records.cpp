@@ -51,6 +51,39 @@ bool holds_nothing(const member_tree& part) {
             std::ranges::all_of(part.parts, holds_nothing));
 }
 
+enum class record_step : std::uint8_t { nothing, create, update };
+
+result<record_step> plan_record(const store_access& all, const object_path& where,
+                                const member_tree* before, const member_tree& after,
+                                bool is_document) {
+    object_path::parts path(where);
+    result<bool> is_there = false;
+    bool is_value = false;
+    bool is_same = false;
+    bool awaits_state = false;
+    auto was_read = all.read([&](const state_view& now) {
+        awaits_state = now.awaits_state;
+        is_document = is_document || now.objects.creations_of(where.key()) != nullptr;
+        is_there = visit_record(now, path, nullptr, [&](const stored_fields& fields, bool is_map) {
+            is_value = !is_map;
+            is_same = is_value && (before == nullptr ? is_stored_map(fields, after)
+                                                     : is_same_content(*before, after));
+        });
+    });
+    if (!was_read || !is_there) return fail(was_read ? is_there.error() : was_read.error());
+    if (is_same) return record_step::nothing;
+    if (is_value) return fail(json_value_refusal(path));
+    if (!*is_there && before != nullptr) {
+        if (awaits_state) return fail(not_known_yet(shown(path)));
+        return fail(errc::not_found, shown(path) + " is not there, or was deleted");
+    }
+    if (std::span<const std::string_view>(path).size() == 1 && !is_document && holds_nothing(after))
+        return fail(errc::invalid_argument,
+                    shown(path) +
+                        ": all fields are empty, and an empty map is not stored; use documents");
+    return *is_there ? record_step::update : record_step::create;
+}
+
 // A JSON object becomes a map, and an array of objects a list of maps.
 bool has_maps(const value& content) {
     auto text = content.as_json();
@@ -95,38 +128,20 @@ untyped_handle::read_record(const std::function<void(const stored_fields&)>& vis
 result<void> untyped_handle::write_record(const member_tree* before, const member_tree& after,
                                           record_writing how) const {
     return access_->together([&](store_access& all) -> result<void> {
-        object_path::parts path(path_);
-        result<bool> is_there = false;
-        bool is_value = false;
-        bool is_same = false;
-        bool awaits_state = false;
-        bool is_document = how.is_document;
-        auto was_read = all.read([&](const state_view& now) {
-            awaits_state = now.awaits_state;
-            is_document = is_document || now.objects.creations_of(path_.key()) != nullptr;
-            is_there =
-                visit_record(now, path, nullptr, [&](const stored_fields& fields, bool is_map) {
-                    is_value = !is_map;
-                    is_same = is_value && (before == nullptr ? is_stored_map(fields, after)
-                                                             : is_same_content(*before, after));
-                });
-        });
-        if (!was_read || !is_there) return was_read ? fail(is_there.error()) : was_read;
-        if (is_value) return is_same ? result<void>() : fail(json_value_refusal(path));
-        if (!*is_there && before != nullptr) {
-            if (awaits_state) return fail(not_known_yet(place()));
-            return fail(errc::not_found, place() + " is not there, or was deleted");
-        }
-        if (std::span<const std::string_view>(path).size() == 1 && !is_document &&
-            holds_nothing(after))
-            return fail(
-                errc::invalid_argument,
-                place() + ": all fields are empty, and an empty map is not stored; use documents");
-        if (!*is_there && how.is_document) {
+        auto step = plan_record(all, path_, before, after, how.is_document);
+        if (!step) return fail(step.error());
+        if (*step == record_step::nothing) return {};
+        if (*step == record_step::create && how.is_document) {
             if (auto made = create_document(all, path_); !made) return made;
         }
         return write_members(all, path_, before, after, how.is_current);
     });
+}
+
+result<void> untyped_handle::check_record(const member_tree* before, const member_tree& after,
+                                          record_writing how) const {
+    auto step = plan_record(*access_, path_, before, after, how.is_document);
+    return step ? result<void>() : fail(step.error());
 }
 
 result<std::uint64_t> untyped_handle::convert_to_maps() const {

@@ -195,14 +195,27 @@ private:
         return out;
     }
 
+    // Programs with a shape also read the map as plain data, where a null that was removed would be missed.
+    void write_absent(const member_tree& member) {
+        auto clear = [&](std::string_view name) {
+            bool stays = false;
+            if (member.shape != nullptr && member.is_optional) {
+                read([&](const stored_fields& now) {
+                    stays = now.is_null(name) && !now.has_siblings(name, {});
+                });
+            }
+            if (!stays) remove(name);
+        };
+        clear(member.name);
+        for (const former_field* one : member.former) clear(one->name);
+    }
+
     void write_field(const member_tree* before, const member_tree& after) {
         if (after.is_named) before = nullptr;
         if (!outcome_ || (before != nullptr && is_same_content(*before, after))) return;
         if (after.is_absent) {
             if (before != nullptr) check_seen(*before, false);
-            remove(after.name);
-            for (const former_field* one : after.former) remove(one->name);
-            return;
+            return write_absent(after);
         }
         stored_member now = look_at(after);
         if (before != nullptr &&
@@ -390,10 +403,18 @@ private:
         } else {
             for (const member_tree& one : before->parts) old.insert(as_stored(one.content));
         }
+        std::vector<value> added;
         for (const member_tree& one : after.parts) {
             value element = as_stored(one.content);
-            if (old.erase(element) == 0) apply(now.name, type, action::add, element);
+            if (old.erase(element) == 0) added.push_back(std::move(element));
         }
+        // A set that loses all its elements is gone, so one for another kind can take its place.
+        bool is_replaced = after.shape != nullptr && type.kind == type_kind::add_wins_set &&
+                           std::ranges::includes(old, stored) &&
+                           !std::ranges::all_of(
+                               added, [&](const value& one) { return admits(type.element, one); });
+        for (const value& one : added)
+            apply(now.name, is_replaced ? after.type : type, action::add, one);
         for (const value& one : old) apply(now.name, type, action::remove_element, one);
     }
 

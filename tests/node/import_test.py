@@ -103,8 +103,8 @@ class Files(Case):
         self.assertEqual(self.node.value("65a1"), {"_id": "65a1", "born": {"time": born * 1000},
                                                    "visits": 9007199254740993, "price": "12.99"})
         self.assertEqual(self.node.value("65a2")["born"], {"time": -5})
-        self.assertRegex(self.node.do("get", "65a1"), r"\nborn +1815-12-10T00:00:00Z\n")
-        self.assertEqual(self.node.do("get", "65a2", "--field", "born"), "1969-12-31T23:59:59.995Z")
+        self.assertRegex(self.node.do("get", "65a1"), rf'\nborn +{{"time":{born * 1000}}}\n')
+        self.assertEqual(self.node.do("get", "65a2", "--field", "born"), '{"time":-5}')
         for key in ("65a1", "65a2"):
             self.node.do("delete", key)
         self.check('{"index":{"_id":"1"}}\n{"name":"Ada"}\n{"index":{"_id":"2"}}\n{"name":"Bob"}\n',

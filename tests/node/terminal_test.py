@@ -76,6 +76,15 @@ class Shown(Case):
         self.check(terminal.text(), words)
         return terminal.text()
 
+    def test_only_a_terminal_shows_a_time_as_a_date(self):
+        self.a.ops({"op": "set", "key": "seen", "value": {"time": -5}},
+                   {"op": "put", "key": "job", "field": "due", "value": {"time": -5}},
+                   {"op": "add", "key": "days", "members": [{"time": -5}]})
+        for words in (["get", "seen"], ["get", "job"], ["get", "days"], ["keys", "seen", "--values"]):
+            with self.subTest(words):
+                self.assertIn("1969-12-31T23:59:59.995Z", self.shown(*words))
+                self.assertIn('{"time":-5}', self.a.do(*words))
+
     def test_nothing_steers_a_terminal(self):
         key = "key:" + EVIL
         for words in (["get", key], ["get", key, "--json"], ["get", key, "--siblings"], ["get", "map"], ["get", "set"],
