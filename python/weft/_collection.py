@@ -51,6 +51,10 @@ class Collection(LiveMapping[T]):
             except WrongType:  # `fields` may mend it
                 one = self._record.read((key,), stored, fields)
             as_read = self._record.flat((key,), one)
+            for known in self._record.members:  # a generated id or time is stored, or each read would give another
+                make = known.declared.default_factory
+                if make is not dataclasses.MISSING and known.name not in stored and make() != getattr(one, known.name):
+                    del as_read[known.name]
             for name, value in fields.items():
                 object.__setattr__(one, name, value)
             returned: Any = function and function(one)
@@ -122,9 +126,12 @@ class Collection(LiveMapping[T]):
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
     def _found(self, query: dict[str, Any]) -> tuple[dict[str, T], Gaps]:
-        computed = {one.name for one in self._record.members if not one.declared.init and one.has_default()}
+        text = json.dumps(query)
+        computed = {one.name for one in self._record.members if one.keeps_default()}
+        if not any(json.dumps(name)[1:] in text for name in computed):  # only conditions and orders need defaults
+            computed.clear()
         shape = _shape_of(self._record, True) if computed else self._shape
-        answer = _native.find(self._store.handle, self._prefix, shape, json.dumps(query))
+        answer = _native.find(self._store.handle, self._prefix, shape, text)
         found, gaps = {}, Gaps({one["key"]: one["why"] for one in answer["unreadable"]}, answer["is_complete"])
         for key, stored in answer["records"].items():
             try:

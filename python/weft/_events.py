@@ -16,7 +16,7 @@ _with_level: set[str] = set()  # the directories that were opened with `log_leve
 
 def _is_dropped_unawares(level: int) -> bool:
     """Whether `logging` would drop an event, in a program that has not set up the logger "weft"."""
-    if logger.level != logging.NOTSET or logger.handlers or not logger.propagate:
+    if logger.level != logging.NOTSET or logger.handlers or not logger.propagate or logger.manager.disable >= level:
         return False
     handlers = logging.root.handlers or [logging.lastResort]
     return not logger.isEnabledFor(level) or not any(one and one.level <= level for one in handlers)
@@ -64,10 +64,17 @@ os.register_at_fork(after_in_child=_forwarders.clear)
 
 def begin(directory: str, has_level: bool) -> str:
     """To be called before a replica is opened. Gives the lowest level that the logger wants."""
-    (_with_level.add if has_level else _with_level.discard)(directory)
+    if has_level:
+        _with_level.add(directory)
     if not _forwarders or _forwarders[-1].has_ended:
         _forwarders.append(_Forwarder())
     return next((name for name, level in LEVELS.items() if logger.isEnabledFor(level)), "error")
+
+
+def end(directory: str) -> None:
+    """To be called when a replica has closed."""
+    flush()
+    _with_level.discard(directory)
 
 
 def flush() -> None:

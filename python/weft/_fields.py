@@ -265,10 +265,18 @@ class Member(typing.NamedTuple):
         return self.declared.default is not dataclasses.MISSING or \
             self.declared.default_factory is not dataclasses.MISSING
 
+    def keeps_default(self) -> bool:
+        """Whether only Python may fill in the default: __post_init__ may replace it, or storing would change it."""
+        given = self.declared.default
+        if given is dataclasses.MISSING:
+            return False
+        return not self.declared.init or (isinstance(given, datetime) and given.microsecond % 1000 != 0) or \
+            (self.field.kind is object and given is not None and type(given) not in SIMPLE)
+
     def shape(self, records: Records, for_query: bool = False) -> dict[str, Any]:
         out = {"name": self.name, "type": self.field.shape(records), "key": Key in self.marks,
                "formerly": [name for mark in self.marks if isinstance(mark, Formerly) for name in mark.names]}
-        if not self.declared.init and not for_query:  # the default would replace what __post_init__ computes
+        if self.keeps_default() and not for_query:
             return out
         # Queries need the default. One that does not fit its field is given to the object unchecked.
         if out["type"] in ("value", "any") and self.declared.default is not dataclasses.MISSING:

@@ -111,7 +111,7 @@ class Replica(Area):
         """Saves all writes, gives linked members a moment to get them, and frees the directory."""
         with suppress(Closed):  # after a fork it is the parent's
             interruptible(lambda: _native.close(self._store.handle))
-        _events.flush()
+        _events.end(self._directory)
 
     def __enter__(self) -> "Replica":
         return self

@@ -228,6 +228,12 @@ private:
             bool merges = now.type && after.what != form::choice;
             before = merges ? &empty.emplace(emptied(after)) : nullptr;
         }
+        if (after.what == form::value && after.shape != nullptr && after.type != type_id{} &&
+            now.content == value()) { // the null's register would not merge as a counter or text
+            remove(now.name);
+            now = {now.name, {}, {}};
+            before = nullptr;
+        }
         if (after.what == form::value) return write_value(before, after, now);
         std::string_view json = now.content ? now.content->as_json().value_or("") : "";
         if (before == nullptr && !json.empty() && is_stored_as_json(after)) return;

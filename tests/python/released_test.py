@@ -1,10 +1,11 @@
 """Programs as they were written against a release."""
+import itertools
 import pathlib
 import subprocess
 import sys
 import warnings
 from dataclasses import dataclass, field, make_dataclass
-from typing import Any
+from typing import Annotated, Any
 
 import pytest
 import weft
@@ -52,6 +53,26 @@ def test_a_stored_none_stays(r):
     notes.edit("note:1", text="soon")
     notes.edit("note:1", text=None)
     assert "text" not in r["note:1"]
+
+
+def test_a_counter_and_a_text_over_a_stored_none_merge(r, other):
+    Tally = make_dataclass("Tally", [("n", Annotated[int, weft.Counter] | None),
+                                     ("text", Annotated[str, weft.Text] | None)])
+    r["tally:1"] = {"n": None, "text": None}
+    other.meet()
+    r.collection(Tally, "tally:").edit("tally:1", lambda one: Tally(2, "x"))
+    other.r.collection(Tally, "tally:")["tally:1"] = Tally(3, "x")
+    other.meet()
+    assert r.collection(Tally, "tally:")["tally:1"] == Tally(5, "xx")
+
+
+def test_a_default_is_given_as_declared_and_a_generated_one_is_stored_by_an_edit(r):
+    Job = make_dataclass("Job", [("name", str), ("pair", Any, (1, 2)), ("fixed", int, field(default_factory=int)),
+                                 ("number", int, field(default_factory=itertools.count().__next__))])
+    r["job:1"] = {"name": "weld"}
+    jobs = r.collection(Job, "job:")
+    assert jobs.edit("job:1", name="sweep") == jobs["job:1"] == Job("sweep", (1, 2), 0, 0)
+    assert sorted(r["job:1"]) == ["name", "number"]
 
 
 def test_a_nested_dataclass_needs_no_fields(r):
@@ -114,7 +135,7 @@ def test_a_filter_makes_an_unreadable_record_raise(r):
 @pytest.mark.parametrize("set_up, printed", [
     ("", "Z info session.active"), ("logging.basicConfig()", "Z info session.active"),
     ("logging.basicConfig(level='INFO')", "INFO:weft:session.active"),
-    ("logging.getLogger('weft').setLevel('ERROR')", None)])
+    ("logging.disable()", None), ("logging.getLogger('weft').setLevel('ERROR')", None)])
 def test_log_level_prints_each_event_once(set_up, printed):
     program = f"""import logging, weft
 {set_up}
