@@ -1,5 +1,8 @@
 #include "node/address_limit.hpp"
 
+#include "recovery/working_memory.hpp"
+
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
@@ -48,6 +51,11 @@ void fit_allocator_to_address_limit(char** argv) {
 
 bool has_changed_allocator() { return is_allocator_changed; }
 
-std::int64_t address_reserve_bytes() { return is_allocator_changed ? 160 << 20 : 224 << 20; }
+std::int64_t address_reserve_bytes() {
+    if (!is_allocator_changed) return 224 << 20;
+    constexpr std::uint64_t requests_bytes_max = 512U << 20U;
+    return (96 << 20) + static_cast<std::int64_t>(
+                            std::min(addresses_for_requests().value_or(0), requests_bytes_max));
+}
 
 } // namespace weft

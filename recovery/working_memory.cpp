@@ -72,6 +72,12 @@ private:
 
 void reserve_addresses(std::int64_t size_bytes) { reserved_address_bytes = size_bytes; }
 
+std::optional<std::uint64_t> addresses_for_requests() {
+    rlimit limit{};
+    if (::getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return std::nullopt;
+    return limit.rlim_cur / 6;
+}
+
 std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes) {
     spare_memory out(state_bytes);
     auto total = number_in_file("/proc/meminfo", "MemTotal:");

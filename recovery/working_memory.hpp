@@ -14,6 +14,8 @@ namespace weft {
 // `ulimit -v` and `-d` count addresses, of which new threads and some allocators take many at once. This
 // keeps so many more in reserve; at most 80 MiB under `-d`, which counts only the writable ones.
 void reserve_addresses(std::int64_t bytes);
+// What the requests to a node may take together: a sixth of `ulimit -v`, if there is such a limit.
+[[nodiscard]] std::optional<std::uint64_t> addresses_for_requests();
 
 // Gives back to the system what the C library keeps of freed memory, for all threads. Where another allocator
 // is in its place, or the C library cannot, nothing happens. It takes some 50 ms for 1 GiB.
