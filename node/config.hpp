@@ -471,6 +471,7 @@ struct reset_command {
     std::string from;
     bool dry_run = false;
     bool accept_loss = false;
+    bool accept_own_loss = false;
     bool write_again = false;
     bool yes = false; // print no summary, and ask for no confirmation
     bool json = false;

@@ -49,6 +49,9 @@ void describe_reset(CLI::App& app, const chosen_command& chosen) {
     reset.add_flag("--dry-run", args.dry_run, "say what would happen, and change nothing");
     reset.add_flag("--accept-loss", args.accept_loss,
                    "go on even if operations would be lost that cannot be listed or written again");
+    reset.add_flag(
+        "--accept-own-loss", args.accept_own_loss,
+        "on a device: go on even if its own changes would be lost; export the area first");
     yes_option(reset, args.yes);
     reset.add_flag("--json", args.json, "one JSON object: what became of the changes");
 

@@ -17,8 +17,7 @@ constexpr std::string_view all_areas = "*";
 // In the member's own directory of the volume. It is empty, and says that the member is partial.
 constexpr std::string_view partial_name = "partial.weft";
 
-// An area's log is dropped by segments, and is kept for members that are away. A member has many areas.
-constexpr std::uint64_t area_segment_bytes = 128U << 10U;
+// An area's log is kept for members that are away. A member has many areas.
 constexpr std::uint64_t area_log_bytes_max = 64U << 20U;
 
 // The parts of the environment that an area has of its own.

@@ -8,6 +8,9 @@
 // volume.
 namespace weft {
 
+// An area's log is dropped by segments, and a member has many areas.
+inline constexpr std::uint64_t area_segment_bytes = 128U << 10U;
+
 class area_set;
 class driver;
 

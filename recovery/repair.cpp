@@ -7,6 +7,7 @@
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/reserved_space.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "recovery/open_area.hpp"
 #include "recovery/repair_areas.hpp"
 #include "recovery/replay.hpp"
 #include "replica/state/change_codec.hpp"
@@ -51,7 +52,9 @@ private:
     result<void> read_segment(const std::string& name);
     void take(const shared_bytes& run);
     void note_gaps();
+    version_vector keep_intact(const image_header& header);
     result<void> begin_log(const image_header& header);
+    result<void> append_intact();
 
     void damaged(const std::string& name, std::uint64_t at, const std::string& why) {
         report_.found.push_back(environment_.files.place() + "/" + name + ": damaged at byte " +
@@ -65,7 +68,10 @@ private:
     std::unique_ptr<core> state_;
     std::uint64_t at_ = 0; // log run beyond all that is there
     std::vector<std::string> replaced_;
-    std::vector<shared_bytes> taken_;          // runs that continued the state
+    std::vector<shared_bytes> taken_; // runs that continued the state
+    // A device cannot give a state, so its new log keeps the intact runs.
+    bool keeps_runs_ = false;
+    std::vector<shared_bytes> intact_;
     std::map<replica_id, std::uint64_t> seen_; // the highest operation of each that was ever here
     replica_id own_{};
     // A lost run may be this replica's own, and no later run of its own was found.
@@ -75,6 +81,7 @@ private:
 
 result<void> salvage::read(const std::optional<identity>& known) {
     if (known) own_ = known->id;
+    keeps_runs_ = !options_.is_common() && (!known || is_device_name(known->member));
     if (auto loaded = read_snapshots(); !loaded) return loaded;
     auto names = environment_.files.list();
     if (!names) return fail(names.error());
@@ -172,6 +179,7 @@ void salvage::take(const shared_bytes& run) {
     auto header = read_run_header(run.view);
     seen_[header->origin] = std::max(seen_[header->origin], header->end - 1);
     if (header->origin == own_) own_runs_may_be_lost_ = false;
+    if (keeps_runs_) intact_.push_back(run);
     if (state_->applied().covers({header->origin, header->end - 1})) return;
     if (state_->data.history.replay(run, environment_.time.wall_ms())) taken_.push_back(run);
 }
@@ -226,12 +234,31 @@ void salvage::note_gaps() {
     }
 }
 
+// Leaves out the runs that the state lacks. Gives the floor of a log that has the others.
+version_vector salvage::keep_intact(const image_header& header) {
+    const version_vector applied = header.vector();
+    version_vector logged;
+    std::erase_if(intact_, [&](const shared_bytes& run) {
+        const run_header one = *read_run_header(run.view);
+        if (!applied.covers({one.origin, one.end - 1}) || logged.covers({one.origin, one.first}))
+            return true;
+        logged.advance(one.origin, one.end - 1);
+        return false;
+    });
+    version_vector floor = applied;
+    for (auto run = intact_.rbegin(); run != intact_.rend(); ++run) {
+        const run_header one = *read_run_header(run->view);
+        if (floor.at(one.origin) == one.end - 1) floor.set(one.origin, one.first - 1);
+    }
+    return floor;
+}
+
 // After a crash at any step, the directory does not open and can be repaired again: the new snapshot lies
 // beyond the end of the old log until the new log begins there.
 result<void> salvage::write(const std::optional<identity>& known) {
     state_image image = state_->data.history.image();
-    image.header.at = log_index{at_};
-    image.header.floor = image.header.vector();
+    image.header.floor = keep_intact(image.header);
+    image.header.at = log_index{at_ + intact_.size()};
     image_header header = image.header;
     if (auto written = write_snapshot_now(environment_.files, std::move(image)); !written)
         return written;
@@ -241,7 +268,7 @@ result<void> salvage::write(const std::optional<identity>& known) {
     who.where = {}; // as a copy's: the next start takes a new id
     who.durable = 0;
     who.base = header.at;
-    who.log_first = header.at;
+    who.log_first = log_index{at_};
     who.snapshots = {header.at};
     if (auto kept = store_identity(environment_.files, who); !kept) return kept;
 
@@ -250,14 +277,38 @@ result<void> salvage::write(const std::optional<identity>& known) {
         if (!aside) return fail(aside.error());
         report_.aside.push_back(*aside);
     }
-    return begin_log(header);
+    if (auto begun = begin_log(header); !begun || intact_.empty()) return begun;
+    return append_intact();
+}
+
+result<void> salvage::append_intact() {
+    auto log = open_wal(environment_.files, environment_.run, environment_.events,
+                        {.cluster = options_.cluster,
+                         .segment_bytes_target = area_segment_bytes,
+                         .from = log_index{at_},
+                         .reserves_space = false},
+                        [](log_index, const shared_bytes&) { return result<void>(); });
+    if (!log) return fail(log.error());
+    result<void> done = (*log)->start();
+    for (const shared_bytes& run : intact_) {
+        if (done) done = (*log)->append({&run, 1});
+    }
+    return done ? (*log)->close_clean() : done;
 }
 
 result<void> salvage::begin_log(const image_header& header) {
     segment_header first;
     first.cluster = options_.cluster;
     first.first = at_;
-    for (const image_origin& o : header.origins) first.origins.push_back({o.id, o.counter, o.last});
+    std::map<replica_id, segment_header::origin> before;
+    for (const shared_bytes& run : intact_) {
+        const run_header one = *read_run_header(run.view);
+        before.insert({one.origin, {one.origin, one.first - 1, one.previous}});
+    }
+    for (const image_origin& o : header.origins) before.insert({o.id, {o.id, o.counter, o.last}});
+    for (const auto& [id, one] : before) {
+        if (one.counter > 0) first.origins.push_back(one);
+    }
     auto made = environment_.files.create(segment_name(at_));
     if (!made) return fail(made.error());
     if (auto written = (*made)->append(encode(first)); !written) return written;

@@ -160,6 +160,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.exchange.want_state();
     data.snapshots.drop_old(fetchers());
     links.acks.tick();
+    links.holders.of_full().tick();
     links.claims.tick();
     links.exchange.tick();
     if (area) area->area_holders.check_initial_sync();
@@ -176,8 +177,10 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 
     // Any part above may have asked for a sync.
     data.snapshots.tick();
-    data.snapshots.want_log_cut(links.digests.log_needed(),
-                                [this] { return links.holders.seen_by_all(); });
+    data.snapshots.want_log_cut(links.digests.log_needed(), [this](find_log_cut& asked) {
+        asked.seen = links.holders.seen_by_all();
+        if (basics.options.is_device()) asked.of_others = links.holders.of_others();
+    });
     data.marks.tick();
     data.durability.want_sync();
     data.durability.answer_callers(links.membership.knows_members());

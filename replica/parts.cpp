@@ -87,7 +87,8 @@ device_sessions& link_parts::serve_devices(basic_parts& basics, history_parts& d
     if (!devices) {
         devices = std::make_unique<device_sessions>(
             basics.options, basics.step, basics.formats, data.ids, data.durability, data.history,
-            data.snapshots, membership, peers, forks, old_members, heartbeats, handshake);
+            data.snapshots, membership, peers, sessions, expiry, forks, old_members, heartbeats,
+            handshake);
     }
     return *devices;
 }

@@ -284,6 +284,7 @@ struct fork_message {
     std::vector<finding> findings = {};
     version_vector stamps = {};
     std::uint32_t number = 0;
+    bool knows_all_holders = false;
 
     bool operator==(const fork_message&) const = default;
 };

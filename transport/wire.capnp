@@ -557,6 +557,10 @@ struct Fork {
   number @5 :UInt32;
   # Of ask: counts the sender's questions on this link, from 1.  Of answer: that of the question.  0 from a
   # release that does not number them.
+
+  knowsAllHolders @6 :Bool;
+  # Of a member's answer to a device: all holders of the area are linked with the sender, and none of them has
+  # a change of that device beyond `points`.
 }
 
 struct Notice {

@@ -349,6 +349,7 @@ message read(wire::Fork::Reader from, reading_rules& rules) {
         if (m.findings[i] > finding::beyond) rules.broken("fork: an unknown finding");
     }
     m.stamps = rules.vector(from.getStamps(), "fork: stamps");
+    m.knows_all_holders = from.getKnowsAllHolders();
     m.number = from.getNumber();
     return m;
 }

@@ -354,6 +354,7 @@ void write(wire::Message::Builder out, const preface_message& m) {
 
 void write(wire::Message::Builder out, const fork_message& m) {
     auto to = out.initFork();
+    to.setKnowsAllHolders(m.knows_all_holders);
     to.setNumber(m.number);
     to.setWhat(static_cast<std::uint8_t>(m.what));
     write_entries(to.initVerdicts(count(m.verdicts.size())), m.verdicts.entries());

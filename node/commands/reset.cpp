@@ -18,6 +18,13 @@ std::string text_field(const json::value& answer, std::string_view name) {
     return std::string(string_in(answer.at(name)).value_or(""));
 }
 
+// A node of 0.4.0 does not count them apart.
+std::uint64_t lost_own(const json::value& summary) {
+    return summary.as_object().contains("lost_own_operations")
+               ? count_at(summary, "lost_own_operations")
+               : 0;
+}
+
 void print_reset(const json::value& summary, const reset_command& args, bool is_plan) {
     std::string what = args.area.empty() ? "the common area" : "area '" + args.area + "'";
     std::string be = is_plan ? " would be " : " ";
@@ -35,7 +42,13 @@ void print_reset(const json::value& summary, const reset_command& args, bool is_
         print_line("  " + counted(listed, "void change") + be + "listed: see 'weft void" +
                    (args.area.empty() ? "" : " --area " + args.area) + "'");
     }
-    if (std::uint64_t lost = count_at(summary, "lost_operations"); lost > 0) {
+    if (std::uint64_t own = lost_own(summary); own > 0) {
+        print_line(
+            "  " + counted(own, "operation") + " of THIS DEVICE" + be +
+            "LOST: they are no longer in its log" +
+            (is_plan ? ". Save the area with 'weft export', then give --accept-own-loss" : ""));
+    }
+    if (std::uint64_t lost = count_at(summary, "lost_operations") - lost_own(summary); lost > 0) {
         print_line(
             "  at least " + counted(lost, "operation") + be +
             "LOST: they cannot be listed or written again" +
@@ -48,6 +61,7 @@ result<json::value> ask_reset(client& node, const reset_command& args, bool dry_
                     target_of({"reset"}, {{"from", args.from},
                                           {"dry_run", dry_run ? "true" : ""},
                                           {"accept_loss", args.accept_loss ? "true" : ""},
+                                          {"accept_own_loss", args.accept_own_loss ? "true" : ""},
                                           {"write_again", args.write_again ? "true" : ""}}));
 }
 
@@ -89,7 +103,8 @@ int run(const reset_command& args) {
         auto plan = ask_reset(*node, args, true);
         if (!plan) return complain(plan.error());
         print_reset(*plan, args, true);
-        bool loses = count_at(*plan, "lost_operations") > 0 && !args.accept_loss;
+        bool loses = (count_at(*plan, "lost_operations") > lost_own(*plan) && !args.accept_loss) ||
+                     (lost_own(*plan) > 0 && !args.accept_own_loss);
         if (loses || !confirm("Go on?")) {
             print_error("weft: nothing was changed");
             return data_problem;

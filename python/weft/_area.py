@@ -244,12 +244,13 @@ class Area(Keys, Map):
         self.ask("POST", "messages", body={"topic": topic, "text": text})
 
     def reset(self, source: str | None = None, *, write_again: bool = False, accept_loss: bool = False,
-              dry_run: bool = False) -> Answer:
+              accept_own_loss: bool = False, dry_run: bool = False) -> Answer:
         """Replaces this area by that of the linked member `source`, as `weft reset` does, and gives its summary.
 
-        A device needs no `source`. It lists its changes that the member lacks, or with `write_again` writes them."""
+        A device needs no `source`. It lists its changes that the member lacks, or with `write_again` writes them.
+        It erases own changes that it cannot list only with `accept_own_loss`."""
         return dict(self.ask("POST", "reset", write_again=write_again, accept_loss=accept_loss, dry_run=dry_run,
-                             **{"from": source}))
+                             accept_own_loss=accept_own_loss, **{"from": source}))
 
     def attach(self, key: str, field: str | Sequence[str] | None,
                file: str | os.PathLike[str] | bytes | bytearray | memoryview, *, media_type: str | None = None,

@@ -11,10 +11,13 @@ from ._errors import InvalidArgument, in_pythons_words
 
 @dataclass(frozen=True)
 class Wait:
-    """Why a member does not take a device's changes. `area` is empty if members refuse the device itself."""
+    """Why a member does not take a device's changes. `area` is empty if members refuse the device itself.
+
+    `refusal` then says why: "revoked", "paused", "expired", "shut_out", "unknown" or "other"."""
     area: str
     code: str
     why: str
+    refusal: str | None = None
 
 
 @dataclass(frozen=True)
@@ -39,7 +42,7 @@ class VoidChange:
 
 
 def waits_from(answer: Mapping[str, Any]) -> list[Wait]:
-    return [Wait(one["area"], one["code"], in_pythons_words(one["why"])) for one in answer["waits"]]
+    return [Wait(one["area"], one["code"], in_pythons_words(one["why"]), one["refusal"]) for one in answer["waits"]]
 
 
 def device_from(answer: Mapping[str, Any]) -> Device:

@@ -90,6 +90,7 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
     outcome out;
     void_order order(all, history_.state());
     std::set<std::string, std::less<>> held_keys; // of changes that wait
+    listed_keys listed;
     last_moments moments;
     for_each_void_change(all, [&](const old_change& old) {
         for (const operation& op : old.change.operations) {
@@ -124,6 +125,10 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
              std::ranges::any_of(old.change.operations, is_held))) {
             for (const operation& op : old.change.operations) held_keys.emplace(op.path.front());
             ++out.waiting;
+        } else if (const std::string* key = wanted ? listed.shared_with(old) : nullptr) {
+            all.refused[old.id()] = std::string(given_up_mark) +
+                                    ", because an earlier change of '" + *key +
+                                    "' is listed: retry or drop that one first";
         } else if (wanted) {
             dot first{ids_.id(), history_.own().next_counter()};
             bool keeps_stamp = which == nullptr && may_keep(old.change.stamp);
@@ -134,8 +139,10 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
             open_change::made made;
             auto done = changes_.make(
                 wall_ms,
-                [&] { return write_with_files({all, old, moments, order, first, insists}); }, &made,
-                keeps_stamp ? old.change.stamp : any_stamp);
+                [&] {
+                    return write_with_files({all, old, moments, order, is_here, first, insists});
+                },
+                &made, keeps_stamp ? old.change.stamp : any_stamp);
             if (done) {
                 newest_ = {history_.last_operation(), made.stamp};
                 order.note_span(old.branch, {order.span_for(old.branch, first),
@@ -145,6 +152,9 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
             bool oversold = done.error().code == errc::bound_exceeded;
             all.refused[old.id()] = (oversold ? "oversold: " : "refused: ") + done.error().detail;
         }
+        if (options_.is_device() && all.refused.contains(old.id()) &&
+            !all.dropped.contains(old.id()))
+            listed.note(old);
         files.note(old.change.operations);
         out.left_own = out.left_own || old.branch.own;
     });
@@ -233,6 +243,12 @@ result<void> rejoin_replay::write_again(const attempt& at) {
 }
 
 bool rejoin_replay::was_seen(const attempt& at, std::string_view key, dot operation) const {
+    // An operation that was given up, and has arrived after all, is the one that the writer saw.
+    const old_change& old = at.old;
+    if (at.arrived.covers(operation) &&
+        (operation.replica == old.branch.origin || old.branch.seen.covers(operation) ||
+         old.causes.covers(operation)))
+        return true;
     return at.old.seen.covers(operation) ||
            (operation.replica == at.first.replica && operation.counter >= at.first.counter) ||
            at.order.of(operation, key, at.old) == void_order::standing::seen;

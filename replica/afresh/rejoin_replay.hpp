@@ -49,6 +49,7 @@ private:
         const old_change& old;
         const last_moments& moments;
         const void_order& order;
+        const version_vector& arrived;
         dot first; // of the new change
         bool is_retry = false;
     };

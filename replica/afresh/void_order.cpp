@@ -76,4 +76,21 @@ void void_order::note_span(const void_branch& branch, new_span made) {
     spans.push_back(made);
 }
 
+void listed_keys::note(const old_change& listed) {
+    for (const operation& op : listed.change.operations) {
+        if (is_reserved(op.path.front())) continue;
+        bool& only_adds = only_adds_.emplace(op.path.front(), true).first->second;
+        only_adds = only_adds && op.what == action::increment;
+    }
+}
+
+const std::string* listed_keys::shared_with(const old_change& later) const {
+    for (const operation& op : later.change.operations) {
+        auto found = only_adds_.find(op.path.front());
+        if (found != only_adds_.end() && !(found->second && op.what == action::increment))
+            return &found->first;
+    }
+    return nullptr;
+}
+
 } // namespace weft

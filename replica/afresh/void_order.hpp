@@ -49,4 +49,17 @@ private:
     std::map<replica_id, known_branch> branches_;
 };
 
+// The keys of a device's changes that stay listed. A later change of such a key must not be written before
+// them: a deletion would find nothing, and the earlier change would then bring the object back.
+class listed_keys {
+public:
+    void note(const old_change& listed);
+    // A key of `later` that a noted change has, too; null if there is none.
+    [[nodiscard]] const std::string* shared_with(const old_change& later) const;
+
+private:
+    std::map<std::string, bool, std::less<>>
+        only_adds_; // by key: the order of increments does not matter
+};
+
 } // namespace weft

@@ -123,19 +123,25 @@ result<void> write_reference(transaction& t, const attachment_place& where,
 }
 
 // On a device, the notes of members may be among the changes that a restored cluster has lost. On the loop.
-result<void> check_notes_hold(replica& area, const attachment& what) {
+result<void> check_notes_hold(replica& area, const attachment& what,
+                              const std::shared_ptr<attachment_keeper::file_proof>& proof) {
     std::shared_ptr<driver> member = area.engine().member();
     if (!member || !member->options().is_device()) return {};
-    for (const device_wait& one : member->ties().all->status_of_device(*member).waits) {
+    area_set& all = *member->ties().all;
+    auto unknown = [&](const std::string& why) {
+        return fail(errc::timed_out, "it is not known whether a member still has attachment " +
+                                         what.sha256 + ": " + why);
+    };
+    const bool may_ask = all.may_read(area.area_name());
+    for (const device_wait& one : all.status_of_device(*member).waits) {
         const errc why = one.why.code;
         bool differs =
             why == errc::not_here_yet || why == errc::outdated || why == errc::dot_reused;
-        if (one.area.empty() || (one.area == area.area_name() && differs)) {
-            return fail(errc::timed_out, "it is not known whether a member still has attachment " +
-                                             what.sha256 + ": " + one.why.detail);
-        }
+        if (one.area.empty() || (one.area == area.area_name() && (differs || !may_ask)))
+            return unknown(one.why.detail);
     }
-    return {};
+    if (!may_ask || all.attachments().is_shown(area.engine(), what.sha256, proof)) return {};
+    return unknown("no linked member has shown it");
 }
 
 result<void> check_attachment_size(std::uint64_t size) {
@@ -471,12 +477,13 @@ void when_kept(const replica& area, const attachment& what, std::uint32_t member
                std::int64_t timeout_ms, std::function<void(result<void>)> done) {
     auto kept = kept_area(area);
     if (!kept) return done(fail(kept.error()));
-    auto outcome = [of = *kept, what, members]() -> result<void> {
+    auto proof = std::make_shared<attachment_keeper::file_proof>();
+    auto outcome = [of = *kept, what, members, proof]() -> result<void> {
         auto status = find_attachment(*of, what.sha256);
         if (!status) return fail(status.error());
         std::erase(status->kept_by, of->name());
         if (status->kept_by.size() >= members)
-            return members == 0 ? result<void>() : check_notes_hold(*of, what);
+            return members == 0 ? result<void>() : check_notes_hold(*of, what, proof);
         return fail(
             errc::timed_out,
             "attachment " + what.sha256 + " is attached, and " +

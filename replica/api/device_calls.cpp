@@ -78,13 +78,16 @@ result<void> check_member_names(const core& c) {
 }
 
 // An older member would believe a device's stamps.
-result<void> check_new_writes(const core& c, const device_grants& before,
-                              const device_grants& wanted) {
+result<void> check_new_writes(core& c, const device_grants& before, const device_grants& wanted) {
     auto is_new = [&](const std::string& entry) {
         return std::ranges::count(before.write, entry) == 0;
     };
     if (std::ranges::none_of(wanted.write, is_new)) return {};
-    return c.data.changes.check_readable(devices_level, "a grant to write");
+    auto readable = c.data.changes.check_readable(devices_level, "a grant to write");
+    if (readable || c.basics.formats.knows_one_below(devices_level)) return readable;
+    // A restored member knows no levels, but an earlier grant shows that all were new enough.
+    auto writes = [](const listed_device& one) { return !one.settings.grants.write.empty(); };
+    return std::ranges::any_of(devices_in(c.state(), {}), writes) ? result<void>() : readable;
 }
 
 result<std::vector<device_status>> described_devices(

@@ -52,11 +52,14 @@ result<std::uint64_t> replica::settle_void(void_action what, const std::vector<d
 
 void replica::settle_void(void_action what, std::vector<dot> which,
                           std::function<void(result<std::uint64_t>)> done) {
-    driver_->post_while_open(
-        std::move(done), [what, which = std::move(which)](const auto& engine, const auto& answer) {
+    auto settle = [what, which = std::move(which), done = std::move(done)](replica& area) {
+        area.engine().post_while_open(done, [what, which](const auto& engine, const auto& answer) {
             mender& mends = *engine->mending();
-            answer(what == void_action::retry ? mends.retry(which) : mends.drop(which));
+            what == void_action::retry ? mends.retry(which, answer) : answer(mends.drop(which));
         });
+    };
+    const bool asks_member = what == void_action::retry && driver_->options().is_device();
+    asks_member ? once_linked(settle) : settle(*this);
 }
 
 } // namespace weft

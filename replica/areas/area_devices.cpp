@@ -4,6 +4,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/attachment_keeper.hpp"
 #include "replica/areas/device_door.hpp"
+#include "replica/areas/device_refusal.hpp"
 #include "replica/areas/own_device.hpp"
 #include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
@@ -11,23 +12,6 @@
 #include "replica/state/device_pause.hpp"
 
 namespace weft {
-namespace {
-
-// Why a device is not let in, unless some member serves it.
-std::optional<error> refusal_by_members(const core& common) {
-    std::optional<error> out;
-    for (const auto& [id, s] : common.links.sessions) {
-        if (s.open) return out;
-    }
-    for (const peer_entry& p : common.links.peers) {
-        if (p.last_error &&
-            (p.last_error->code == errc::forbidden || p.last_error->code == errc::unauthenticated))
-            out = p.last_error;
-    }
-    return out;
-}
-
-} // namespace
 
 result<void> area_set::start_devices(device_entrance entrance) {
     const replica_options& options = member_->options();
@@ -37,6 +21,7 @@ result<void> area_set::start_devices(device_entrance entrance) {
         devices_.own = std::make_shared<own_device>(std::move(*given));
         devices_.waits = std::make_shared<wait_watch>(
             *member_, [this] { return status_of_device(*member_).waits; });
+        read_restore_note();
         member_->ties().awaits = true; // so reads of the common area are refused
         return devices_.own->store(member_->files());
     }
@@ -61,6 +46,9 @@ result<void> area_set::take_pause() {
     if (!text) return text.error().code == errc::not_found ? result<void>() : fail(text.error());
     auto written = member_->with_core([&](core& c) -> result<dot> {
         auto made = c.data.changes.make(member_->wall_ms(), [&] {
+            auto noted =
+                c.data.changes.write_reserved(access_key, write_of_restore(member_->wall_ms()));
+            if (!noted) return noted;
             return c.data.changes.write_reserved(access_key, write_of_pause(as_text(*text)));
         });
         if (!made)
@@ -112,7 +100,7 @@ own_device_status area_set::status_of_device(driver& common) {
     own_device_status out = devices_.own->status();
     const std::vector<device_wait> told = std::exchange(out.waits, {});
     if (auto why = common.with_core([](core& c) { return refusal_by_members(c); })) {
-        out.waits.push_back({"", std::move(*why)});
+        out.waits.push_back(std::move(*why));
         return out;
     }
     for (const area_status& one : status(false)) {
@@ -170,13 +158,26 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
                        "at '" + member + "', area '" + one.area + "' waits: " + one.why.detail});
     }
     devices_.waits->look_soon();
-    if (!devices_.own->take(member, terms)) return;
+    const bool has_new_settings = devices_.own->take(from, terms);
+    on_served(terms.restored_ms);
+    if (has_new_settings && member_ != nullptr) follow_settings();
+}
+
+void area_set::forget_terms(const std::vector<session_id>& ended) {
+    if (!devices_.own) return;
+    devices_.waits->look_soon();
+    if (devices_.own->forget(ended)) follow_settings();
+}
+
+void area_set::follow_settings() {
+    event_sink& events = member_->environment().events;
+    const std::string settings = text_of_settings(devices_.own->status().settings);
     if (auto stored = devices_.own->store(member_->files()); !stored)
         events.on({severity::warning, "device.not_stored",
                    "the new grants hold until a restart: " + stored.error().detail});
     std::string grants;
     for (const std::string& verb : {std::string("read"), std::string("write")}) {
-        for (const std::string& entry : values_in_lines(terms.settings, verb))
+        for (const std::string& entry : values_in_lines(settings, verb))
             grants += ", " + verb + " " + entry;
     }
     events.on({severity::info, "device.grants",

@@ -80,6 +80,7 @@ struct change_parts {
 struct device_terms {
     std::string settings; // as text_of_settings writes them
     std::vector<device_wait> waits;
+    std::uint64_t restored_ms = 0; // when a member of the cluster was last restored; 0 for never
     bool operator==(const device_terms&) const = default;
 };
 

@@ -98,6 +98,9 @@ void area_set::follow_member() {
         channels->remove_link(id);
     }
     if (member_ != nullptr && !gone.empty()) stop_expecting();
+    if (member_ != nullptr && !gone.empty()) forget_terms(gone);
+    if (member_ != nullptr && !gone.empty()) link_unconfirmed();
+    if (member_ != nullptr && view_.glance().hears_of_restore) on_refused_for_restore();
     if (member_ == nullptr) return;
     std::erase_if(links, [this](const auto& e) { return offers_.find(e.first) != nullptr; });
     for (auto& [id, one] : links) {

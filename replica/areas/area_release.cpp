@@ -109,8 +109,10 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
                      "with --hold gives one up"));
     }
     auto is_refused = [this] { // a revoked device keeps its last grants
-        return member_ != nullptr && std::ranges::count(status_of_device(*member_).waits,
-                                                        std::string(), &device_wait::area) > 0;
+        return member_ != nullptr &&
+               std::ranges::any_of(status_of_device(*member_).waits, [](const device_wait& one) {
+                   return one.area.empty() && one.why.code == errc::forbidden;
+               });
     };
     if (devices_.own && std::ranges::count(devices_.own->named_areas(), name) > 0 &&
         !is_refused()) {
@@ -144,9 +146,8 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         link_now(name);
         so_far->waits_for = engine->with_core(
             [&](core& c) { return release_waits_for(c, so_far->target, engine->wall_ms()); });
-        if (devices_.own && keeps_own && summary_now(*find(name)).only_here > 0)
-            so_far->waits_for = "no member has confirmed all of this device's changes there. With "
-                                "--accept-loss they are erased, too";
+        if (auto why = devices_.own && keeps_own ? why_not_confirmed(*find(name)) : std::nullopt)
+            so_far->waits_for = *why + ". With --accept-loss the changes are erased, too";
         if (!so_far->waits_for)
             so_far->waits_for = attachments_->release_waits_for(*engine, keeps_own);
         return !so_far->waits_for;

@@ -209,6 +209,7 @@ result<void> area_set::open_area(held_area& area) {
         return fail(*area.stopped);
     }
 
+    const bool was_confirmed = area.summary.closed && area.summary.only_here == 0;
     auto open = std::make_unique<held_area::in_memory>();
     open->engine = *engine;
     open->deferred = deferred;
@@ -217,7 +218,7 @@ result<void> area_set::open_area(held_area& area) {
     (*engine)->with_core([&](core& c) {
         c.basics.clocks.follow_offset(view_.published_offset_ms());
         open->last = glance_at(c);
-        if (area.summary.closed && area.summary.only_here == 0) open->confirmed = c.applied();
+        if (was_confirmed && !devices_.own) open->confirmed = c.applied();
     });
     (*engine)->ties().awaits = open->last.awaits;
     (*engine)->ties().held = &area;
@@ -229,6 +230,7 @@ result<void> area_set::open_area(held_area& area) {
     }
     open_.insert(area.name);
     count_closed(area, 0);
+    read_confirmations(area, was_confirmed);
     // The store reports a failure to its listener.
     (void)write_summary(*(deferred ? deferred->directory() : store_->directory(area.name)),
                         area.summary);
@@ -366,6 +368,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (area == nullptr || area->open->closing) return;
     held_area::in_memory& open = *area->open;
     core_glance before = std::exchange(open.last, glance);
+    if (glance.has_confirmation_news) store_confirmations(*area);
     if (glance.operations != before.operations) {
         open.used = now();
         area->changed_ns.store(open.used.ns, std::memory_order_relaxed);
@@ -578,6 +581,7 @@ void area_set::before_close(driver& engine) {
         c.data.history.seal();
         return summary_of(c, area->open->confirmed, archive_.hash);
     });
+    store_confirmations(*area);
     summary.doubted = area->summary.doubted;
     summary.attachments = attachments_->totals_of(engine);
     if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);

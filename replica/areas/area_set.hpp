@@ -64,6 +64,15 @@ struct archive_of_areas {
     std::vector<std::string> lacks; // closed areas
 };
 
+// What an area_set has at a member that serves devices, or on a device.
+struct device_parts {
+    std::shared_ptr<device_door> door;
+    std::shared_ptr<own_device> own;
+    std::shared_ptr<wait_watch> waits;
+    std::uint64_t restored_ms = 0; // as a member has told this device
+    bool fears_restore = false;    // it was refused for a restore, and has not been served since
+};
+
 // Owns the areas of a member beside the common one: docs/internals/decisions/0014-an-engine-for-each-area.md.
 //
 //   open      an area in use has a core and a driver of its own. Its files lie in the area_store, and its
@@ -187,6 +196,8 @@ public:
 
     // ---- for device_channels
 
+    // Whether some partial member has not said, since the start, which areas it holds.
+    [[nodiscard]] bool lacks_offers() const { return view_.lacks_offers(); }
     // As in area_summary; 0 if the area does not exist here.
     [[nodiscard]] std::uint64_t state_hash_of(const std::string& name);
     // What this member says when it closes a channel of that area.
@@ -270,6 +281,18 @@ private:
     [[nodiscard]] result<void> check_hold(const std::string& name) const;
     void hold_granted();
     void on_terms(session_id from, const device_terms& terms);
+    void forget_terms(const std::vector<session_id>& ended);
+    void follow_settings();
+
+    // area_confirmations.cpp
+    void read_confirmations(held_area& area, bool were_complete);
+    void store_confirmations(held_area& area);
+    void link_unconfirmed();
+    void read_restore_note();
+    void write_restore_note();
+    void on_refused_for_restore();
+    void on_served(std::uint64_t restored_ms);
+    [[nodiscard]] std::optional<std::string> why_not_confirmed(held_area& area);
 
     // area_attachments.cpp
     void start_attachments(std::function<std::unique_ptr<worker>(loop&)> make_worker);
@@ -334,11 +357,7 @@ private:
         bool published = false; // what the open areas know
     } disk_;
     area_pace pace_;
-    struct {
-        std::shared_ptr<device_door> door;
-        std::shared_ptr<own_device> own;
-        std::shared_ptr<wait_watch> waits;
-    } devices_;                                      // set by `start`
+    device_parts devices_;                           // set by `start`
     std::shared_ptr<attachment_keeper> attachments_; // the same
 };
 

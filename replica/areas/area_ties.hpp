@@ -40,7 +40,8 @@ struct core_glance {
     bool is_to_be_released = false; // somebody has removed the area
     bool wants_links = false;       // for presence, messages or a report of expiry
     // Of all.
-    std::uint64_t awaited_writes = 0; // earlier_writes::revision
+    bool has_confirmation_news = false; // that has to be stored
+    std::uint64_t awaited_writes = 0;   // earlier_writes::revision
     bool has_attachment_news = false;
     bool awaits = false;
     // Of the common area.
@@ -49,6 +50,7 @@ struct core_glance {
     bool knows_levels = false;
     std::uint64_t area_givers = 0; // as in initial_sync
     bool is_removed = false;
+    bool hears_of_restore = false; // members refuse this device as a restored one would
     clock_standing clock;
     std::int64_t clock_offset_ms = 0;  // clocks::offset_ms
     std::uint64_t clock_behind_ms = 0; // of this machine, where most members say so

@@ -15,6 +15,8 @@ constexpr std::size_t tables_read_at_once = 8; // in one task of the loop
 constexpr std::size_t notes_in_change_max = 1'000;
 constexpr std::int64_t note_again_ms = 5'000;
 constexpr std::int64_t crowded_pause_ms = 500; // while too many areas are open
+constexpr std::int64_t proof_again_ms = 1'000;
+constexpr std::int64_t proof_silence_ms = 30'000;
 // The door numbers its links by itself.
 constexpr std::uint64_t first_device_link = std::uint64_t{1} << 32U;
 
@@ -175,6 +177,18 @@ void attachment_keeper::take(part_link_id from, const part_frame& frame) {
         return giver_->take(from, frame);
     if (auto call = roll_calls_.find(frame.part.area); call != roll_calls_.end())
         call->second.take(from, frame);
+    for (const auto& weak : proofs_) {
+        auto proof = weak.lock();
+        if (!proof || !proof->call) continue;
+        const std::size_t left = proof->call->parts_left();
+        proof->call->take(from, frame);
+        if (proof->call->has_failed()) {
+            *proof = {{}, member_.now().after_ms(proof_again_ms)};
+        } else if (proof->call->parts_left() < left) {
+            proof->begins_anew = member_.now().after_ms(proof_silence_ms);
+            proof->call->ask(links_);
+        }
+    }
     fetcher_.take(from, frame);
 }
 
@@ -340,6 +354,45 @@ error attachment_keeper::not_here_yet(const reading& what) {
                                     member_.options().name + "', and " +
                                     fetcher_.why_missing(what.entry->part(what.area, what.index),
                                                          member_.options().name)};
+}
+
+// ---- proofs
+
+bool attachment_keeper::is_shown(driver& engine, const std::string& sha256,
+                                 const std::shared_ptr<file_proof>& proof) {
+    follow_member();
+    if (proof->call) {
+        proof->call->ask(links_);
+        if (proof->call->is_complete()) return true;
+        if (proof->call->has_failed() || member_.now() >= proof->begins_anew) *proof = {};
+        return false;
+    }
+    std::size_t asked = 0;
+    proofs_.remove_if([&](const auto& weak) {
+        auto one = weak.lock();
+        const std::size_t left = one && one->call ? one->call->parts_left() : 0;
+        asked += left;
+        return left == 0;
+    });
+    auto entry =
+        engine.with_core([&](core& c) { return find_attachment_entry(c.state(), sha256); });
+    if (!entry || links_.empty() || member_.now() < proof->begins_anew) return false;
+    // The member drops requests beyond its queue.
+    if (asked > 0 && asked + entry->parts.size() > limits::parts_asked_max) return false;
+    auto keeper = std::ranges::find_if(links_, [&](const auto& e) {
+        return std::ranges::count(entry->kept_by, e.second.name) > 0;
+    });
+    if (keeper == links_.end()) keeper = links_.begin(); // a restore may have renamed it
+    part_roll_call& call = proof->call.emplace();
+    for (std::size_t i = 0; i < entry->parts.size(); ++i) {
+        // A request for a part that is being fetched would replace that of the fetcher.
+        if (part_id part = entry->part(engine.area(), i); store_.has(part))
+            call.add(std::move(part), keeper->first);
+    }
+    call.ask(links_);
+    proof->begins_anew = member_.now().after_ms(proof_silence_ms);
+    proofs_.push_back(proof);
+    return call.is_complete();
 }
 
 // ---- releasing

@@ -70,6 +70,15 @@ public:
         return fetcher_.wanted_in(area).size();
     }
 
+    // Whether a linked full member has shown that it has all parts. Call it again, with the same `proof`,
+    // until it says yes.
+    struct file_proof {
+        std::optional<part_roll_call> call;
+        instant begins_anew;
+    };
+    [[nodiscard]] bool is_shown(driver& engine, const std::string& sha256,
+                                const std::shared_ptr<file_proof>& proof);
+
     // While the result lives, nothing is collected: an upload has parts that no entry lists yet.
     [[nodiscard]] std::shared_ptr<void> pin() const { return pins_; }
     // Erases the area's parts that no entry lists, as after a crash, if they are older than `before_ms`.
@@ -121,6 +130,7 @@ private:
     // Areas that are being released, and how the erasing of their parts has ended.
     std::map<std::string, std::shared_ptr<std::optional<result<void>>>> erased_;
     std::map<std::string, part_roll_call> roll_calls_; // of releases, by area
+    std::list<std::weak_ptr<file_proof>> proofs_;      // whose calls are under way
     attachment_entries whole_;                         // only with an archive
     std::shared_ptr<void> pins_ = std::make_shared<char>();
     std::uint64_t next_draft_ = 1;

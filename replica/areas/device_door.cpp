@@ -5,6 +5,7 @@
 #include "base/sha256.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/attachment_keeper.hpp"
+#include "replica/areas/device_refusal.hpp"
 #include "replica/core.hpp"
 #include "replica/links/device_gate.hpp"
 #include "replica/links/device_sessions.hpp"
@@ -187,30 +188,28 @@ result<device_settings> device_door::find_settings(std::string_view name,
                 errc::not_here_yet,
                 "this member does not have the state of its cluster, and serves no device now");
         if (is_revoked_device(c.state(), token_hash))
-            return fail(
-                errc::forbidden,
-                "this device was revoked. Its data stays; it needs a new invitation to link again");
+            return fail(notice_of(device_refusal::revoked,
+                                  ". Its data stays; it needs a new invitation to link again"));
         auto found = find_device(c.state(), name, token_hash);
         if (!found) {
-            return fail(errc::unauthenticated,
-                        "the invitation is not known here: it was made at another cluster or after "
-                        "the backup "
-                        "that this one was restored from, or this member has not heard of it yet");
+            return fail(notice_of(device_refusal::unknown,
+                                  ": it was made at another cluster or after the backup that this "
+                                  "one was restored from, or this member has not heard of it yet"));
         }
         if (pauses_devices(c)) {
-            return fail(errc::forbidden,
-                        "the member was restored from a backup, and serves no device until "
-                        "an operator has run 'weft devices resume'");
+            return fail(notice_of(
+                device_refusal::paused,
+                ", and serves no device until an operator has run 'weft devices resume'"));
         }
         const device_settings& settings = found->settings;
         std::string set = "'weft device set " + found->name;
         if (settings.until_ms != 0 && wall_ms >= settings.until_ms)
-            return fail(errc::forbidden, "the time of this device is over. At a member, " + set +
-                                             " --for TIME' extends it");
+            return fail(notice_of(device_refusal::expired,
+                                  ". At a member, " + set + " --for TIME' extends it"));
         if (!settings.shut_out.empty())
-            return fail(errc::forbidden, "this device is shut out: " + settings.shut_out +
-                                             ". At a member, " + set +
-                                             " --allow' lets it in again");
+            return fail(notice_of(device_refusal::shut_out, ": " + settings.shut_out +
+                                                                ". At a member, " + set +
+                                                                " --allow' lets it in again"));
         return settings;
     });
 }
@@ -305,7 +304,7 @@ void device_door::send_terms(session_id id) {
         all.waiting += account.waits.empty() ? 0 : 1;
     });
     found->second.told_waits = account.waits;
-    device_terms terms{text_of_settings(account.settings), {}};
+    device_terms terms{text_of_settings(account.settings), {}, restored_ms_};
     for (const auto& [area, why] : account.waits) terms.waits.push_back({area, why});
     channels_.send(id, terms);
 }
@@ -336,7 +335,7 @@ void device_door::watch(session_id id, instant now, bool rereads) {
     device_account& account = *one.device->account;
     if (!account.held_up.empty()) {
         one.device->refused_until = now.after_ms(offence_pause_ms);
-        return close(id, {errc::forbidden, "this device is shut out: " + account.held_up}, true);
+        return close(id, notice_of(device_refusal::shut_out, ": " + account.held_up), true);
     }
     if (auto offence = std::exchange(account.offence, std::nullopt)) {
         one.device->refused_until = now.after_ms(offence_pause_ms);
@@ -367,10 +366,17 @@ void device_door::watch(session_id id, instant now, bool rereads) {
 void device_door::look_at_member() {
     disk_space disk = member_.files().space();
     commons_->why_all_wait.reset();
-    if (!member_.with_core([](core& c) { return c.basics.formats.all_read(devices_level); })) {
+    restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
+    commons_->may_lack_holders = restored_ms_ > 0 && areas_.lacks_offers();
+    // A grant to write shows that all members were new enough, even if a restore has lost their levels.
+    auto has_older = [](core& c) {
+        return !c.basics.formats.all_read(devices_level) &&
+               c.basics.formats.knows_one_below(devices_level);
+    };
+    if (member_.with_core(has_older)) {
         commons_->why_all_wait = {errc::incompatible,
                                   "some member of the cluster is not known to run 0.4.0 or later. "
-                                  "Upgrade it; after a restore, start or remove the other members"};
+                                  "Upgrade it"};
     } else if (disk.free < std::min(disk.size / 4, limits::device_disk_reserve_bytes)) {
         commons_->why_all_wait = {errc::disk_full,
                                   "the member's disk has too little space for changes of devices"};

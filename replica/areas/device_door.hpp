@@ -104,6 +104,7 @@ private:
     mutable std::mutex totals_mutex_; // the loop reads them without it
     device_totals totals_;
     std::uint64_t nonce_;
+    std::uint64_t restored_ms_ = 0; // as in device_terms
     std::unique_ptr<timer> timer_;
     instant next_watch_;
     bool is_list_stale_ = false;

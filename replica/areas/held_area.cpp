@@ -1,6 +1,7 @@
 #include "replica/areas/held_area.hpp"
 
 #include "replica/areas/area_removal.hpp"
+#include "replica/areas/device_refusal.hpp"
 #include "replica/core.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "replica/state/digest_ranges.hpp"
@@ -25,7 +26,13 @@ core_glance glance_at(const core& decisions) {
     out.awaits = decisions.data.initial_sync.awaits();
     out.awaited_writes = decisions.links.presence_channel.waiting().revision();
     out.has_attachment_news = decisions.data.history.has_attachment_news();
+    const bool is_device = decisions.basics.options.is_device();
+    out.has_confirmation_news = is_device && decisions.links.holders.of_full().unstored() >=
+                                                 confirmations::change::own_confirmed;
     if (!decisions.is_area()) {
+        if (auto why = is_device ? refusal_by_members(decisions) : std::nullopt)
+            out.hears_of_restore =
+                why->refusal == device_refusal::paused || why->refusal == device_refusal::unknown;
         out.format_news = decisions.basics.formats.revision();
         out.area_givers = decisions.data.initial_sync.area_givers();
         out.knows_levels = decisions.knows_levels();
@@ -43,7 +50,8 @@ core_glance glance_at(const core& decisions) {
     out.stopped = why_stopped(decisions).has_value();
     out.is_to_be_released = is_asked_to_release(decisions.data.history.objects(), decisions.name());
     out.wants_links = decisions.links.presence_channel.wants_links() ||
-                      decisions.links.expiry.outlook().needs_link;
+                      decisions.links.expiry.outlook().needs_link ||
+                      (decisions.links.devices && decisions.links.devices->wants_holders());
     return out;
 }
 

@@ -42,7 +42,7 @@ struct held_area {
         bool linked = false;              // each linked holder has a channel, or one is wanted
         bool catching_up = false;         // area_offers counts a channel as catching up
         bool closing = false;             // the summary is final
-        version_vector confirmed;         // by others, before the area was opened
+        version_vector confirmed;         // at a member: by others, before the area was opened
     };
     std::unique_ptr<in_memory> open;
     // What the loss of the whole area would cost, and its hash then. So it need not be opened again for that.

@@ -49,8 +49,8 @@ std::vector<std::string> own_device::named_areas() const {
 own_device_status own_device::status() const {
     std::lock_guard hold(mutex_);
     own_device_status out{invitation_.settings};
-    for (const auto& [member, waits] : waits_) {
-        for (const device_wait& one : waits) {
+    for (const auto& [link, terms] : terms_) {
+        for (const device_wait& one : terms.waits) {
             if (std::ranges::count(out.waits, one.area, &device_wait::area) == 0)
                 out.waits.push_back(one);
         }
@@ -58,10 +58,21 @@ own_device_status own_device::status() const {
     return out;
 }
 
-bool own_device::take(const std::string& member, const device_terms& terms) {
+bool own_device::take(session_id link, const device_terms& terms) {
     std::lock_guard hold(mutex_);
-    waits_[member] = terms.waits;
-    device_settings told = read_settings(terms.settings);
+    std::erase_if(terms_, [link](const auto& e) { return e.first == link; });
+    terms_.emplace_back(link, terms);
+    return follow_newest();
+}
+
+bool own_device::forget(const std::vector<session_id>& links) {
+    std::lock_guard hold(mutex_);
+    std::erase_if(terms_, [&](const auto& e) { return std::ranges::count(links, e.first) > 0; });
+    return !terms_.empty() && follow_newest();
+}
+
+bool own_device::follow_newest() {
+    device_settings told = read_settings(terms_.back().second.settings);
     return std::exchange(invitation_.settings, told) != told;
 }
 

@@ -1,9 +1,9 @@
 #pragma once
 #include "base/env.hpp"
+#include "base/ids.hpp"
 #include "replica/areas/area_frame.hpp"
 #include "replica/state/device_text.hpp"
 
-#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -26,17 +26,20 @@ public:
     [[nodiscard]] std::vector<std::string> named_areas() const;
     [[nodiscard]] own_device_status status() const;
 
-    // Takes what that member says. True if the settings have changed.
-    bool take(const std::string& member, const device_terms& terms);
+    // Takes what a member says on that link, or forgets it when the link has ended. The settings are the last
+    // ones from a link that is up; offline they stay. True if the settings have changed.
+    bool take(session_id link, const device_terms& terms);
+    bool forget(const std::vector<session_id>& links);
     // Writes the file, unless it holds the same.
     [[nodiscard]] result<void> store(disk& files) const;
 
 private:
     [[nodiscard]] error forbidden(std::string_view area, std::string_view verb) const;
+    bool follow_newest();
 
     mutable std::mutex mutex_;
     invitation invitation_;
-    std::map<std::string, std::vector<device_wait>> waits_; // by member
+    std::vector<std::pair<session_id, device_terms>> terms_; // the newest last
 };
 
 // What own_device::store has left in a directory; nothing if that is no device's.

@@ -30,6 +30,7 @@ public:
     // A peer lacks a part, or its link has ended.
     [[nodiscard]] bool has_failed() const { return has_failed_; }
     [[nodiscard]] bool is_complete() const { return unasked_.empty() && asked_.empty(); }
+    [[nodiscard]] std::size_t parts_left() const { return unasked_.size() + asked_.size(); }
 
 private:
     std::map<part_id, part_link_id> unasked_;

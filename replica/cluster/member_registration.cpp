@@ -196,6 +196,10 @@ std::vector<member> member_registration::members_to_be() const {
 }
 
 result<void> member_registration::check_catalogue_readable() const {
+    // All members could read what was written before, so a guess is no reason to refuse more of it.
+    bool was_written = membership_.listed().exists ||
+                       history_.objects().find({&access_key, 1}, {type_kind::map}) != nullptr;
+    if (was_written && !formats_.knows_one_below(2)) return {};
     return changes_.check_readable(2, "the list of members");
 }
 

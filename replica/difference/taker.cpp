@@ -8,7 +8,8 @@
 
 namespace weft {
 
-difference_taker::difference_taker(state_image mine, std::uint64_t salt) : salt_(salt) {
+difference_taker::difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster)
+    : salt_(salt), takes_any_cluster_(takes_any_cluster) {
     found_.mine = std::move(mine);
 }
 
@@ -51,6 +52,7 @@ result<void> difference_taker::read_content(difference_block kind, byte_view con
     if (kind == difference_block::header) {
         auto header = decode_image_header(content, image_format::differences);
         if (!header) return fail(header.error());
+        if (takes_any_cluster_) header->cluster = found_.mine.header.cluster;
         if (header->cluster != found_.mine.header.cluster)
             return fail(errc::bad_message, "it is of another cluster");
         found_.theirs.header = std::move(*header);

@@ -14,7 +14,8 @@ namespace weft {
 //   cost    one pass over the own state for each table, and one at the end
 class difference_taker : public sliced_work {
 public:
-    difference_taker(state_image mine, std::uint64_t salt);
+    // A device `takes_any_cluster`: a restore may have renamed that of its members.
+    difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster = false);
 
     // Begins to read the answer to the last question.
     void take(bytes answer);
@@ -38,7 +39,8 @@ private:
     state_difference found_;
     std::optional<version_vector> giver_has_;
     std::uint64_t old_bytes_ = 0; // at the giver
-    std::size_t raw_bytes_ = 0;   // of all answers
+    bool takes_any_cluster_;
+    std::size_t raw_bytes_ = 0; // of all answers
 
     difference_question asked_ = difference_question::table;
     bytes question_;

@@ -152,7 +152,9 @@ std::vector<held_log> retention::held_log_parts(log_index end, const behind& who
     }
     log_index needed = std::max(found_.needed, log_first_);
     if (found_.going_bytes > 0) add(found_.oldest, log_first_, found_.going_bytes, "being removed");
-    add(log_first_, needed, found_.held_bytes, "not confirmed by " + who(found_.lacked));
+    log_index unconfirmed = std::max(found_.confirmed_end, log_first_);
+    add(log_first_, unconfirmed, found_.confirmed_bytes, "in case a member is restored");
+    add(unconfirmed, needed, found_.held_bytes, "not confirmed by " + who(found_.lacked));
     add(needed, end, 0, with_holds("what follows the oldest snapshot"));
     return out;
 }

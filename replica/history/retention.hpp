@@ -68,6 +68,8 @@ public:
     [[nodiscard]] bool cut(const run_log::droppable& found);
     // What the last answer says of the log that stays only because it is not confirmed.
     [[nodiscard]] std::uint64_t unconfirmed_bytes() const { return found_.held_bytes; }
+    // The same of the operations before the log's first run. If the log has gaps, the floor is higher.
+    [[nodiscard]] const version_vector& before_log() const { return found_.floor; }
     void want_cut() { cut_wanted_ = true; }
     [[nodiscard]] instant due() const { return cut_wanted_ ? next_cut_ : instant::never(); }
     // All of the log up to `end`, oldest first. The bytes of the last part are what the others leave.

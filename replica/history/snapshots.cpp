@@ -240,10 +240,13 @@ void snapshots::disk_has_space() {
     if (retention_.snapshots().size() == 1) replace_lost(); // one to fall back on
 }
 
-void snapshots::want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all) {
-    if (auto before = retention_.search_cut(step_.now))
-        step_.ask(
-            find_log_cut{std::min(*before, needed), seen_by_all(), retention_.is_disk_full()});
+void snapshots::want_log_cut(log_index needed,
+                             const std::function<void(find_log_cut&)>& name_seen) {
+    auto before = retention_.search_cut(step_.now);
+    if (!before) return;
+    find_log_cut asked{std::min(*before, needed), {}, retention_.is_disk_full()};
+    name_seen(asked);
+    step_.ask(std::move(asked));
 }
 
 void snapshots::on_log_cut_found(const log_cut_found& cut, const retention::behind& who_lacks) {

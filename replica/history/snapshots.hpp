@@ -66,8 +66,8 @@ public:
     // Begins the snapshot that is due, and has it written once the log is durable up to it.
     void tick();
     // Asks the log which part may be dropped. Runs from `needed` on stay, and so do runs that some member
-    // lacks.
-    void want_log_cut(log_index needed, const std::function<version_vector()>& seen_by_all);
+    // lacks: `name_seen` fills in the vectors.
+    void want_log_cut(log_index needed, const std::function<void(find_log_cut&)>& name_seen);
     // Whether this is a device whose unconfirmed log has reached the limit.
     [[nodiscard]] bool is_log_full() const {
         return options_.is_device() && retention_.unconfirmed_bytes() > options_.log_bytes_max;

@@ -43,6 +43,8 @@ struct device_commons {
     std::size_t queued_bytes = 0;           // of runs that wait for their turn
     std::optional<error> why_all_wait = {}; // with their changes
     bool has_room_for_areas = true;
+    bool may_lack_holders =
+        false; // after a restore, some partial member has not said which areas it holds
 };
 
 // What a member knows of one device, over all its areas. It outlives the device's links, so that a new link

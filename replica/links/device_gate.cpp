@@ -196,7 +196,8 @@ struct outward_gate {
                             std::move(step.points),
                             std::move(step.findings),
                             std::move(step.stamps),
-                            step.number};
+                            step.number,
+                            step.knows_all_holders};
     }
     verdict operator()(state_request&) const { return {}; }
     verdict operator()(check_message&) const { return {}; }

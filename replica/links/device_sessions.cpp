@@ -12,7 +12,8 @@ constexpr std::int64_t device_look_ms = 100;       // while something is on its 
 constexpr std::int64_t device_snapshot_ms = 1'000; // between two snapshots that devices cause
 constexpr std::int64_t lacked_ms =
     10'000; // without a run, before the device is told that it is ahead
-constexpr std::size_t forked_origins_max = 64; // that one session keeps
+constexpr std::int64_t holders_link_ms = 2'000; // for which a question waits for their channels
+constexpr std::size_t forked_origins_max = 64;  // that one session keeps
 
 // Whether serving it may take a search of the log, a snapshot or a frozen state.
 bool is_costly(const message& what) {
@@ -27,11 +28,12 @@ bool is_costly(const message& what) {
 device_sessions::device_sessions(const replica_options& options, step_context& step,
                                  const member_formats& formats, own_ids& ids,
                                  durability& durability, history& history, snapshots& snapshots,
-                                 membership& membership, peers& peers, const forks& forks,
-                                 old_members& old_members, heartbeats& heartbeats,
-                                 const handshake& handshake)
+                                 membership& membership, peers& peers, const sessions& of_members,
+                                 expiry& expiry, const forks& forks, old_members& old_members,
+                                 heartbeats& heartbeats, const handshake& handshake)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
-      snapshots_(snapshots), forks_(forks), heartbeats_(heartbeats), handshake_(handshake),
+      snapshots_(snapshots), of_members_(of_members), expiry_(expiry), forks_(forks),
+      heartbeats_(heartbeats), handshake_(handshake),
       table_(options, step, durability, history, peers),
       sender_(options, step, formats, ids, durability, history, snapshots, membership, table_,
               forks, old_members, heartbeats),
@@ -124,6 +126,12 @@ void device_sessions::on_received(const received& got) {
 
 // One costly request at a time, and at the device's pace.
 bool device_sessions::must_wait(session& s, const message& what) {
+    const auto* said = std::get_if<fork_message>(&what);
+    if (said != nullptr && said->what == fork_message::step::ask && !knows_all_holders(s)) {
+        if (step_.now >= asks_holders_until_.after_ms(holders_link_ms))
+            asks_holders_until_ = step_.now.after_ms(holders_link_ms);
+        if (wants_holders()) return true;
+    }
     return is_costly(what) && (s.fork.compares > 0 || !s.device->may_ask(step_.now));
 }
 
@@ -257,6 +265,22 @@ result<void> device_sessions::on_fork(session& s, const fork_message& said) {
     return {};
 }
 
+// As in fork_message. An id that is not known here may be the device's.
+bool device_sessions::knows_all_holders(const session& asker) {
+    std::set<std::string> heard{options_.name};
+    for (const auto& [id, s] : of_members_) {
+        if (!s.open || s.stands_still()) return false;
+        for (const auto& e : s.their_applied.above(history_.applied())) {
+            const std::string writer = history_.member_of(e.replica);
+            if (writer.empty() || writer == asker.name) return false;
+        }
+        heard.insert(s.name);
+    }
+    return !asker.device->commons->may_lack_holders &&
+           std::ranges::all_of(expiry_.holders(),
+                               [&](const std::string& name) { return heard.contains(name); });
+}
+
 void device_sessions::on_compared(const compare_log& asked, std::vector<finding> findings,
                                   version_vector stamps) {
     session& s = table_.at(asked.session);
@@ -268,7 +292,8 @@ void device_sessions::on_compared(const compare_log& asked, std::vector<finding>
                                            history_.heads(),
                                            std::move(findings),
                                            std::move(stamps),
-                                           asked.number});
+                                           asked.number,
+                                           knows_all_holders(s)});
     }
     std::vector<replica_id> forked;
     for (std::size_t i = 0; i < findings.size(); ++i) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/links/device_account.hpp"
 #include "replica/links/device_intake.hpp"
+#include "replica/links/expiry.hpp"
 #include "replica/links/handshake.hpp"
 #include "replica/links/sender.hpp"
 #include "replica/links/state_giver.hpp"
@@ -21,8 +22,8 @@ public:
     device_sessions(const replica_options& options, step_context& step,
                     const member_formats& formats, own_ids& ids, durability& durability,
                     history& history, snapshots& snapshots, membership& membership, peers& peers,
-                    const forks& forks, old_members& old_members, heartbeats& heartbeats,
-                    const handshake& handshake);
+                    const sessions& of_members, expiry& expiry, const forks& forks,
+                    old_members& old_members, heartbeats& heartbeats, const handshake& handshake);
 
     [[nodiscard]] sessions& table() { return table_; }
     [[nodiscard]] const sessions& table() const { return table_; }
@@ -46,6 +47,8 @@ public:
 
     // Whether a device is fetching that snapshot, which is then kept for a while.
     [[nodiscard]] bool is_fetched(log_index snapshot) const;
+    // Whether a device waits to hear what the other holders have, so that they need channels.
+    [[nodiscard]] bool wants_holders() const { return step_.now < asks_holders_until_; }
     // Whether something is on its way to a device.
     [[nodiscard]] bool is_busy() const;
     void check_invariants() const;
@@ -67,6 +70,7 @@ private:
     [[nodiscard]] result<void> on_fork(session& s, const fork_message& said);
     void on_state_request(session& s, const state_request& asked);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
+    [[nodiscard]] bool knows_all_holders(const session& asker);
     void note_what_is_lacked(session& s);
     void look_at(session& s, bool acknowledges);
     [[nodiscard]] bool is_busy(const session& s) const;
@@ -79,6 +83,8 @@ private:
     durability& durability_;
     history& history_;
     const snapshots& snapshots_;
+    const sessions& of_members_;
+    expiry& expiry_;
     const forks& forks_;
     heartbeats& heartbeats_;
     const handshake& handshake_;
@@ -95,6 +101,7 @@ private:
     standing looked_at_;
     instant next_look_ = instant::never();
     instant next_acks_ = instant::never();
+    instant asks_holders_until_{INT64_MIN};
     // When a snapshot was last taken for a device, and where the log ended then.
     std::optional<std::pair<instant, log_index>> forced_;
     std::map<log_index, std::uint64_t> first_served_; // snapshots, with history::logged_bytes then

@@ -11,7 +11,8 @@ holders::holders(const replica_options& options, const step_context& step,
                  const durability& durability, const history& history, const marks& marks,
                  const membership& membership, peers& peers, const sessions& sessions)
     : options_(options), step_(step), durability_(durability), history_(history), marks_(marks),
-      membership_(membership), peers_(peers), sessions_(sessions) {}
+      membership_(membership), peers_(peers), sessions_(sessions),
+      confirmations_(options, history, membership, sessions) {}
 
 void holders::note_brought(const std::string& member, const version_vector& has) {
     if (auto peer = peers_.named(member)) {
@@ -108,13 +109,21 @@ missing_part holders::only_here() const {
 }
 
 version_vector holders::elsewhere() const {
+    if (options_.is_device()) { // it answers only for its own changes
+        version_vector out = of_others();
+        out.join(confirmations_.confirmed());
+        return out;
+    }
     version_vector out = marks_.archived() ? marks_.archived()->upto : version_vector();
     for (const peer_entry& p : peers_) {
         out.join(p.durable);
         if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));
     }
-    if (!options_.is_device()) return out;
-    // A device answers only for its own changes.
+    return out;
+}
+
+version_vector holders::of_others() const {
+    version_vector out;
     for (const auto& [id, known] : history_.origins()) {
         if (known.who.member != options_.name) out.advance(id, history_.applied().at(id));
     }

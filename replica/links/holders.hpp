@@ -2,6 +2,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/marks.hpp"
+#include "replica/links/confirmations.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
@@ -21,6 +22,9 @@ public:
             const history& history, const marks& marks, const membership& membership, peers& peers,
             const sessions& sessions);
 
+    [[nodiscard]] confirmations& of_full() { return confirmations_; }
+    [[nodiscard]] const confirmations& of_full() const { return confirmations_; }
+
     // A bundle of that member says that the member has these operations.
     void note_brought(const std::string& member, const version_vector& has);
     // What a member is known to have: by its link, or by what it last sent.
@@ -34,6 +38,8 @@ public:
     [[nodiscard]] std::string fetchers_of(log_index snapshot) const;
     // What some other member, or the archive, has confirmed.
     [[nodiscard]] version_vector elsewhere() const;
+    // The applied operations that this replica has not written.
+    [[nodiscard]] version_vector of_others() const;
     // What would be lost with this machine: operations that no other member and no archive confirmed.
     [[nodiscard]] missing_part only_here() const;
     // What a member has confirmed to be on its disk.
@@ -51,6 +57,7 @@ private:
     peers& peers_;
     const sessions& sessions_;
 
+    confirmations confirmations_;
     std::map<std::string, version_vector, std::less<>> brought_by_;
 };
 

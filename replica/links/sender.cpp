@@ -24,10 +24,11 @@ bool sender::gives(replica_id origin) const {
     return !options_.is_device() || history_.member_of(origin) == options_.name;
 }
 
-// Whether the log has all runs that this replica would give the peer.
+// Whether the log has all runs that this replica would give the peer. A device has no other way to give its
+// changes, so it gives those before a gap that a repair has left.
 bool sender::log_reaches(const session& s) const {
     if (!options_.is_device()) return s.known.covers(history_.floor());
-    return std::ranges::all_of(history_.floor().entries(), [&](const auto& e) {
+    return std::ranges::all_of(snapshots_.kept().before_log().entries(), [&](const auto& e) {
         return s.known.at(e.replica) >= e.counter || !gives(e.replica);
     });
 }

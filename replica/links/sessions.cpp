@@ -23,6 +23,7 @@ sessions::sessions(const replica_options& options, step_context& step, durabilit
 std::optional<session> sessions::remove(session_id id) {
     auto gone = all_.extract(id);
     if (gone.empty()) return std::nullopt;
+    ++durable_news_;
     session& s = gone.mapped();
     release_undrained(s);
     vector_bytes_ -= s.counted_bytes;
@@ -58,6 +59,7 @@ void sessions::block(session& s, const error& why) {
 }
 
 void sessions::note_durable(const session& s) {
+    ++durable_news_;
     peer_entry* entry = entry_of(s);
     if (entry == nullptr || s.stands_still()) return;
     entry->durable.join(s.their_durable);

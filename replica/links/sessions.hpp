@@ -54,6 +54,8 @@ public:
     void block(session& s, const error& why);
     // Counts what the peer said is on its disk.
     void note_durable(const session& s);
+    // Grows with each such call, and with each session that ends.
+    [[nodiscard]] std::uint64_t durable_news() const { return durable_news_; }
 
     // How many bytes may be handed to the link now: within the link's share of the budget for buffers, and
     // within the peer's credit.
@@ -108,6 +110,7 @@ private:
 
     std::map<session_id, session> all_;
     std::size_t sending_bytes_ = 0;
+    std::uint64_t durable_news_ = 0;
     // How often each waits. Until then its memory is kept, so that no other run gets its address.
     std::map<run_in_memory, std::pair<shared_bytes, std::size_t>> shared_runs_;
     std::size_t vector_bytes_ = 0;

@@ -1,5 +1,6 @@
 #include "replica/runtime/fresh_start.hpp"
 
+#include "base/file_owner.hpp"
 #include "replica/afresh/given_up.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
@@ -157,6 +158,7 @@ result<void> fresh_start::ask(core& c) {
         return fail(errc::timed_out, "'" + order_.asked.from + "' does not compare its log");
     }
     if (answer_) {
+        knows_all_holders_ = answer_->knows_all_holders;
         if (auto taken = search_.take(*std::exchange(answer_, {})); !taken) return taken;
     }
     std::vector<origin_state> points = search_.question();
@@ -238,6 +240,13 @@ result<void> fresh_start::decide(core& c) {
     }
     for (const shared_bytes& run : all.valid) summary_.kept += read_run_header(run.view)->changes;
     summary_.lost_operations = sorter_->lost(c.data.history.floor());
+    if (c.basics.options.is_device()) {
+        version_vector own;
+        for (const auto& e : c.data.history.floor().entries()) {
+            if (is_of_member(c, e.replica)) own.advance(e.replica, e.counter);
+        }
+        summary_.lost_own_operations = sorter_->lost(own);
+    }
     count_void(c);
     if (order_.asked.dry_run) {
         phase_ = phase::over;
@@ -258,9 +267,22 @@ result<void> fresh_start::decide(core& c) {
             if (one.proved != UINT64_MAX) c.data.ids.note_fork(c.state(), one.origin);
         }
     }
-    if (summary_.lost_operations == 0 || order_.asked.accept_loss) return {};
-    return fail(errc::outdated, "at least " + std::to_string(summary_.lost_operations) +
-                                    " operations that '" + order_.asked.from + "' lacks are " +
+    return check_loss();
+}
+
+result<void> fresh_start::check_loss() const {
+    if (summary_.lost_own_operations > 0 && !order_.asked.accept_own_loss) {
+        return fail(errc::outdated,
+                    "'" + order_.asked.from + "' lacks " +
+                        std::to_string(summary_.lost_own_operations) +
+                        " operations of this device that are no longer in its log, so a reset "
+                        "would erase them. Save the area with 'weft export --area " +
+                        word_for_shell(engine_.area()) + "', then reset with --accept-own-loss");
+    }
+    const std::uint64_t lost = summary_.lost_operations - summary_.lost_own_operations;
+    if (lost == 0 || order_.asked.accept_loss) return {};
+    return fail(errc::outdated, "at least " + std::to_string(lost) + " operations that '" +
+                                    order_.asked.from + "' lacks are " +
                                     (order_.gives_up ? "of other replicas, or " : "") +
                                     "here only as state, and would be lost; save what "
                                     "matters with 'weft export', then reset with --accept-loss");
@@ -276,20 +298,23 @@ void fresh_start::count_void(const core& c) {
             return;
         }
         bool goes = old.branch.own && old.change.first >= old.branch.proved;
-        auto why = goes && order_.gives_up ? why_listed(c, old) : std::nullopt;
+        auto why = goes && order_.gives_up ? why_listed(c, old, summary_.listed > 0) : std::nullopt;
         if (why) all.refused[old.id()] = *why;
         ++(goes && !why ? summary_.written_again : summary_.listed);
     });
 }
 
 // Members cannot tell that a change was written again. So it would count twice if one of them has it.
-std::optional<std::string> fresh_start::why_listed(const core& c, const old_change& old) const {
-    bool knows_others = engine_.ties().all->engine_of("")->options().peers.size() > 1;
-    if (knows_others && old.branch.is_lacked &&
-        c.data.ids.may_have_left(old.id(), order_.asked.from))
-        return std::string(given_up_mark) +
-               ". Another member may have it: retry it only if none does, or it counts "
-               "twice";
+std::optional<std::string> fresh_start::why_listed(const core& c, const old_change& old,
+                                                   bool follows_listed) const {
+    // Another member that this device links with may not have admitted it yet.
+    bool may_be_queued = engine_.ties().all->engine_of("")->options().peers.size() > 1 &&
+                         c.data.ids.may_have_left(old.id(), order_.asked.from);
+    bool may_be_passed_on = !knows_all_holders_ && !c.data.ids.was_never_sent(old.id());
+    if (old.branch.is_lacked && (may_be_queued || may_be_passed_on))
+        return std::string(doubted_mark) + ": retry it only if none does, or it counts twice";
+    if (order_.asked.write_again && follows_listed)
+        return std::string(given_up_mark) + ", because an earlier change is listed";
     if (order_.asked.write_again) return std::nullopt;
     return std::string(given_up_mark) + ", because '" + order_.asked.from + "' lacks it";
 }
@@ -421,6 +446,7 @@ void fresh_start::replace(core& c, const replica_identity& who) {
         p.digest = {};
     }
     keyspace before = c.data.history.start_afresh(state_image(*given_), who);
+    c.links.holders.of_full().take_back();
     c.data.snapshots.start_afresh(**written_);
     if (c.basics.subscribers.of_changes())
         c.basics.subscribers.add_state(order_.asked.from, keys_that_differ(before, c.state()));

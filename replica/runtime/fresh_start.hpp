@@ -71,8 +71,10 @@ private:
     void begin_sorting(core& c, version_vector giver_has);
     [[nodiscard]] result<void> sort();
     [[nodiscard]] result<void> decide(core& c);
+    [[nodiscard]] result<void> check_loss() const;
     void count_void(const core& c);
-    [[nodiscard]] std::optional<std::string> why_listed(const core& c, const old_change& old) const;
+    [[nodiscard]] std::optional<std::string> why_listed(const core& c, const old_change& old,
+                                                        bool follows_listed) const;
     [[nodiscard]] result<void> fetch(core& c);
     [[nodiscard]] result<void> commit();
     [[nodiscard]] result<void> commit(core& c);
@@ -94,6 +96,7 @@ private:
     fork_search search_;
     std::uint32_t question_ = 0; // the number of the newest one
     std::optional<fork_message> answer_;
+    bool knows_all_holders_ = false;  // as the newest answer says
     bool lacks_proof_ = false;        // nothing shows a fork yet: the giver's state decides
     std::optional<instant> asked_at_; // for an answer, or for the state
     std::optional<log_sorter> sorter_;

@@ -1,6 +1,7 @@
 #include "replica/runtime/mender.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/afresh/given_up.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/fork_notes.hpp"
@@ -12,7 +13,8 @@ namespace {
 
 constexpr std::int64_t mender_poll_ms = 10;
 constexpr std::int64_t mender_retry_ms = 1'000; // doubles with each failure in a row
-constexpr std::int64_t void_count_ms = 10'000;  // their origin may write listed changes again
+constexpr std::int64_t retry_answer_ms = 20'000;
+constexpr std::int64_t void_count_ms = 10'000; // their origin may write listed changes again
 
 std::string area_option_of(const driver& engine) {
     return engine.is_common() ? "" : " --area " + engine.area();
@@ -61,6 +63,8 @@ void mender::stop() {
     if (done_) unanswered_.push_back(std::exchange(done_, {}));
     for (const reset_callback& answer : std::exchange(unanswered_, {}))
         answer(fail(errc::closed, "the replica was closed"));
+    if (auto asked = std::exchange(retry_, std::nullopt))
+        asked->done(fail(errc::closed, "the replica was closed"));
 }
 
 void mender::soon(std::int64_t ms) {
@@ -76,10 +80,15 @@ void mender::soon(std::int64_t ms) {
 void mender::hear(const mend& news) {
     if (news.answer && attempt_ && attempt_->ordered().link == news.session)
         attempt_->hear(*news.answer);
+    if (news.answer && retry_ && retry_->link == news.session &&
+        retry_->question == news.answer->number)
+        retry_->answer = news.answer;
     soon(0);
 }
 
 void mender::tick() {
+    end_retry();
+    if (engine_.closed()) return;
     if (!attempt_ && engine_.now() >= not_before_) {
         if (auto work = engine_.with_core([this](core& c) { return find_work(c); }))
             begin_attempt(std::move(*work));
@@ -92,7 +101,7 @@ void mender::tick() {
         return soon(0);
     }
     tidy();
-    if (tidies_at_) return soon(mender_poll_ms);
+    if (tidies_at_ || retry_) return soon(mender_poll_ms);
     if (engine_.now() < not_before_) return soon(mender_retry_ms);
     if (!aside_.empty()) soon(std::max<std::int64_t>(next_count_.ms_since(engine_.now()), 1));
 }
@@ -354,12 +363,67 @@ result<std::vector<dot>> mender::chosen(const std::vector<dot>& which) {
     return which.empty() ? all : which;
 }
 
-result<std::uint64_t> mender::retry(const std::vector<dot>& which) {
-    auto ids = chosen(which);
+void mender::retry(std::vector<dot> which, retry_callback done) {
+    if (retry_) // it would count as the second try, which insists
+        return done(fail(errc::outdated, "another retry is under way: wait for its answer"));
+    asking_retry asked{std::move(which), std::move(done)};
+    const bool has_doubts = std::ranges::any_of(aside_, [](const auto& file) {
+        return std::ranges::any_of(
+            file.second.refused, [](const auto& e) { return e.second.starts_with(doubted_mark); });
+    });
+    engine_.with_core([&](core& c) {
+        for (auto& [id, s] : c.links.sessions) {
+            if (!has_doubts || !s.open || asked.question != 0) continue;
+            asked.link = id;
+            asked.question = ++s.fork.questions;
+            asked.until = engine_.now().after_ms(retry_answer_ms);
+            c.links.sessions.send(
+                s, fork_message{.what = fork_message::step::ask, .number = asked.question});
+        }
+    });
+    if (asked.question == 0) return asked.done(retry_now(asked));
+    retry_ = std::move(asked);
+    soon(0);
+}
+
+void mender::end_retry() {
+    if (!retry_) return;
+    auto has_link = [this](core& c) { return c.links.sessions.find(retry_->link) != nullptr; };
+    if (!retry_->answer && engine_.now() < retry_->until && engine_.with_core(has_link)) return;
+    const asking_retry asked = std::move(*retry_);
+    retry_.reset();
+    asked.done(retry_now(asked));
+}
+
+// Whether the wanted changes may be written. A doubt ends with a member's word, or once the user was told.
+bool mender::settle_doubts(const core& c, const std::set<dot>& wanted,
+                           const std::optional<fork_message>& answer) {
+    const version_vector coming = answer ? vector_of(answer->points) : version_vector();
+    const std::string warning = std::string(doubted_mark) +
+                                ", and is away. Retry it when all members are back or removed. A "
+                                "second retry writes it all the same, and then it may count twice";
+    bool out = true;
+    for (auto& [number, all] : aside_) {
+        for (auto& [id, why] : all.refused) {
+            if (!wanted.contains(id) || !why.starts_with(doubted_mark)) continue;
+            if (coming.covers(id) && !c.applied().covers(id)) {
+                out = false;
+            } else if (why != warning && (!answer || !answer->knows_all_holders)) {
+                out = false;
+                why = warning;
+            }
+        }
+    }
+    return out;
+}
+
+result<std::uint64_t> mender::retry_now(const asking_retry& asked) {
+    auto ids = chosen(asked.which);
     if (!ids) return fail(ids.error());
     std::set<dot> wanted(ids->begin(), ids->end());
     auto written = engine_.with_core([&](core& c) -> result<std::uint64_t> {
         if (auto may = engine_.takes_writes(); !may) return fail(may.error());
+        if (!settle_doubts(c, wanted, asked.answer)) wanted.clear();
         std::uint64_t out = 0;
         for (auto& [number, all] : aside_) {
             out += c.links.rejoin_replay.retry(all, wanted, engine_.wall_ms()).written;

@@ -31,12 +31,23 @@ public:
     using reset_callback = std::function<void(result<reset_summary>)>;
     void reset(const reset_options& asked, reset_callback done);
     [[nodiscard]] std::vector<void_change> listed();
-    [[nodiscard]] result<std::uint64_t> retry(const std::vector<dot>& which);
+    using retry_callback = std::function<void(result<std::uint64_t>)>;
+    void retry(std::vector<dot> which, retry_callback done);
     [[nodiscard]] result<std::uint64_t> drop(const std::vector<dot>& which);
     // Keeps changes that come from elsewhere, under a number of the caller's, and writes them again.
     [[nodiscard]] result<reset_summary> take_over(std::uint64_t number, set_aside all);
 
 private:
+    // A device's retry, which waits to hear whether some member has the changes.
+    struct asking_retry {
+        std::vector<dot> which;
+        retry_callback done;
+        session_id link{};
+        std::uint32_t question = 0;
+        instant until = {};
+        std::optional<fork_message> answer = {};
+    };
+
     void soon(std::int64_t ms);
     void tick();
     [[nodiscard]] std::optional<fresh_start::order> find_work(core& c);
@@ -45,6 +56,10 @@ private:
     void end_attempt(const result<reset_summary>& outcome);
     void leave_to_operator(core& c, session& s, const std::string& why, bool has_left);
     void pass(core& c, std::uint64_t number, set_aside all, reset_summary& summary);
+    void end_retry();
+    [[nodiscard]] bool settle_doubts(const core& c, const std::set<dot>& wanted,
+                                     const std::optional<fork_message>& answer);
+    [[nodiscard]] result<std::uint64_t> retry_now(const asking_retry& asked);
     void tidy();
     void count_listed();
     [[nodiscard]] result<std::vector<dot>> chosen(const std::vector<dot>& which);
@@ -62,6 +77,7 @@ private:
     // The files change once the log is durable up to here.
     std::optional<log_index> tidies_at_;
     instant next_count_;
+    std::optional<asking_retry> retry_;
 };
 
 } // namespace weft

@@ -25,9 +25,22 @@ void storage_effects::perform(read_log& what) {
 void storage_effects::perform(find_log_cut& what) {
     std::uint64_t most = log_bytes_allowed();
     if (what.disk_full) most = std::min(most, parts_.log->size_bytes() / 2);
-    if (driver_.options().is_device())
-        most = UINT64_MAX; // it cannot give its state in place of its runs
-    driver_.happened(log_cut_found{parts_.log->find_cut(what.before, what.seen, most)});
+    const run_log& log = *parts_.log;
+    if (!driver_.options().is_device())
+        return driver_.happened(log_cut_found{log.find_cut(what.before, what.seen, most)});
+    // A device cannot give its state in place of its runs. So unconfirmed runs stay in any case, and
+    // confirmed ones stay while there is room, because a restored member may need them again.
+    const version_vector gone = log.find_cut(log.first(), {}, UINT64_MAX).floor;
+    what.seen.join(gone);
+    what.of_others.join(gone);
+    run_log::droppable out = log.find_cut(what.before, what.seen, UINT64_MAX);
+    run_log::droppable spared = log.find_cut(out.first, what.of_others, most);
+    out.first = spared.first;
+    out.floor = std::move(spared.floor);
+    out.going_bytes = spared.going_bytes;
+    out.confirmed_end = spared.needed;
+    out.confirmed_bytes = spared.held_bytes;
+    driver_.happened(log_cut_found{std::move(out)});
 }
 
 // The limit of the log's size. It is lower if the disk has little space left, so that the log drops what it

@@ -10,6 +10,8 @@
 namespace weft {
 namespace {
 
+constexpr std::string_view last_restore_field = "restored";
+
 // By the names of their fields.
 std::map<std::string, std::string> pauses_in(const keyspace& state) {
     std::map<std::string, std::string> out;
@@ -44,6 +46,20 @@ bool are_devices_paused(const keyspace& state, std::string_view member,
     return std::ranges::any_of(pauses_in(state), [&](const auto& e) {
         return std::ranges::none_of(values_in_lines(e.second, "but"), names_member);
     });
+}
+
+std::uint64_t last_restore_ms(const keyspace& state) {
+    const object* there =
+        state.find(std::array{access_key, last_restore_field}, {type_kind::lww_register});
+    const auto* writes = there == nullptr ? nullptr : there->writes();
+    const auto* newest = writes == nullptr ? nullptr : latest(*writes);
+    if (newest == nullptr) return 0;
+    return static_cast<std::uint64_t>(newest->payload.content.as_time_ms().value_or(0));
+}
+
+catalogue_write write_of_restore(std::uint64_t wall_ms) {
+    return {{std::string(last_restore_field)},
+            value::of_time_ms(static_cast<std::int64_t>(wall_ms))};
 }
 
 catalogue_write write_of_pause(std::string_view text) {

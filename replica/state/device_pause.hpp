@@ -23,7 +23,11 @@ inline constexpr std::string_view device_pause_file = "pause.weft";
 [[nodiscard]] bool are_devices_paused(const keyspace& state, std::string_view member,
                                       const std::function<bool(replica_id)>& had);
 
+// When a restored member last started; 0 for never. It outlives the pause, for devices that were offline.
+[[nodiscard]] std::uint64_t last_restore_ms(const keyspace& state);
+
 // These are written below `access_key`.
+[[nodiscard]] catalogue_write write_of_restore(std::uint64_t wall_ms);
 [[nodiscard]] catalogue_write write_of_pause(std::string_view text);
 [[nodiscard]] std::vector<catalogue_write> writes_of_resume(const keyspace& state);
 

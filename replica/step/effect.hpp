@@ -55,8 +55,9 @@ struct set_aside_snapshot { // a damaged one: kept, and read no more
 };
 struct find_log_cut { // answered with log_cut_found
     log_index before{};
-    version_vector seen;    // by everybody
-    bool disk_full = false; // then members may hold back no more than half of the log
+    version_vector seen;           // by everybody
+    bool disk_full = false;        // then members may hold back no more than half of the log
+    version_vector of_others = {}; // on a device: what it has not written itself
 };
 struct drop_log { // removes whole segments with runs before `before`; a little later
     log_index before{};

@@ -47,7 +47,10 @@ public:
         log_index oldest{};            // the oldest run in the log
         log_index needed{};            // from here on, runs stay because of `before`
         std::uint64_t going_bytes = 0; // from `oldest` to `first`
-        std::uint64_t held_bytes = 0;  // from `first` to `needed`
+        std::uint64_t held_bytes = 0;  // from `first` to `needed`, without the next
+        // A device keeps confirmed runs, from `first` up to here.
+        std::uint64_t confirmed_bytes = 0;
+        log_index confirmed_end{};
     };
     [[nodiscard]] virtual droppable find_cut(log_index before, const version_vector& seen,
                                              std::uint64_t bytes_max) const = 0;

@@ -52,10 +52,24 @@ struct device_settings {
     bool operator==(const device_settings&) const = default;
 };
 
+// Why members refuse a device itself. Only `revoked` is final.
+enum class device_refusal : std::uint8_t {
+    none,     // they serve it
+    revoked,  // by an operator
+    paused,   // the member was restored, and the device may have the only copy of some changes
+    expired,  // device_settings::until_ms has passed
+    shut_out, // it has held a member up
+    unknown,  // the member does not know the invitation, perhaps because of a restore
+    other,    // such as a proxy that refuses the login
+};
+// The name of the enumerator.
+[[nodiscard]] std::string_view to_string(device_refusal why);
+
 // Why a member does not take a device's changes in an area now, or does not serve the area.
 struct device_wait {
     std::string area; // empty if members refuse the device itself, as after a revocation
     error why;
+    device_refusal refusal = device_refusal::none; // set if `area` is empty
 
     bool operator==(const device_wait&) const = default;
 };

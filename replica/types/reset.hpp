@@ -18,6 +18,9 @@ struct reset_options {
     bool accept_loss = false;
     // A device lists its changes that the member lacks. With this it writes them again instead.
     bool write_again = false;
+    // On a device: goes on though `reset_summary::lost_own_operations` is not 0. `accept_loss` does not
+    // allow that.
+    bool accept_own_loss = false;
 };
 
 // What a reset did, or would do, with the changes that the other member lacks.
@@ -38,6 +41,8 @@ struct reset_summary {
     // and on a device those of other replicas.
     std::uint64_t lost_operations = 0;
     std::string from = {}; // the member
+    // On a device: how many of `lost_operations` are its own. They have left its log.
+    std::uint64_t lost_own_operations = 0;
 };
 
 // A change that was not written again: of the wrong side of a fork, of a removed member, or one that a device

@@ -25,7 +25,10 @@ json::array json_of(const std::vector<device_wait>& waits) {
     json::array out;
     for (const device_wait& one : waits)
         out.push_back(json::object{
-            {"area", one.area}, {"code", to_string(one.why.code)}, {"why", one.why.detail}});
+            {"area", one.area},
+            {"code", to_string(one.why.code)},
+            {"why", one.why.detail},
+            {"refusal", one.area.empty() ? json::value(to_string(one.refusal)) : json::value()}});
     return out;
 }
 

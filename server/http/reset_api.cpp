@@ -23,7 +23,8 @@ json::object json_of_reset(const reset_options& asked, const reset_summary& summ
             {"kept", summary.kept},
             {"written_again", summary.written_again},
             {"listed", summary.listed},
-            {"lost_operations", summary.lost_operations}};
+            {"lost_operations", summary.lost_operations},
+            {"lost_own_operations", summary.lost_own_operations}};
 }
 
 void list_void(replica& area, const http_request& request,
@@ -73,7 +74,8 @@ void answer_reset(replica& area, const http_request& request,
     reset_options asked{std::string(request.parameter("from"))};
     for (auto [name, into] :
          {std::pair("dry_run", &asked.dry_run), std::pair("accept_loss", &asked.accept_loss),
-          std::pair("write_again", &asked.write_again)}) {
+          std::pair("write_again", &asked.write_again),
+          std::pair("accept_own_loss", &asked.accept_own_loss)}) {
         auto parameter = flag(request, name);
         if (!parameter) return reply(refusal(parameter.error()));
         *into = *parameter;

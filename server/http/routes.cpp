@@ -104,7 +104,7 @@ const std::vector<route>& routes() {
          2,
          as::operate,
          about::cluster,
-         {"from", "dry_run", "accept_loss", "write_again", "area"}},
+         {"from", "dry_run", "accept_loss", "accept_own_loss", "write_again", "area"}},
         {"GET", "void", 2, as::operate, about::cluster, {"skip", "limit", "area"}},
         {"POST", "void", 3, as::operate, about::cluster, {"area"}},
         {"DELETE", "void", 3, as::operate, about::cluster, {"area"}},

@@ -162,7 +162,7 @@ class Examples(unittest.TestCase):
         self.assertEqual(self.output("own_line"), ["the shore counts 7 waves"])
 
     def test_a_device_from_invitation_to_revocation(self):
-        self.assertEqual(self.output("devices"), ["milk costs 1.20", "the till hears: forbidden"])
+        self.assertEqual(self.output("devices"), ["milk costs 1.20", "the till hears: revoked"])
 
     def test_attachments(self):
         self.assertEqual(self.output("attachments"), ["The pump leaks."])

@@ -3,6 +3,8 @@
 
 usage: tests/node/devices_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
+import os
+import pathlib
 import re
 import shutil
 import signal
@@ -12,7 +14,7 @@ import subprocess
 import urllib.parse
 import urllib.request
 
-from program import DATA, PATIENCE_S, USAGE, Case, Node, eventually, main, run
+from program import DATA, PATIENCE_S, USAGE, WEFT, Case, Node, clean_environment, eventually, main, run
 from proxy import proxy_to, web_certificate
 
 
@@ -64,7 +66,7 @@ class Readers(DeviceCase):
             with self.subTest(words):
                 self.refused(tab.weft(*words), DATA, "forbidden")
         self.assertRegex(tab.do("status"), r"(?m)^device +read prices$")
-        self.assertRegex(self.hub.do("devices"), r"tab7 +read prices +- +linked +1 +0")
+        eventually("its Ack", lambda: re.search(r"tab7 +read prices +- +linked +1 +0", self.hub.do("devices")))
         self.assertEqual(self.hub.status()["peers"], [])
         for node in (self.hub, tab):
             self.assertEqual(node.weft("health").returncode, 0)
@@ -331,6 +333,42 @@ class Lines(DeviceCase):
         invitation = self.invite("tab7", "--write", "a", "--address", "tls://hub.invalid:7412")
         port = proxy_to(self, self.hub.door, connect)
         self.writes_through(self.hub, invitation, "--proxy", f"http://127.0.0.1:{port}")
+
+
+class Manual(DeviceCase):
+    def test_the_steps_after_a_restore(self):
+        page = (pathlib.Path(__file__).resolve().parents[2] / "docs/devices.md").read_text()
+        section = page.partition("\n## After a restore")[2].partition("\n## ")[0]
+        let_in, reset, settle = re.findall(r"```sh\n(.*?)```", section, re.S)
+
+        def follow(commands):
+            subprocess.run(["sh", "-ec", commands], cwd=self.place, check=True, stdin=subprocess.DEVNULL,
+                           stdout=subprocess.DEVNULL, env=clean_environment(PATH=f"{WEFT.parent}:{os.defpath}"))
+
+        def waits(field):
+            return [one[field] for one in tab.status()["device"]["waits"]]
+
+        area = ("--area", "tab:7")
+        self.invite("tab9", "--read", "prices")
+        tab = self.device("d", "--write", "tab:7")
+        self.hub.do("backup", self.place / "backups")
+        self.hub.do("set", "hint", "the valve", *area)
+        self.reads(tab, "tab:7", "hint", "the valve")
+        tab.do("incr", "hours", 5, *area, "--ack", "replicated=2")
+        tab.do("attach", "report", "photo", __file__, *area, "--kept", 1)
+        self.hub.kill()
+        shutil.rmtree(self.hub.dir)
+        self.hub.do("restore", self.place / "backups", "--replace", "hub")
+        self.hub = self.member("hub", door=self.hub.door)
+        eventually("the pause", lambda: waits("refusal") == ["paused"])
+        follow(let_in)
+        eventually("the wait", lambda: waits("area") == ["tab:7"])
+        follow(reset)
+        follow(settle)
+        self.reads(self.hub, "tab:7", "hours", 5)
+        self.hub.do("attachment get", "report", "photo", *area, "--output", self.place / "copy")
+        self.assertEqual((self.place / "copy").read_bytes(), pathlib.Path(__file__).read_bytes())
+        self.assertIn("the valve", (self.place / "tab7.jsonl").read_text())
 
 
 if __name__ == "__main__":

@@ -1,35 +1,13 @@
 #include "tests/run_forger.hpp"
 #include "tests/sanitized.hpp"
-#include "tests/sim/archiving_office.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
 #include "tests/sim/device_world.hpp"
+#include "tests/sim/restoring_story.hpp"
 
 // The ways out of devices: waits, resets, restores, and a liar's fork.
 namespace weft::sim {
 namespace {
-
-template <class Outcome, class Start>
-result<Outcome> answer_in(story& s, Start begin) {
-    std::optional<result<Outcome>> out;
-    begin([&](result<Outcome> how) { out = std::move(how); });
-    s.wait_until([&] { return out.has_value(); }, 200'000);
-    return *out;
-}
-
-result<reset_summary> reset_in(story& s, host& at, const reset_options& how = {}) {
-    return answer_in<reset_summary>(s, [&](auto done) { at->area("a").reset(how, done); });
-}
-
-std::vector<void_change> listed_in(story& s, host& at) {
-    return must_be(answer_in<std::vector<void_change>>(
-        s, [&](auto done) { at->area("a").void_changes(done); }));
-}
-
-std::uint64_t settle_in(story& s, host& at, void_action what) {
-    return must_be(
-        answer_in<std::uint64_t>(s, [&](auto done) { at->area("a").settle_void(what, {}, done); }));
-}
 
 // "tab" has three changes that wait for a grant. It dials `addresses`.
 struct waiting_story : device_story {
@@ -51,50 +29,6 @@ struct waiting_story : device_story {
 
     std::vector<std::vector<device_wait>> told;
     host& tab;
-};
-
-// A hub that archives, and serves devices. Its restores find only what was there at `keep_backup`.
-struct restoring_story : archiving_office {
-    restoring_story() {
-        must_be(hub.stop());
-        hub.options().listen_devices = {"sim:hub-door"};
-        start(hub);
-        add_in(hub, "a", 100);
-    }
-
-    host& device(const std::string& name, std::vector<std::string> addresses = {}) {
-        host& fresh = simulation::add({.name = name}, false);
-        fresh.options().invitation =
-            must_be(hub->add_device(name, {{.write = {"a", "later"}}}, std::move(addresses)))
-                .invitation;
-        start(fresh);
-        wait_until([&] { return count_in(fresh, "a") >= 100; });
-        return fresh;
-    }
-    void keep_backup() {
-        run_ms(3'000);
-        must_be(hub.stop());
-        hub.options().archive = {};
-        start(hub);
-    }
-    restore_report restore_hub(const restore_options& how) {
-        hub.kill(true);
-        hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
-        restore_report out = must_be(restore_to(hub.directory(), how));
-        hub.options().cluster = out.cluster;
-        start(hub);
-        return out;
-    }
-    void expect_wait(host& at, const std::string& area, std::string_view words) {
-        wait_until(
-            [&] {
-                return std::ranges::any_of(
-                    at->status()->device->waits, [&](const device_wait& one) {
-                        return one.area == area && one.why.detail.find(words) != std::string::npos;
-                    });
-            },
-            60'000);
-    }
 };
 
 } // namespace

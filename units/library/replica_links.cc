@@ -1,6 +1,7 @@
 #include "replica/links/acks.cpp"
 #include "replica/links/addresses.cpp"
 #include "replica/links/checks.cpp"
+#include "replica/links/confirmations.cpp"
 #include "replica/links/device_gate.cpp"
 #include "replica/links/device_intake.cpp"
 #include "replica/links/device_sessions.cpp"
