@@ -58,16 +58,32 @@ std::size_t behind_expired(std::span<const operation> all, std::size_t at) {
 
 // An object in a list is named after its first item. The history that stays may have another object of that
 // name, so a void one gets a name that no author gives.
-std::string name_again(const set_aside& all, const std::string& list, std::string_view name) {
+std::string name_again(const set_aside& all, const item_clocks& first_clocks,
+                       const std::string& list, std::string_view name) {
     item_id item = item_in_object_name(name);
-    auto first = all.first_clocks.find({list, item.author});
-    if (first == all.first_clocks.end() || item.clock < first->second) return std::string(name);
+    auto first = first_clocks.find({list, item.author});
+    if (first == first_clocks.end() || item.clock < first->second) return std::string(name);
     for (const void_branch& one : all.branches) {
         if (author_of(one.origin) != item.author) continue;
         auto hash = static_cast<std::uint64_t>(hash_of(as_bytes(one.name())));
         return object_name(type_in_object_name(name), {author_of(replica_id{hash}), item.clock});
     }
     return std::string(name);
+}
+
+// Why a device does not write that change yet.
+std::optional<std::string> why_out_of_order(const set_aside& all, const old_change& old,
+                                            const listed_keys& listed, const void_order& order) {
+    if (const std::string* key = listed.shared_with(old))
+        return std::string(given_up_mark) + ", because an earlier change of '" + *key +
+               "' is listed: retry or drop that one first";
+    const std::string* other = order.waits_for(old);
+    if (other == nullptr) return std::nullopt;
+    std::string why =
+        "refused: it follows a lost change of '" + *other +
+        "', which should be written again first. A second retry writes it all the same";
+    auto told = all.refused.find(old.id());
+    return told != all.refused.end() && told->second == why ? std::nullopt : std::optional(why);
 }
 
 } // namespace
@@ -88,7 +104,9 @@ rejoin_replay::outcome rejoin_replay::retry(set_aside& all, const std::set<dot>&
 rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<dot>* which,
                                                  std::uint64_t wall_ms) {
     outcome out;
-    void_order order(all, history_.state());
+    const version_vector is_here = arrived(all);
+    const item_clocks first_clocks = first_clocks_behind(all, is_here);
+    void_order order(all, history_.state(), is_here);
     std::set<std::string, std::less<>> held_keys; // of changes that wait
     listed_keys listed;
     last_moments moments;
@@ -110,7 +128,6 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
         }
         return done;
     };
-    const version_vector is_here = arrived(all);
     for_each_void_change(all, [&](const old_change& old) {
         if (is_here.covers(old.id()) ||
             written_changes(history_.state(), old.branch.name()).has(old.change.stamp))
@@ -125,10 +142,10 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
              std::ranges::any_of(old.change.operations, is_held))) {
             for (const operation& op : old.change.operations) held_keys.emplace(op.path.front());
             ++out.waiting;
-        } else if (const std::string* key = wanted ? listed.shared_with(old) : nullptr) {
-            all.refused[old.id()] = std::string(given_up_mark) +
-                                    ", because an earlier change of '" + *key +
-                                    "' is listed: retry or drop that one first";
+        } else if (auto why_not = wanted && options_.is_device()
+                                      ? why_out_of_order(all, old, listed, order)
+                                      : std::nullopt) {
+            all.refused[old.id()] = std::move(*why_not);
         } else if (wanted) {
             dot first{ids_.id(), history_.own().next_counter()};
             bool keeps_stamp = which == nullptr && may_keep(old.change.stamp);
@@ -140,10 +157,13 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
             auto done = changes_.make(
                 wall_ms,
                 [&] {
-                    return write_with_files({all, old, moments, order, is_here, first, insists});
+                    return write_with_files(
+                        {all, old, moments, order, is_here, first_clocks, first, insists});
                 },
                 &made, keeps_stamp ? old.change.stamp : any_stamp);
             if (done) {
+                for (const operation& op : old.change.operations)
+                    all.had_keys.erase(std::string(op.path.front()));
                 newest_ = {history_.last_operation(), made.stamp};
                 order.note_span(old.branch, {order.span_for(old.branch, first),
                                              history_.last_operation().counter});
@@ -152,8 +172,8 @@ rejoin_replay::outcome rejoin_replay::write_some(set_aside& all, const std::set<
             bool oversold = done.error().code == errc::bound_exceeded;
             all.refused[old.id()] = (oversold ? "oversold: " : "refused: ") + done.error().detail;
         }
-        if (options_.is_device() && all.refused.contains(old.id()) &&
-            !all.dropped.contains(old.id()))
+        if (options_.is_device() && old.branch.own &&
+            (which != nullptr || all.refused.contains(old.id())) && !all.dropped.contains(old.id()))
             listed.note(old);
         files.note(old.change.operations);
         out.left_own = out.left_own || old.branch.own;
@@ -333,9 +353,9 @@ result<void> rejoin_replay::apply_again(const attempt& at, std::size_t index) {
     for (std::size_t i = 1; i < names.size(); ++i) {
         if (!is_object_name(names[i])) continue;
         std::string list = place_of(op.path.first(i), {type_kind::list});
-        if (!edits_at(at.all, list).renamed(item_in_object_name(names[i])))
+        if (!edits_at(at, list).renamed(item_in_object_name(names[i])))
             return refuse("it writes into an element that was not inserted again");
-        names[i] = name_again(at.all, list, names[i]);
+        names[i] = name_again(at.all, at.first_clocks, list, names[i]);
     }
     std::vector<std::string_view> path = path_views(names);
 
@@ -350,6 +370,12 @@ result<void> rejoin_replay::apply_again(const attempt& at, std::size_t index) {
         bool is_whole = op.what == action::write && path.size() == 1;
         if (!is_whole && !at.is_retry) return refuse("it has expired meanwhile");
     }
+    if (!at.is_retry && !takes_away(op.what) && at.all.had_keys.contains(path.front()) &&
+        !state.shows_expirable(path.front()) && !state.is_hidden(path.front()) &&
+        std::ranges::none_of(at.old.change.operations.first(index), [&](const operation& one) {
+            return one.path.front() == path.front();
+        }))
+        return refuse("it was deleted after the reset");
     const creation_store* document = state.creations_of(path.front());
     if (op.in_document && document != nullptr && !at.is_retry &&
         std::ranges::none_of(document->all(),
@@ -433,11 +459,11 @@ result<void> rejoin_replay::apply_again(const attempt& at, std::size_t index) {
 
 // ---- texts and lists
 
-edits_again rejoin_replay::edits_at(const set_aside& all, const std::string& where) {
+edits_again rejoin_replay::edits_at(const attempt& at, const std::string& where) {
     edits_again out;
-    for (const void_branch& one : all.branches) {
-        auto first = all.first_clocks.find({where, author_of(one.origin)});
-        if (first == all.first_clocks.end()) continue;
+    for (const void_branch& one : at.all.branches) {
+        auto first = at.first_clocks.find({where, author_of(one.origin)});
+        if (first == at.first_clocks.end()) continue;
         out.set(author_of(one.origin),
                 {first->second, items_made(history_.state(), one.name(), where)});
     }
@@ -448,7 +474,7 @@ edits_again rejoin_replay::edits_at(const set_aside& all, const std::string& whe
 result<void> rejoin_replay::edit_again(const attempt& at, std::size_t index, operation& again) {
     const operation& op = at.old.change.operations[index];
     std::string where = place_of(op.path, op.type);
-    edits_again edits = edits_at(at.all, where);
+    edits_again edits = edits_at(at, where);
     const object* there = history_.state().find_record(again.path, op.type);
     const sequence& items = sequence_items_in(there == nullptr ? nullptr : &there->unhidden());
     author_id old = author_of(at.old.branch.origin);
@@ -460,7 +486,7 @@ result<void> rejoin_replay::edit_again(const attempt& at, std::size_t index, ope
         insertion what = decode_insertion(in, old);
         for (value& element : what.values) {
             if (auto name = element.as_object())
-                element = value::of_object(name_again(at.all, where, *name));
+                element = value::of_object(name_again(at.all, at.first_clocks, where, *name));
         }
         made = edits.insert(what, {old, at.old.clocks[index]}, items, author_of(ids_.id()));
     }

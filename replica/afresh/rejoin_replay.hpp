@@ -50,7 +50,8 @@ private:
         const last_moments& moments;
         const void_order& order;
         const version_vector& arrived;
-        dot first; // of the new change
+        const item_clocks& first_clocks; // of the items that are still void
+        dot first;                       // of the new change
         bool is_retry = false;
     };
     outcome write_some(set_aside& all, const std::set<dot>* which, std::uint64_t wall_ms);
@@ -66,7 +67,7 @@ private:
                                             std::int64_t moment_ms) const;
     [[nodiscard]] result<void> apply_reserved(const attempt& at, const operation& op);
     [[nodiscard]] result<void> edit_again(const attempt& at, std::size_t index, operation& again);
-    [[nodiscard]] edits_again edits_at(const set_aside& all, const std::string& where);
+    [[nodiscard]] edits_again edits_at(const attempt& at, const std::string& where);
 
     const replica_options& options_;
     const own_ids& ids_;

@@ -1,21 +1,24 @@
 #include "replica/afresh/void_order.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 
 namespace weft {
 
-void_order::void_order(const set_aside& all, const keyspace& state) {
+void_order::void_order(const set_aside& all, const keyspace& state, const version_vector& arrived) {
     for (const void_branch& one : all.branches) {
         branches_.emplace(one.origin, known_branch{one, written_changes(state, one.name()),
                                                    new_spans(state, one.name())});
     }
     if (all.branches.size() < 2) return;
-    for_each_void_change(all, [this](const old_change& old) {
+    for_each_void_change(all, [&](const old_change& old) {
         known_branch& of = branches_.at(old.branch.origin);
         of.newest = old.change.stamp;
-        if (old.branch.own || old.branch.is_lacked) return; // nobody writes a lacked one again
+        if (old.branch.own || arrived.covers(old.id())) return;
+        if (old.branch.is_lacked && !is_device_name(old.branch.member))
+            return; // nobody writes it again
         for (const operation& op : old.change.operations) {
             if (is_reserved(op.path.front())) continue;
             std::vector<key_change>& changes = of.by_key[std::string(op.path.front())];

@@ -12,8 +12,9 @@ namespace weft {
 // others, and to the new operations that stand for those.
 class void_order {
 public:
-    // `all` outlives this. Reads from `state` what has been written again so far.
-    void_order(const set_aside& all, const keyspace& state);
+    // `all` outlives this. Reads from `state` what has been written again so far. Changes that have
+    // `arrived` after all need not be.
+    void_order(const set_aside& all, const keyspace& state, const version_vector& arrived);
 
     // The member whose change has to be written again before `old`; null if there is none.
     [[nodiscard]] const std::string* waits_for(const old_change& old) const;

@@ -119,6 +119,19 @@ void for_each_void_change(const set_aside& all,
     }
 }
 
+item_clocks first_clocks_behind(const set_aside& all, const version_vector& arrived) {
+    item_clocks out = all.first_clocks;
+    if (arrived.empty()) return out;
+    for_each_void_change(all, [&](const old_change& old) {
+        const author_id author = author_of(old.branch.origin);
+        for (const operation& op : old.change.operations) {
+            if (op.what == action::insert && arrived.covers(old.id()))
+                out[{place_of(op.path, op.type), author}] += items_inserted(op, author);
+        }
+    });
+    return out;
+}
+
 // ---- as bytes
 
 bytes encode(const set_aside& all) {
@@ -158,6 +171,8 @@ bytes encode(const set_aside& all) {
             out.raw(run.view);
         }
     }
+    if (!all.had_keys.empty()) out.varint(all.had_keys.size());
+    for (const std::string& key : all.had_keys) out.text(key);
     return out.take();
 }
 
@@ -198,6 +213,8 @@ result<set_aside> decode_set_aside(const shared_bytes& content) {
                 in.reject("a run that belongs to no branch of the fork");
         }
     }
+    for (std::size_t left = in.at_end() ? 0 : in.count(2); left > 0 && in.good(); --left)
+        out.had_keys.emplace(in.text(aside_text_bytes_max));
     if (in.good() && !in.at_end()) in.reject("bytes left over");
     if (!in.good()) return fail(errc::log_damaged, in.problem());
     return out;

@@ -31,6 +31,8 @@ struct void_branch {
     [[nodiscard]] std::string name() const; // as in fork_notes
 };
 
+using item_clocks = std::map<std::pair<std::string, author_id>, std::uint64_t>;
+
 // What a replica sets aside when it starts afresh: all runs that the giver's state lacks.
 struct set_aside {
     std::vector<shared_bytes> valid; // to be applied again; in log order, as are:
@@ -38,12 +40,14 @@ struct set_aside {
     std::vector<void_branch> branches;
     version_vector had; // by the giver
     // For each text or list and each void author: the clock of the first void item.
-    std::map<std::pair<std::string, author_id>, std::uint64_t> first_clocks;
+    item_clocks first_clocks;
     bool of_removed_member = false;
 
     bool passed = false;                // all that is done by itself is done, and durable
     std::map<dot, std::string> refused; // changes, by their first dot, and why
     std::set<dot> dropped;
+    // On a device: the keys of listed changes that the giver had. One that is gone was deleted afterwards.
+    std::set<std::string, std::less<>> had_keys;
 
     [[nodiscard]] const void_branch* branch_of(replica_id origin) const;
 };
@@ -70,6 +74,9 @@ struct old_change {
 // Visits the changes that have an operation that matters, in log order.
 void for_each_void_change(const set_aside& all,
                           const std::function<void(const old_change&)>& visit);
+
+// `first_clocks` without the items of changes that have `arrived` after all, which keep their ids.
+[[nodiscard]] item_clocks first_clocks_behind(const set_aside& all, const version_vector& arrived);
 
 // docs/internals/formats.md, "Void changes".
 [[nodiscard]] bytes encode(const set_aside& all);

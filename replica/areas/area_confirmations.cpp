@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view confirmed_file = "confirmed.weft";
 constexpr std::string_view restore_note_file = "restored.weft";
 constexpr std::uint8_t confirmations_version = 1;
+constexpr std::uint64_t confirmed_disk_divisor = 16;
 
 bytes encode_confirmed(const version_vector& confirmed) {
     byte_writer out;
@@ -69,6 +70,30 @@ void area_set::link_unconfirmed() {
     if (!devices_.own) return;
     for (held_area* area : all_held()) {
         if (summary_now(*area).only_here > 0) link(*area, false);
+    }
+}
+
+// ---- confirmed runs, on a device
+
+// New work needs the disk more, and so does the store when it compacts.
+std::uint64_t area_set::confirmed_bytes_allowed() const {
+    if (member_ == nullptr) return UINT64_MAX;
+    return ((member_->files().space().free / confirmed_disk_divisor) +
+            (store_->size_bytes() / confirmed_disk_divisor)) /
+           std::max<std::size_t>(held_.size(), 1);
+}
+
+// Only an open area cuts its log.
+void area_set::trim_closed_logs() {
+    constexpr std::uint64_t worth_opening_bytes = 1U << 20U;
+    const std::uint64_t allowed = confirmed_bytes_allowed();
+    for (held_area* area : all_held()) {
+        if (area->open || member_ == nullptr || !may_open_now(area->name) ||
+            area->summary.disk_bytes <= 2 * allowed + worth_opening_bytes ||
+            allowed >= area->trimmed_to_bytes / 2)
+            continue;
+        area->trimmed_to_bytes = allowed;
+        (void)open_area(*area);
     }
 }
 

@@ -478,6 +478,8 @@ void area_set::tick() {
         if (held_area* area = find(archive_.lacks.back())) (void)open_area(*area);
         archive_.lacks.pop_back();
     }
+    if (devices_.own && now() >= pace_.next_idle_check) trim_closed_logs();
+    if (member_ == nullptr) return;
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
 

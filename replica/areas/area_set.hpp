@@ -181,6 +181,8 @@ public:
     void on_frame(session_id over, const area_message& incoming);
     void sends(driver& engine, session_id to, const runs_message& runs);
     void on_part_ready(driver& engine, const part_ready& ready);
+    // On a device: up to which size the log of one area keeps confirmed runs.
+    [[nodiscard]] std::uint64_t confirmed_bytes_allowed() const;
     void on_drained();
     void wake_areas(); // subscribers have caught up
     // Whether the loop is inside the effects of an area's step. No driver may close then.
@@ -288,6 +290,7 @@ private:
     void read_confirmations(held_area& area, bool were_complete);
     void store_confirmations(held_area& area);
     void link_unconfirmed();
+    void trim_closed_logs();
     void read_restore_note();
     void write_restore_note();
     void on_refused_for_restore();

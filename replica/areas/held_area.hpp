@@ -28,6 +28,8 @@ struct held_area {
     std::atomic<std::int64_t> changed_ns{INT64_MIN}; // in this process; from any thread
     std::uint64_t closed_bytes =
         0; // of its state in the member's memory_budget, while it is closed
+    std::uint64_t trimmed_to_bytes =
+        UINT64_MAX; // the limit for which it was last opened, to cut its log
 
     struct in_memory {
         std::shared_ptr<driver> engine;

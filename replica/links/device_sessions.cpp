@@ -167,7 +167,7 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     if (s.has(feature_metered))
         s.beats.keep_alive_ms = std::max(hello.keep_alive_ms, limits::heartbeat_ms);
 
-    forks::compared_heads compared = forks_.compare_heads(hello.applied);
+    forks::compared_heads compared = forks_.compare_heads(hello.applied, true);
     if (!compared.void_runs.empty())
         table_.send(s, fork_message{.what = fork_message::step::void_runs,
                                     .points = std::move(compared.void_runs)});

@@ -186,7 +186,8 @@ void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
 
 // ---- what a Hello says
 
-forks::compared_heads forks::compare_heads(std::span<const origin_state> heads) const {
+forks::compared_heads forks::compare_heads(std::span<const origin_state> heads,
+                                           bool of_device) const {
     compared_heads out{find_in_tail(heads), {}, {}};
     for (std::size_t i = 0; i < heads.size(); ++i) {
         const origin_state& theirs = heads[i];
@@ -196,7 +197,8 @@ forks::compared_heads forks::compare_heads(std::span<const origin_state> heads) 
         if (out.findings[i] != finding::dropped) continue;
         if (theirs.counter >= history_.floor().at(theirs.origin)) {
             out.on_disk.push_back(theirs);
-        } else if (ids_.was_never_sent({theirs.origin, theirs.counter})) {
+        } else if (!of_device && ids_.was_never_sent({theirs.origin, theirs.counter})) {
+            // What goes to devices does not count as sent.
             out.findings[i] = finding::differs;
         }
     }

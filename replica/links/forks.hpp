@@ -44,7 +44,8 @@ public:
         std::vector<origin_state> on_disk;   // heads that only a search of the log can judge
         std::vector<origin_state> void_runs; // that the peer has to look for in its own log
     };
-    [[nodiscard]] compared_heads compare_heads(std::span<const origin_state> heads) const;
+    [[nodiscard]] compared_heads compare_heads(std::span<const origin_state> heads,
+                                               bool of_device = false) const;
     // The verdicts that are known here on the forks of that session.
     [[nodiscard]] fork_message evidence_for(const session& s) const;
     // Answers compare_log. `stamps` are as in fork_message.

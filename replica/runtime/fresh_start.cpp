@@ -1,6 +1,7 @@
 #include "replica/runtime/fresh_start.hpp"
 
 #include "base/file_owner.hpp"
+#include "base/reserved_key.hpp"
 #include "replica/afresh/given_up.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
@@ -300,6 +301,11 @@ void fresh_start::count_void(const core& c) {
         bool goes = old.branch.own && old.change.first >= old.branch.proved;
         auto why = goes && order_.gives_up ? why_listed(c, old, summary_.listed > 0) : std::nullopt;
         if (why) all.refused[old.id()] = *why;
+        for (const operation& op : old.change.operations) {
+            if (goes && order_.gives_up && given_ && !is_reserved(op.path.front()) &&
+                given_->objects.shows_expirable(op.path.front()))
+                all.had_keys.emplace(op.path.front());
+        }
         ++(goes && !why ? summary_.written_again : summary_.listed);
     });
 }

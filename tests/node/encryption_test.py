@@ -175,7 +175,11 @@ class Rekey(Keyed):
                 (self.place / "killed").rename(self.place / version.name)
                 self.done("rekey", "--dir", self.place / version.name, "--to", key)
                 one = self.node(version.name, key)
-                self.assertEqual(one.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
+                expected = json.loads((version / "expected.json").read_text())
+                if "export" in expected:
+                    self.assertEqual(one.weft("export").out, expected["export"])
+                else:
+                    self.assertEqual(one.status()["digest"], expected["digest"])
                 one.stop()
 
 

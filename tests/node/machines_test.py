@@ -72,7 +72,7 @@ class OtherMachine(Case):
                                    for n in range(900_000)))
         node = Door(self, "a", under=("prlimit", f"--as={512 * MIB}"))
         large = "with recursive c(x) as (select 1 union all select x + 1 from c) select zeroblob(400) from c order by x"
-        self.assertIn("more than 42 MiB", node.weft("sql", large).err)
+        self.assertIn("more than 28 MiB", node.weft("sql", large).err)
         self.assertIn("over_budget", node.weft("import", records).err)
         jobs = [("sql", "select sum(visits) from r")] * 2 + [("snapshot",), ("backup", self.place / "backups")]
         with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:

@@ -40,13 +40,17 @@ struct absent_holder_story : restoring_story {
         must_be(tab->area("a").transact([](transaction& t) {
             (void)t.counter("n").increment(5);
             (void)t.set<std::string>("orders").add("tea");
+            (void)t.text("note").insert(0, "tea");
         }));
         wait_until([this] { return count_in(laptop, "a") == 1'105; });
         must_be(laptop.stop());
         restore_hub({.replace = "hub"});
         must_be(hub->resume_devices());
         expect_wait(tab, "a", "weft reset");
-        must_be(tab->area("a").set<std::string>("orders").remove_element("tea"));
+        must_be(tab->area("a").transact([](transaction& t) {
+            (void)t.set<std::string>("orders").remove_element("tea");
+            (void)t.text("note").insert(3, ", cancelled");
+        }));
         reset_summary done =
             must_be(reset_in(*this, tab, {.accept_loss = true, .write_again = true}));
         BOOST_TEST((done.listed == 2U && done.written_again == 0U));
@@ -56,6 +60,7 @@ struct absent_holder_story : restoring_story {
         BOOST_TEST(listed_in(*this, tab).empty());
         BOOST_TEST(count_in(hub, "a") == count);
         BOOST_TEST(!must_be(hub->area("a").set<std::string>("orders").contains("tea")));
+        BOOST_TEST(must_be(hub->area("a").text("note").str()) == "tea, cancelled");
     }
 
     host& laptop;
@@ -231,6 +236,65 @@ BOOST_AUTO_TEST_CASE(
         BOOST_TEST(settle_in(s, s.tab, void_action::retry) == 2U);
         s.expect_cancelled(105);
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_first_retry_does_not_undo_a_deletion_after_the_reset) {
+    absent_holder_story s;
+    must_be(s.hub->remove_member("laptop"));
+    must_be(s.tab->area("a").counter("n").remove());
+    s.run_ms(10'000);
+    BOOST_TEST(settle_in(s, s.tab, void_action::retry) == 0U);
+    BOOST_TEST(listed_in(s, s.tab).at(0).why.find("deleted after the reset") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(changes_of_two_devices_keep_their_order_whichever_is_reset_first) {
+    for (bool is_reversed : {false, true}) {
+        restoring_story s;
+        std::array both{&s.device("ada"), &s.device("bob")};
+        auto orders = [](host& at) { return at->area("a").set<std::string>("orders"); };
+        s.keep_backup();
+        s.add_in(s.hub, "a");
+        s.run_ms(10'000);
+        must_be(orders(*both[0]).add({"tea", "milk"}));
+        s.run_ms(1'000);
+        must_be(orders(*both[1]).remove_element("tea"));
+        s.run_ms(1'000);
+        s.restore_hub({.replace = "hub"});
+        must_be(s.hub->resume_devices());
+        if (is_reversed) std::ranges::reverse(both);
+        for (host* one : both) {
+            s.expect_wait(*one, "a", "weft reset");
+            must_be(reset_in(s, *one, {.accept_loss = true, .write_again = true}));
+            s.run_ms(15'000);
+        }
+        BOOST_TEST((*orders(s.hub).contains("milk") && !*orders(s.hub).contains("tea")));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(confirmed_changes_take_a_small_share_of_the_disk_also_in_a_closed_area) {
+    restoring_story s;
+    host& till = s.device("till");
+    sell(s, till, 600);
+    s.wait_until([&] { return till->status()->areas.open == 0; }, 90'000);
+    BOOST_TEST(till->areas()->at(0).disk_bytes > 2'400'000U);
+    till.directory().limit_to(12'000'000);
+    s.add_in(till, "later");
+    s.wait_until([&] { return till->areas()->at(0).disk_bytes < 600'000U; });
+}
+
+BOOST_AUTO_TEST_CASE(a_device_catches_up_with_a_single_member_whose_log_has_moved_on) {
+    story s;
+    host& hub = s.add("hub", {});
+    hub.options().listen_devices = {"sim:hub-door"};
+    s.start(hub);
+    host& tab = s.simulation::add({.name = "tab"}, false);
+    tab.options().invitation = must_be(hub->add_device("tab", {{.read = {"a"}}})).invitation;
+    s.start(tab);
+    sell(s, hub, 1);
+    must_be(tab.stop());
+    sell(s, hub, 200);
+    s.start(tab);
+    s.wait_until([&] { return device_story::count_in(tab, "a") == 201; });
 }
 
 BOOST_AUTO_TEST_CASE(grants_and_waits_of_a_member_end_with_its_link) {
