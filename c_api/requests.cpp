@@ -2,8 +2,10 @@
 #include "base/error_names.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/replicas.hpp"
+#include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "json/values.hpp"
+#include "server/http/pending_api.hpp"
 #include "server/http/routes.hpp"
 
 #include <algorithm>
@@ -97,6 +99,31 @@ extern "C" weft_code weft_ask(weft_replica* replica, const char* method, weft_na
                                                  : hand_out_value([&](value_tree& tree) {
                                                        return tree.text(answer.body, WEFT_BYTES);
                                                    });
+    });
+}
+
+extern "C" weft_code weft_pending(weft_replica* replica, const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        replica_call call(replica);
+        *out = hand_out_json(boost::json::serialize(json_of(must(call.area().pending()))));
+    });
+}
+
+extern "C" weft_code weft_wait_until_uploaded(weft_replica* replica, int64_t timeout_ms) {
+    return guarded([&] {
+        replica_call call(replica);
+        must(call.area().wait_until_uploaded(wait_ms(timeout_ms)));
+    });
+}
+
+extern "C" weft_code weft_wait_for_peer(weft_replica* replica, const char* peer, const char* until,
+                                        int64_t timeout_ms) {
+    return guarded([&] {
+        replica_call call(replica);
+        must(call.area().wait_for_peer(given(peer, "the peer"),
+                                       must(parse_peer_wait(given(until, "until"))),
+                                       wait_ms(timeout_ms)));
     });
 }
 

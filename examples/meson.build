@@ -28,7 +28,8 @@ example_programs += example_shop
 # The programs of the README and of the manual, as they are written there.
 page_programs = {}
 foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', '../docs/devices.md'],
-  'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md']}
+  'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md'],
+  'pending': ['all', '../docs/pending.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
@@ -36,7 +37,8 @@ foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', 
       input: from[1], output: name + '.cpp', depend_files: files('page_program.py')),
     dependencies: example_needs, override_options: without_work)}
 endforeach
-example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments']]
+example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments'],
+  page_programs['pending']]
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

@@ -202,6 +202,15 @@ void add_areas(text_format& out, const area_totals& areas) {
               whole(areas.conflicts_waiting));
 }
 
+void add_attachments(text_format& out, const attachment_traffic& files) {
+    out.gauge("attachments_wanted", "Attachments that this replica has yet to fetch.",
+              whole(files.wanted));
+    out.gauge("attachments_wanted_bytes", "What is missing of them.", whole(files.wanted_bytes));
+    out.gauge("attachments_stuck",
+              "Attachments that nobody gives this replica, or that nobody takes from it.",
+              whole(files.stuck));
+}
+
 // Totals only, as for areas.
 void add_devices(text_format& out, const replica_status& status) {
     if (status.device) {
@@ -272,6 +281,7 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
     add_storage(out, now);
     add_areas(out, status.areas);
     add_devices(out, status);
+    add_attachments(out, status.attachments);
     add_peers(out, status.peers);
     add_links(out, status.links);
     add_usage(out, status.usage);

@@ -325,6 +325,12 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (!status.devices.listening.empty() || status.devices.paused)
         out.push_back(devices_of(status.devices));
     if (status.device) out.push_back(waits_of(*status.device));
+    if (const attachment_traffic& files = status.attachments; files.stuck > 0) {
+        out.push_back({"attachments", health_level::warn, false,
+                       (files.stuck > 1 ? std::to_string(files.stuck) + " are stuck; " : "") +
+                           files.why_stuck,
+                       static_cast<double>(files.stuck), "attachments"});
+    }
     if (status.archive) out.push_back(archive_of(*status.archive));
     if (status.backup) out.push_back(copies_of("backup", *status.backup));
     out.push_back(clock_of(status));

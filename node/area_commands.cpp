@@ -67,6 +67,21 @@ void describe_holding(CLI::App& app, const chosen_command& chosen) {
             "how long to wait for the other holders; 30 by default. After that the area stays")
         ->type_name("SECONDS")
         ->transform(seconds(1e6));
+
+    auto [pending, asked] = new_command<pending_command>(
+        app, chosen, "pending", "say whether all work of this device or member is uploaded");
+    pending.footer(
+        "Example:\n  weft pending --keys\n  weft pending --wait --timeout 60 && weft stop");
+    node_options(pending, asked.dir);
+    pending.add_flag("--keys", asked.keys,
+                     "also list the keys whose changes or files are not uploaded");
+    auto* waits = pending.add_flag("--wait", asked.wait,
+                                   "wait until all is uploaded; exit with 2 if it is not");
+    pending.add_option("--timeout", asked.timeout_s, "how long to wait; 30 by default")
+        ->type_name("SECONDS")
+        ->transform(seconds(1e6))
+        ->needs(waits);
+    pending.add_flag("--json", asked.json, "one JSON object");
 }
 
 void describe_removal(CLI::App& area, const chosen_command& chosen) {

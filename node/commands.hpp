@@ -76,6 +76,7 @@ int run(const attachment_get_command& args);
 int run(const attachments_command& args);
 int run(const hold_command& args);
 int run(const release_command& args);
+int run(const pending_command& args);
 int run(const areas_command& args);
 int run(const area_move_command& args);
 int run(const area_remove_command& args);
@@ -128,6 +129,8 @@ bool note_missing_area(client& node, const std::string& area);
 
 // Warns if every user of this machine can read or change the store's key file or its credentials.
 void warn_of_exposed(const store_options& store);
+// The answer of /v1/pending: "3 changes, and 1 attachment of 2 MB".
+[[nodiscard]] std::string pending_text(const boost::json::value& pending);
 // What a device may do, from its JSON: "read prices; write tab:7".
 [[nodiscard]] std::string grants_text(const boost::json::value& device);
 // " --dir-key FILE" for a command that is suggested; empty without a key.

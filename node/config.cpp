@@ -592,7 +592,7 @@ void command_line::group_commands() {
     group("Presence and messages", {"presence", "publish", "listen"});
     group("Attachments", {"attach", "attachment", "attachments"});
     group("Areas", {"areas", "hold", "release", "area"});
-    group("Devices", {"devices", "device"});
+    group("Devices", {"devices", "device", "pending"});
     group("Conflicts", {"conflicts", "audit"});
     group("Cluster",
           {"members", "member", "topology", "primary", "secret", "token", "bundle", "apply"});

@@ -500,6 +500,14 @@ struct release_command {
     bool accept_loss = false;
 };
 
+struct pending_command {
+    std::string dir;
+    bool keys = false;
+    bool wait = false;
+    double timeout_s = 30;
+    bool json = false;
+};
+
 struct area_remove_command {
     std::string dir;
     std::string area;
@@ -538,9 +546,10 @@ using command = std::variant<
     restore_command, revert_command, primary_command, primary_run_command, health_command,
     stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
     apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
-    areas_command, area_move_command, area_remove_command, presence_command, publish_command,
-    listen_command, sql_command, index_command, reset_command, void_command, stdio_command,
-    rekey_command, device_command, attach_command, attachment_get_command, attachments_command>;
+    pending_command, areas_command, area_move_command, area_remove_command, presence_command,
+    publish_command, listen_command, sql_command, index_command, reset_command, void_command,
+    stdio_command, rekey_command, device_command, attach_command, attachment_get_command,
+    attachments_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

@@ -107,7 +107,8 @@ public:
         sync_ms_max_ = most;
     }
 
-    // The operations that the replica has applied.
+    // The operations that the replica has applied. Like `durable`, `digest`, `check_invariants`, `read_log`
+    // and `seen`, it covers only the common area.
     [[nodiscard]] version_vector applied() const;
     // The operations that are durable, according to the replica's own status.
     [[nodiscard]] version_vector durable() const;

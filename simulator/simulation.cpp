@@ -63,6 +63,11 @@ bool simulation::equal() const {
         if (!one->up()) continue;
         bool settled = !engine_port::of(**one).position().has_unsealed;
         if (!settled) return false;
+        for (const auto& other : hosts_) {
+            if (other->up() && !engine_port::of(**one).has_same_areas(engine_port::of(**other)))
+                return false;
+        }
+        if (engine_port::of(**one).options().is_device()) continue; // it lacks the common area
         if (first == nullptr) first = one.get();
         if (one->applied() != first->applied() || one->digest() != first->digest()) return false;
     }

@@ -67,8 +67,8 @@ public:
 
     // Separates the hosts in `group` from all other hosts, in both directions.
     void partition(std::span<const std::string> group, sim_partition how);
-    // Whether all hosts that are up have the same vector and the same digest, and no own change waits for the
-    // log.
+    // Whether all hosts that are up have the same vector and digest in each area that they share, none still
+    // fetches a file that another has, and no own change of the common area waits for the log.
     [[nodiscard]] bool equal() const;
 
     // A hash of all that has happened. One seed always gives the same hash.

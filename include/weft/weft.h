@@ -194,6 +194,14 @@ weft_code weft_transact(weft_replica* replica, weft_names areas,
 // Waits until the change is acknowledged: "memory", "disk", "replicated=K" or "majority". A negative time has
 // no limit, here and below. After WEFT_TIMED_OUT the change is still made.
 weft_code weft_wait(weft_change* change, const char* ack, int64_t timeout_ms);
+// Whether all work is uploaded, in all areas and with all attachments: the object of GET /v1/pending.
+weft_code weft_pending(weft_replica* replica, const weft_value** out);
+// Waits until its field "uploaded" is true.
+weft_code weft_wait_until_uploaded(weft_replica* replica, int64_t timeout_ms);
+// Waits until a peer, given by name or URL, has all that is here ("has_all"), or has given all that it has
+// ("gave_all"). At an area it covers only that area.
+weft_code weft_wait_for_peer(weft_replica* replica, const char* peer, const char* until,
+                             int64_t timeout_ms);
 
 // ---- reads
 
@@ -267,9 +275,9 @@ weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape
 
 typedef struct weft_queue weft_queue;
 
-// Follows changes ("prefix"), "conflicts", "presence", a device's "waiting" or a query ("sql"), with the
-// parameters of GET /v1/watch, but without "from" and "alive"; or messages ("topic"). Each line there is an
-// event here.
+// Follows changes ("prefix"), "conflicts", "presence", "pending" work, a device's "waiting" or a query
+// ("sql"), with the parameters of GET /v1/watch, but without "from" and "alive"; or messages ("topic"). Each
+// line there is an event here.
 weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out);
 // The replicas that this process opens from now on put their log into this queue, and not on standard error,
 // until the queue ends. An event has "level", "event", "text" and "directory". Not with log_format = 'json'.

@@ -363,6 +363,8 @@ void print_status(const json::object& status, const json::object& checks) {
         lines.emplace(lines.begin(), "area", plain(*area));
     add_areas(status, lines);
     add_devices(status, lines);
+    if (const json::value* left = status.if_contains("pending"))
+        lines.emplace_back("pending", pending_text(*left));
     for (const std::string& line : held_of(status)) lines.emplace_back("held", line);
     add_archive(status, lines);
     add_backup(status, lines);
@@ -522,6 +524,11 @@ int run(const status_command& args) {
     if (args.area.empty()) {
         if (auto health = ask_at_once(args.dir, "health"))
             checks = health->at("checks").as_object();
+        const json::value* areas = answer->as_object().if_contains("areas");
+        if (areas != nullptr && areas->at("partial") == true) {
+            if (auto left = ask_at_once(args.dir, "pending"); left && left->at("uploaded") != true)
+                answer->as_object()["pending"] = std::move(*left);
+        }
     }
     print_status(answer->as_object(), checks);
     return done;

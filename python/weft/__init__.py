@@ -17,6 +17,7 @@ from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, Fo
                       OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongKey, WrongType)
 from ._fields import Formerly, Key
 from ._objects import Counter, List, Map, Set, Text
+from ._pending import Pending
 from ._query import Condition, Gaps, where
 from ._replica import Replica, connect, open
 from ._sql import Connection, Cursor
@@ -25,7 +26,7 @@ from ._waiting import Change, Watch
 __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict",
            "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly",
            "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked",
-           "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated",
+           "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "Pending",
            "ProgrammingError", "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning",
            "Watch", "WrongKey", "WrongType", "connect", "open", "register_converter", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)

@@ -177,6 +177,21 @@ class Area(Keys, Map):
                     raise TimedOut(f"{why}{self._link_errors()}; status() shows the links") from None
             time.sleep(0.01)
 
+    def wait_for_peer(self, peer: str, until: str = "has_all", timeout: float | None = 30) -> None:
+        """Waits until a peer, given by name or URL, has all that is here; with "gave_all", the other way round.
+
+        At a replica, that covers all areas that both hold."""
+        self.ask("GET", "link", peer, until=until, wait_ms=milliseconds(timeout))
+
+    def pending_keys(self, prefix: str = "", *, after: str = "", limit: int | None = None) -> builtins.list[str]:
+        """The keys of this area whose changes or files are not uploaded, sorted. Deleted keys are among them."""
+        out: builtins.list[str] = []
+        page: Answer = {"next": after}
+        while page["next"] is not None and (limit is None or len(out) < limit):
+            page = self.ask("GET", "pending", "keys", prefix=prefix, after=page["next"])
+            out += page["keys"]
+        return out[:limit]
+
     def _link_errors(self) -> str:
         peers = [] if _native.in_transaction() else self.area("").status()["peers"]
         return "".join(f"; {one['url'] or one['name']}: {in_pythons_words(one['error'])}" for one in peers

@@ -13,6 +13,7 @@ from . import _events, _native
 from ._area import Area, open_stores
 from ._devices import Device, Wait, device_body, device_from, waits_from
 from ._errors import Closed, Error, Forbidden, Locked, NotFound, NotHeld, exiting
+from ._pending import Pending, pending_from
 from ._sql import Connection
 from ._store import Store, checked_ack
 from ._waiting import Watch, interruptible, milliseconds
@@ -94,6 +95,18 @@ class Replica(Area):
     def watch_waiting(self) -> Watch[list[Wait]]:
         """On a device: all waits, whenever they change. An empty list says that the changes go on."""
         return self._watch(waits_from, waiting=True)
+
+    def pending(self) -> Pending:
+        """Whether all work is uploaded, in all areas and with all attachments, and what is left."""
+        return pending_from(self.ask("GET", "pending"))
+
+    def watch_pending(self) -> Watch[Pending]:
+        """The same at once, and then whenever it changes."""
+        return self._watch(pending_from, pending=True)
+
+    def wait_until_uploaded(self, timeout: float | None = 30) -> None:
+        """Waits until another full member has all work on its disk. Raises TimedOut, which says what is left."""
+        self.ask("GET", "pending", wait_ms=milliseconds(timeout))
 
     def serve(self, **options: Any) -> dict[str, str]:
         """Lets the commands of `weft` reach this program, and starts servers such as `http="127.0.0.1:7480"`.

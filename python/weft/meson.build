@@ -39,7 +39,7 @@ python_sources = [
   '_fields.py',
   '_native.pyi',
   '_objects.py',
-  '_query.py',
+  '_pending.py', '_query.py',
   '_replica.py',
   '_sql.py',
   '_store.py',

@@ -109,23 +109,29 @@ void attachment_copy::find_stranded() {
         });
 }
 
-// A damaged part is left to `weft backups verify`, and a full disk to the member's own events.
+// A part that cannot be read does not stop the others. A full disk is left to the member's own events.
 void attachment_copy::fetch_first() {
     const part_id part = found_.extract(found_.begin()).value();
     area_ = part.area;
-    on_store<bytes>([part](object_store&,
-                           object_store& area) { return get_part(area, part).value_or(bytes()); },
-                    [this, part](bytes data) {
-                        auto member = member_.lock();
-                        if (!member || member->closed() || data.empty() || member->has_part(part))
-                            return next();
-                        member->store_part(part, std::move(data),
-                                           [weak = weak_from_this()](const result<void>& stored) {
-                                               auto self = weak.lock();
-                                               if (self && !stored) self->found_.clear();
-                                               if (self) self->next();
-                                           });
-                    });
+    auto read = std::make_shared<result<bytes>>();
+    on_store<bool>(
+        [part, read](object_store&, object_store& area) {
+            return (*read = get_part(area, part)).has_value();
+        },
+        [this, part, read](bool is_read) {
+            auto member = member_.lock();
+            if (!member || member->closed() || member->has_part(part)) return next();
+            if (!is_read) {
+                member->report_unreturned_part(read->error());
+                return next();
+            }
+            member->store_part(part, std::move(**read),
+                               [weak = weak_from_this()](const result<void>& stored) {
+                                   auto self = weak.lock();
+                                   if (self && !stored) self->found_.clear();
+                                   if (self) self->next();
+                               });
+        });
 }
 
 // Another member may have uploaded a part since the listing.

@@ -40,22 +40,6 @@ bool loses_to_unseen(const operation& op, const object* there,
                *marks, [&](const auto& one) { return one.payload == winner && !was_seen(one.at); });
 }
 
-bool takes_away(action what) {
-    return what == action::remove || what == action::remove_element || what == action::reset ||
-           what == action::retract || what == action::erase;
-}
-
-// Behind the operations from `at` on by which weft removed an expired object; `at` if they are others. The
-// object may live on in the history that stays, and else it is removed there, too.
-std::size_t behind_expired(std::span<const operation> all, std::size_t at) {
-    if (all[at].type.kind != type_kind::expiry || all[at].what != action::remove) return at;
-    std::size_t end = at + 1;
-    while (end < all.size() && all[end].path.front() == all[at].path.front() &&
-           takes_away(all[end].what))
-        ++end;
-    return end == at + 1 ? at : end;
-}
-
 // An object in a list is named after its first item. The history that stays may have another object of that
 // name, so a void one gets a name that no author gives.
 std::string name_again(const set_aside& all, const item_clocks& first_clocks,

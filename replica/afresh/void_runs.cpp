@@ -69,6 +69,20 @@ void find_first_clocks(set_aside& all, const keyspace& state, bool has_them) {
     }
 }
 
+bool takes_away(action what) {
+    return what == action::remove || what == action::remove_element || what == action::reset ||
+           what == action::retract || what == action::erase;
+}
+
+std::size_t behind_expired(std::span<const operation> all, std::size_t at) {
+    if (all[at].type.kind != type_kind::expiry || all[at].what != action::remove) return at;
+    std::size_t end = at + 1;
+    while (end < all.size() && all[end].path.front() == all[at].path.front() &&
+           takes_away(all[end].what))
+        ++end;
+    return end == at + 1 ? at : end;
+}
+
 bool matters(const operation& op, bool of_removed_member) {
     std::string_view key = op.path.front();
     if (!is_reserved(key)) return op.what != action::forget;

@@ -67,7 +67,7 @@ void add_lags_in_areas(driver& member, replica_status& status) {
     if (!absent.empty()) status.areas.lacked_by_absent = member.ties().all->changed_since(absent);
 }
 
-std::vector<link_progress> progress_of_links(driver& member) {
+std::vector<link_progress> progress_of_links(driver& member, const attachment_traffic& files) {
     struct open_link {
         std::shared_ptr<const line_gauge> line;
         std::uint64_t waiting_bytes = 0;
@@ -94,6 +94,8 @@ std::vector<link_progress> progress_of_links(driver& member) {
         out.peer = name;
         out.pieces = line != nullptr;
         out.waiting_bytes = waiting_bytes + (line ? line->waiting_bytes.load() : 0);
+        if (auto unsent = files.unsent_bytes.find(name); unsent != files.unsent_bytes.end())
+            out.waiting_bytes += unsent->second;
         out.bytes_per_s = line ? line->delivered_bytes_per_s.load() : 0;
         if (out.waiting_bytes == 0) {
             out.remaining_ms = 0;

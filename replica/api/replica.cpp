@@ -5,8 +5,10 @@
 #include "replica/api/link_progress.hpp"
 #include "replica/api/subscribing.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/attachment_keeper.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
+#include "replica/areas/pending_watch.hpp"
 #include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -185,13 +187,6 @@ result<commit> replica::count_in_registers() {
         if (open.state().find({&registers_key, 1}, {type_kind::lww_register}) != nullptr) return {};
         if (auto good = open.data.changes.check_readable(4, "an area of Redis"); !good) return good;
         return open.data.changes.write_reserved(registers_key, {{}, value(true)});
-    });
-}
-
-result<commit> replica::last_commit() const {
-    return driver_->with_open_core([&](core& c) -> result<commit> {
-        dot last = c.data.history.last_operation();
-        return commit_of(last, last.counter == 0 ? 0 : last.counter + 1, {});
     });
 }
 
@@ -481,8 +476,8 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
             return when_peer(*name, what, timeout_ms, std::move(done));
     }
     done = driver_->outward(std::move(done));
-    if (driver_->is_common() && !driver_->closed()) {
-        // After the common area, wait for the other areas.
+    if (!driver_->closed()) {
+        // After the common area, wait for the other areas. Files come last.
         done = [weak = std::weak_ptr(driver_), peer = std::string(peer), what,
                 done = std::move(done),
                 until = driver_->now().after_ms(timeout_ms)](const result<void>& common) {
@@ -493,7 +488,13 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
                     [&](peer_id id) { return c.links.peers[id].name; });
             });
             if (!name) return done(fail(name.error()));
-            engine->ties().all->when_peer(*name, what, until, done);
+            auto then = [all = engine->ties().all, area = engine->area(), member = *name, what,
+                         until, done](const result<void>& changes) {
+                if (!changes || what != peer_wait::until_it_has_all) return done(changes);
+                all->when_peer_has_rest(member, area, until, done);
+            };
+            engine->is_common() ? engine->ties().all->when_peer(*name, what, until, then)
+                                : then({});
         };
     }
     once_linked([peer = std::string(peer), what, timeout_ms, done = std::move(done)](
@@ -527,8 +528,10 @@ result<subscription_id> replica::on_peer_progress(progress_callback callback) {
     };
     return subscribe(
         std::move(callback), [&](core& c, progress_callback pass) -> result<subscription_id> {
-            return c.subscribe_progress(newest_only<peer_progress>(
-                *driver_, std::move(pass), [](const peer_progress& one) { return one.peer; }, add));
+            auto tell = newest_only<peer_progress>(
+                *driver_, std::move(pass), [](const peer_progress& one) { return one.peer; }, add);
+            if (!driver_->is_common()) return c.subscribe_progress(std::move(tell));
+            return driver_->ties().all->watch_of_pending().subscribe_progress(c, std::move(tell));
         });
 }
 
@@ -579,7 +582,8 @@ result<replica_status> replica::status() const {
         out->writers_waiting = driver_->writers_waiting();
         if (driver_->is_common() && driver::entered_area() == nullptr) {
             out->areas = driver_->ties().all->totals(out->areas.reaches_only_partial);
-            out->links = progress_of_links(*driver_);
+            out->attachments = driver_->ties().all->attachments().traffic();
+            out->links = progress_of_links(*driver_, out->attachments);
             add_lags_in_areas(*driver_, *out);
             out->usage = driver_->links().usage();
             area_set& all = *driver_->ties().all;

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/duration.hpp"
+#include "replica/api/commit.hpp" // IWYU pragma: export
 #include "replica/api/frozen_state.hpp"
 #include "replica/api/presence_handle.hpp"
 #include "replica/api/scoped_subscription.hpp"
@@ -37,50 +38,6 @@ template <has_fields Struct>
 class collection_handle; // find/collection.hpp
 struct sql_answer;       // find/sql.hpp
 struct sql_options;
-
-// A committed change, whose acknowledgement can be waited for. Copies name the same change. For a change in
-// several areas, `id` is the id of the part in the first area by name, and a wait is for all parts.
-class commit {
-public:
-    [[nodiscard]] dot id() const { return first_; } // the change's first dot
-    // The change's op counters are [id().counter, end()).
-    [[nodiscard]] std::uint64_t end() const { return end_; }
-    // The time of the change, by this replica's hybrid logical clock.
-    [[nodiscard]] hlc stamp() const { return stamp_; }
-
-    // Waits until the change is acknowledged at that level. timed_out means that the outcome is unknown; the
-    // change is not rolled back. closed: the replica closed meanwhile.
-    // With a timeout of 10 seconds or more, the calling thread may perform the disk's next sync itself. The
-    // call then returns when that sync ends, even if the timeout has passed.
-    [[nodiscard]] result<void> wait(ack_level level = ack_level::disk(),
-                                    std::int64_t timeout_ms = 30'000) const;
-    template <class Rep, class Period>
-    [[nodiscard]] result<void> wait(ack_level level,
-                                    std::chrono::duration<Rep, Period> timeout) const {
-        return wait(level, to_ms(timeout));
-    }
-    // Calls `done` once, on the loop.
-    void when(ack_level level, std::int64_t timeout_ms,
-              std::function<void(result<void>)> done) const;
-    template <class Rep, class Period>
-    void when(ack_level level, std::chrono::duration<Rep, Period> timeout,
-              std::function<void(result<void>)> done) const {
-        when(level, to_ms(timeout), std::move(done));
-    }
-
-private:
-    friend class replica;
-    void when_part(ack_level level, std::int64_t timeout_ms,
-                   std::function<void(result<void>)> done) const;
-
-    std::weak_ptr<driver> driver_;
-    dot first_;
-    std::uint64_t end_ = 0;
-    hlc stamp_;
-    std::shared_ptr<const void> keeps_; // keeps the change's area in memory
-    // The other parts of a change in several areas.
-    std::shared_ptr<const std::vector<commit>> others_;
-};
 
 // One copy of the keyspace, running: it logs, syncs and talks to its peers. Made by open_replica
 // (recovery/open_replica.hpp). As a scope it gives handles on its objects.
@@ -181,6 +138,7 @@ public:
     // still succeed, and no other member gets them.
     [[nodiscard]] result<void> check_member() const;
     // The other members that hold this area, and have no link with this member that is up to date.
+    // Devices are no holders, and are never named.
     [[nodiscard]] result<std::vector<std::string>> holders_without_link() const;
     // The areas that this member holds, by name, without the common one. Opens none.
     [[nodiscard]] result<std::vector<area_status>> areas() const;
@@ -190,7 +148,7 @@ public:
     // already.
     result<void> hold(std::string_view area);
     // Calls `done` once, on the loop, when the state of the area is here; "" is the common area. timed_out
-    // says what it waits for.
+    // says what it waits for. It waits for no other area, and for no attachment.
     void when_synced(std::string_view area, std::int64_t timeout_ms,
                      std::function<void(result<void>)> done);
     template <class Rep, class Period>
@@ -250,9 +208,30 @@ public:
     // closely then gather for up to a millisecond before they go to the log and to other members.
     void prefer_throughput();
 
-    // A commit that stands for all changes that this replica has made under its current id. Waiting for it
-    // waits for them all. Its `id` is the newest operation, and it has no stamp.
+    // A commit that stands for all changes that this replica has made in this area, under its current id.
+    // Waiting for it waits for them all. Its `id` is the newest operation, and it has no stamp. A device has
+    // no common area, so there it stands for all areas. It never covers the bytes of attachments.
     [[nodiscard]] result<commit> last_commit() const;
+
+    // Whether all work of this device or member is uploaded, in all areas and with all attachments, and
+    // what is left: docs/pending.md. It opens no area.
+    [[nodiscard]] result<pending_status> pending() const;
+    // The same without waiting; `done` is called once, on the loop.
+    void pending(std::function<void(result<pending_status>)> done) const;
+    // Calls back at once, and then whenever that changes, at most ten times a second. Refused at an area.
+    [[nodiscard]] result<scoped_subscription> on_pending(pending_callback callback);
+    // Calls `done` once, on the loop, when pending_status::uploaded holds. timed_out says what is left.
+    void when_uploaded(std::int64_t timeout_ms,
+                       std::function<void(result<pending_status>)> done) const;
+    // The same, waited for.
+    [[nodiscard]] result<void> wait_until_uploaded(std::int64_t timeout_ms = 30'000) const;
+    template <class Rep, class Period>
+    [[nodiscard]] result<void>
+    wait_until_uploaded(std::chrono::duration<Rep, Period> timeout) const {
+        return wait_until_uploaded(to_ms(timeout));
+    }
+    // A page of the keys of this area whose changes or files are not uploaded.
+    [[nodiscard]] result<pending_page> pending_keys(const pending_range& range = {}) const;
 
     // Whether that level of acknowledgement can ever be reached here. invalid_argument if it needs more
     // members than are configured. `commit::wait` gives the same error, but only after the change is made.
@@ -267,7 +246,7 @@ public:
                              const std::function<void(const state_view&)>& visitor) const override;
     [[nodiscard]] result<void> check_known(const object_path& where) const override;
 
-    // The whole state as it is now, to be read at leisure while others write.
+    // The whole state of this area as it is now, to be read at leisure while others write.
     [[nodiscard]] result<frozen_state> freeze() const;
     // The states of these areas of one member at one moment: a change in several of them is in all or in
     // none. The areas must be sorted by name.
@@ -296,13 +275,14 @@ public:
     result<commit> add_index(std::string_view prefix, std::string_view field);
     result<commit> remove_index(std::string_view prefix, std::string_view field);
 
-    // The conflicts that wait for a person, ordered by path. With `all`, also those that a rule has resolved.
+    // The conflicts of this area that wait for a person, ordered by path. With `all`, also those that a rule
+    // has resolved. `areas` says which other areas have any.
     [[nodiscard]] result<std::vector<open_conflict>> conflicts(std::string_view prefix = "",
                                                                bool all = false) const;
     // Settles one conflict: transaction::resolve as a transaction of its own.
     result<commit> resolve(const conflict& seen, const resolution& how);
-    // A page of the audit trail: what was decided here, when, by whom. `done` is called once, on the loop, or
-    // at once if the replica is closed.
+    // A page of this area's audit trail: what was decided here, when, by whom. `done` is called once, on the
+    // loop, or at once if the replica is closed.
     void audit(audit_query asked, std::function<void(result<audit_page>)> done);
     // The same, waited for.
     [[nodiscard]] result<audit_page> audit(audit_query asked);
@@ -311,7 +291,7 @@ public:
     // With start_with::state it begins with all that is there.
     [[nodiscard]] result<subscription_id> subscribe_key(std::string key, change_callback callback,
                                                         start_with first = start_with::changes);
-    // The same for all keys with that prefix. The empty prefix covers all keys.
+    // The same for all keys with that prefix. The empty prefix covers all keys of this area.
     [[nodiscard]] result<subscription_id> subscribe_prefix(std::string prefix,
                                                            change_callback callback,
                                                            start_with first = start_with::changes);
@@ -338,7 +318,7 @@ public:
     // call stands for any number of changes, so this costs writers far less than a subscription.
     [[nodiscard]] result<scoped_subscription> on_touch(std::string prefix,
                                                        std::function<void()> callback);
-    // Calls back when a conflict opens, changes or closes. Conflicts that a rule resolves are included.
+    // Calls back when a conflict of this area opens, changes or closes, also one that a rule resolves.
     [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback callback);
     // Ends a subscription; scoped_subscription does that by itself. From any thread. Once this has returned,
     // the callback is not called any more, and what it uses may be freed.
@@ -372,7 +352,7 @@ public:
     [[nodiscard]] result<scoped_subscription> on_message(std::string topic,
                                                          message_callback callback);
 
-    // Writes a snapshot of the state and waits until it is durable; writes go on meanwhile. The replica
+    // Writes a snapshot of this area and waits until it is durable; writes go on meanwhile. The replica
     // also takes them by itself (replica_options).
     result<snapshot_info> snapshot();
     // The same without waiting; `done` is called once, on the loop, or at once if the replica is closed.
@@ -380,6 +360,7 @@ public:
 
     // Checks whether this replica and its peers hold equal states. It recounts the whole state, and compares
     // it with that of `peer`. An empty `peer` means all peers that are linked or configured.
+    // It covers only this area, and neither devices nor the bytes of attachments.
     // Both sides compare frozen copies, at a version vector that both reach, while writes go on. A copy costs
     // memory for the pages that are overwritten meanwhile.
     // Waits for all outcomes, at most twice limits::check_ms_max. not_found lists the known peers.
@@ -393,7 +374,7 @@ public:
                 std::function<void(result<std::vector<peer_verification>>)> done);
 
     // Claims the rights on bounded counters of all earlier replica ids of this member, and of the members
-    // that are `gone` for good (names, or URLs of peers).
+    // that are `gone` for good (names, or URLs of peers). It covers the counters of this area.
     // A new id normally inherits the rights of the earlier ones. A claim is needed after the directory was
     // copied, moved to another machine or restored, after the end of its log was lost, and at the replacement
     // of a lost member.
@@ -421,7 +402,7 @@ public:
     //   link_lost, disk_full   nothing was changed; call again
     result<reset_summary> reset(const reset_options& asked);
     void reset(reset_options asked, std::function<void(result<reset_summary>)> done);
-    // The void changes that were not written again, oldest first. They stay listed, also across restarts.
+    // This area's void changes that were not written again, oldest first. They stay listed across restarts.
     result<std::vector<void_change>> void_changes();
     void void_changes(std::function<void(result<std::vector<void_change>>)> done);
     // Writes listed changes again, or drops them: those with these first dots, or else all. Gives how many.
@@ -529,6 +510,7 @@ public:
     void note_runbook(std::string text, bool runs, std::function<void(result<void>)> done);
     // For each region: what would be missing now if all its members were lost, as far as this member knows.
     // The archive counts as lost with `archive_region`. Inside a transaction only the common area counts.
+    // It counts changes, and not the bytes of attachments. What devices have does not count as safe.
     [[nodiscard]] result<std::vector<region_exposure>>
     exposure(const std::optional<std::string>& archive_region = {}) const;
     // Who is the primary, as it is known here. Costs a lock and a copy.
@@ -566,6 +548,8 @@ public:
     result<void> remove_peer(std::string_view name_url_or_id);
     // Calls `done` once, on the loop, when a peer has everything that is here now, or this replica has
     // everything that the peer has now; see peer_wait. timed_out says whether there is a link at all.
+    // At the member this covers all areas that both hold, and at an area only that one. For a full member,
+    // `until_it_has_all` also waits for the attachments that are only here.
     void when_peer(std::string_view name_url_or_id, peer_wait what, std::int64_t timeout_ms,
                    std::function<void(result<void>)> done);
     template <class Rep, class Period>
@@ -583,16 +567,18 @@ public:
         return wait_for_peer(name_url_or_id, what, to_ms(timeout));
     }
     // Calls back whenever a peer has received everything that is here, or has sent everything that it has.
+    // At the member this covers what when_peer covers. At an area it covers the changes of that area.
     [[nodiscard]] result<subscription_id> on_peer_progress(progress_callback callback);
 
     // A bundle holds changes as bytes. `make_bundle` gives the changes that a replica at `since` lacks. A
     // large log needs several bundles: ask again with `upto()` of the last one, until a bundle has no runs.
+    // A bundle is of one area, and lacks the bytes of attachments.
     // Bundles may be taken in any order, twice, or only in part. `done` is called once, on the loop.
     void make_bundle(version_vector since, std::function<void(result<bundle_content>)> done) const;
     // Applies bundles, as encode_bundle wrote them. bad_message if they are damaged.
     void take_bundle(bytes data, std::function<void(result<bundle_outcome>)> done);
-    // What a member is known to have, for the `since` of a bundle. Give its name, URL or id. not_found names
-    // the peers.
+    // What a member is known to have of this area, for the `since` of a bundle. Give its name, URL or id.
+    // not_found names the peers.
     [[nodiscard]] result<version_vector> known_to(std::string_view member) const;
 
     // Stops and restarts replication with one peer, given by name, URL or id; not_found names the peers.
@@ -604,9 +590,10 @@ public:
     void network_changed();
 
     // A copy of this replica's counters and of the state of its peers, as `weft status` shows them.
+    // Counts such as `objects` and `only_here` are of this area; `areas` has the totals of the others.
     [[nodiscard]] result<replica_status> status() const;
     [[nodiscard]] std::vector<std::string> listening() const; // URLs with the ports really bound
-    // The id under which this replica writes now. It may change at a restart, and at a reset.
+    // The id under which this replica writes this area now. It may change at a restart, and at a reset.
     [[nodiscard]] replica_id id() const;
     // The replica id under which another member writes now, for rights on bounded counters. A new process may
     // have a new one, so ask each time. Members without a link are known, too, once something of them came.
@@ -622,6 +609,7 @@ public:
     // A clean stop. First the replica refuses writes, and gives up the role of the primary. It waits until
     // all linked peers and the archive have what is here, at most replica_options::close_ms_max. Then it logs
     // the open run, syncs, writes the end mark, closes links, and ends every wait with `closed`.
+    // It waits for no attachment, and succeeds offline: wait_until_uploaded says whether all has left.
     // From any thread, but not inside a transaction. A second call waits for the first. Once it has returned,
     // no callback runs, and subscribers get no more events. Answers that were already handed to
     // replica_options::callbacks still run there.

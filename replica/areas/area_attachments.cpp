@@ -16,8 +16,9 @@ void area_set::start_attachments(std::function<std::unique_ptr<worker>(loop&)> m
         const std::optional<attachment_totals>& counted = area.summary.attachments;
         bool lacks = counted && counted->count > 0 &&
                      (counted->missing > 0 || !attachments_->store().has_folder());
+        bool has_unsent = partial_ && counted && counted->only_here > 0;
         if (area.summary.closed &&
-            (!counted || (lacks && !member_->options().attachments_on_demand)))
+            (!counted || has_unsent || (lacks && !member_->options().attachments_on_demand)))
             attachments_->look_at(name);
     }
 }
@@ -89,6 +90,10 @@ attachment_entries engine_port::take_whole_attachments() {
 
 std::vector<part_id> engine_port::stranded_parts() const {
     return driver_.ties().all->attachments().stranded_parts();
+}
+
+void engine_port::report_unreturned_part(const error& why) {
+    driver_.ties().all->attachments().on_archive_failed(why);
 }
 
 bool engine_port::has_part(const part_id& part) const {

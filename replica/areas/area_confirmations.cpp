@@ -14,6 +14,7 @@ namespace {
 constexpr std::string_view confirmed_file = "confirmed.weft";
 constexpr std::string_view restore_note_file = "restored.weft";
 constexpr std::uint8_t confirmations_version = 1;
+constexpr std::int64_t confirmations_gathered_ms = 1'000;
 constexpr std::uint64_t confirmed_disk_divisor = 16;
 
 bytes encode_confirmed(const version_vector& confirmed) {
@@ -35,41 +36,75 @@ version_vector decode_confirmed(const bytes& content) {
 } // namespace
 
 // Release 0.4.0 wrote no such file. Its summary says whether the confirmations `were_complete`.
-void area_set::read_confirmations(held_area& area, bool were_complete) {
-    if (!devices_.own) return;
-    auto files = store_->directory(area.name);
-    auto content = read_file(*files, confirmed_file);
-    area.open->engine->with_core([&](core& c) {
+void area_set::read_confirmations(driver& engine, bool were_complete) {
+    auto content = read_file(engine.files(), confirmed_file);
+    engine.with_core([&](core& c) {
         if (!content && were_complete && !c.applied().empty()) {
             content = encode_confirmed(c.applied());
-            (void)write_whole(*files, confirmed_file, *content);
+            (void)write_whole(engine.files(), confirmed_file, *content);
         }
         if (content) c.links.holders.of_full().start(decode_confirmed(*content));
     });
 }
 
-// The store reports a failure to its listener.
-void area_set::store_confirmations(held_area& area) {
+// Full members hear many confirmations, and the common area has a real file. So theirs are gathered.
+void area_set::on_confirmation_news(driver& engine, const core_glance& glance) {
+    store_confirmations(engine, !glance.has_taken_back && (!partial_ || engine.is_common()));
+}
+
+// A file that cannot be written is gone or damaged, and confirms nothing.
+void area_set::store_confirmations(driver& engine, bool may_wait) {
     using change = confirmations::change;
-    if (!devices_.own) return;
+    if (may_wait) {
+        if (pace_.next_storing != instant::never()) return;
+        pace_.next_storing = now().after_ms(confirmations_gathered_ms);
+        return tick_soon();
+    }
     change made = change::none;
-    const bytes content = area.open->engine->with_core([&](core& c) {
-        made = c.links.holders.of_full().unstored();
-        c.links.holders.of_full().on_stored();
-        return encode_confirmed(c.links.holders.of_full().confirmed());
+    bytes content;
+    engine.with_core([&](core& c) {
+        confirmations& all = c.links.holders.of_full();
+        if (all.unstored() == change::none) return;
+        made = all.unstored();
+        all.on_stored();
+        if (!c.applied().empty()) content = encode_confirmed(all.confirmed());
     });
-    if (made == change::none) return;
-    (void)write_whole(*store_->directory(area.name), confirmed_file, content);
-    if (made != change::taken_back) return;
-    store_->sync_later([](const result<void>&) {});
-    link(area, false); // another member may still have it
+    if (content.empty()) return;
+    (void)write_whole(engine.files(), confirmed_file, content);
+    if (made != change::taken_back || engine.is_common()) return;
+    if (partial_) store_->sync_later([](const result<void>&) {});
+    link_unconfirmed({engine.ties().held}); // another member may still have it
+}
+
+void area_set::store_all_confirmations() {
+    pace_.next_storing = instant::never();
+    store_confirmations(*member_);
+    for (const std::string& name : open_) store_confirmations(*find(name)->open->engine);
+}
+
+// Whether a full member has confirmed the own operations, and the notes of attachments.
+bool area_set::is_confirmed(driver& engine) {
+    return engine.with_core([](core& c) {
+        version_vector known = c.links.holders.of_full().confirmed();
+        if (!has_attachment_table(c.state())) known.join(c.links.holders.of_others());
+        return known.covers(c.data.history.seen());
+    });
+}
+
+bool area_set::lacks_confirmation(const held_area& area) const {
+    if (area.stopped) return false;
+    return area.open && !area.open->closing ? !is_confirmed(*area.open->engine)
+                                            : pending_while_closed(area).needs_channel;
 }
 
 // A member with an equal state has no channel, and only a channel confirms.
-void area_set::link_unconfirmed() {
-    if (!devices_.own) return;
-    for (held_area* area : all_held()) {
-        if (summary_now(*area).only_here > 0) link(*area, false);
+void area_set::link_unconfirmed(const std::vector<held_area*>& areas) {
+    for (const held_area* area : areas) {
+        if (!lacks_confirmation(*area)) continue;
+        for (const auto& [id, peer] : offers_.links()) {
+            if (peer.full && !channels_->has(id, area->name) && offers_.want(id, area->name))
+                tick_soon();
+        }
     }
 }
 
@@ -77,23 +112,26 @@ void area_set::link_unconfirmed() {
 
 // New work needs the disk more, and so does the store when it compacts.
 std::uint64_t area_set::confirmed_bytes_allowed() const {
-    if (member_ == nullptr) return UINT64_MAX;
-    return ((member_->files().space().free / confirmed_disk_divisor) +
-            (store_->size_bytes() / confirmed_disk_divisor)) /
+    const disk_space space = member_ == nullptr ? disk_space() : member_->files().space();
+    if (space.size == 0) return INT64_MAX; // the disk does not say
+    return (space.free + store_->size_bytes()) / confirmed_disk_divisor /
            std::max<std::size_t>(held_.size(), 1);
 }
 
 // Only an open area cuts its log.
 void area_set::trim_closed_logs() {
-    constexpr std::uint64_t worth_opening_bytes = 1U << 20U;
+    constexpr std::uint64_t worth_opening_bytes = 512U << 10U;
     const std::uint64_t allowed = confirmed_bytes_allowed();
     for (held_area* area : all_held()) {
         if (area->open || member_ == nullptr || !may_open_now(area->name) ||
-            area->summary.disk_bytes <= 2 * allowed + worth_opening_bytes ||
+            area->summary.disk_bytes / 2 <= allowed + worth_opening_bytes ||
             allowed >= area->trimmed_to_bytes / 2)
             continue;
         area->trimmed_to_bytes = allowed;
-        (void)open_area(*area);
+        if (!open_area(*area)) continue;
+        // Its first search came before the confirmations were read.
+        area->open->engine->with_core([](core& c) { c.data.snapshots.want_cut(); });
+        area->open->engine->happened(woken{});
     }
 }
 
@@ -131,7 +169,7 @@ void area_set::on_served(std::uint64_t restored_ms) {
         if (member_ == nullptr || finishing_) return;
         if (!area) continue;
         (*area)->open->engine->with_core([](core& c) { c.links.holders.of_full().take_back(); });
-        store_confirmations(**area);
+        store_confirmations(*(*area)->open->engine);
     }
     devices_.restored_ms = std::max(devices_.restored_ms, restored_ms);
     devices_.fears_restore = false;
@@ -140,8 +178,16 @@ void area_set::on_served(std::uint64_t restored_ms) {
 
 // Why this device may have the only copy of something in that open area.
 std::optional<std::string> area_set::why_not_confirmed(held_area& area) {
-    if (summary_now(area).only_here > 0)
+    pending_status left;
+    std::int64_t budget_bytes = INT64_MAX;
+    std::uint64_t weight = 0;
+    (void)add_pending(area.name, budget_bytes, weight, left);
+    if (weight > 0 || !left.is_exact)
         return "no member has confirmed all of this device's changes there";
+    if (left.attachments > 0)
+        return "no member has all bytes of " + std::to_string(left.attachments) +
+               " of its attachments yet";
+    if (!left.areas.empty()) return "a reset has left changes that only this device has";
     if (devices_.fears_restore)
         return "a member may have been restored, and has not confirmed this device's changes since";
     for (const device_wait& one : status_of_device(*member_).waits) {

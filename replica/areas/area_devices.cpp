@@ -6,6 +6,7 @@
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/device_refusal.hpp"
 #include "replica/areas/own_device.hpp"
+#include "replica/areas/pending_watch.hpp"
 #include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -35,6 +36,7 @@ result<void> area_set::start_devices(device_entrance entrance) {
 
 void area_set::unsubscribe(subscription_id id) {
     subscribers_.remove(id);
+    if (pending_) pending_->unsubscribe(id);
     if (devices_.waits) devices_.waits->unsubscribe(id);
 }
 

@@ -87,8 +87,11 @@ void area_set::follow_member() {
     }
 
     std::vector<session_id> gone;
+    bool has_lost_full = false;
     for (const auto& [id, peer] : offers_.links()) {
-        if (!links.contains(id)) gone.push_back(id);
+        if (links.contains(id)) continue;
+        gone.push_back(id);
+        has_lost_full = has_lost_full || peer.full;
     }
     auto channels = channels_;
     for (session_id id : gone) {
@@ -99,7 +102,6 @@ void area_set::follow_member() {
     }
     if (member_ != nullptr && !gone.empty()) stop_expecting();
     if (member_ != nullptr && !gone.empty()) forget_terms(gone);
-    if (member_ != nullptr && !gone.empty()) link_unconfirmed();
     if (member_ != nullptr && view_.glance().hears_of_restore) on_refused_for_restore();
     if (member_ == nullptr) return;
     std::erase_if(links, [this](const auto& e) { return offers_.find(e.first) != nullptr; });
@@ -128,6 +130,8 @@ void area_set::follow_member() {
         for (const std::string& name : open_) find(name)->open->linked = false;
         offer(id, all, true);
     }
+
+    if (has_lost_full || std::ranges::any_of(links, is_full)) link_unconfirmed(all_held());
 
     bool has_other_holders = circle->full != circle_->full || circle->gone != circle_->gone ||
                              circle->distant != circle_->distant;
@@ -429,6 +433,7 @@ void area_set::on_ended(session_id over, const channel_close& ours, const channe
     if (!ours.idle && !theirs.idle) return offers_.want_again(over, name, now());
     std::uint64_t shared = theirs.idle ? theirs.of.hash : ours.of.hash;
     if (summary_now(*area).hash != shared || area->wants_links()) offers_.want(over, name);
+    link_unconfirmed({area});
 }
 
 bool area_set::is_linked(held_area& area) {

@@ -56,6 +56,13 @@ bool area_offers::is_coming(session_id id, const std::string& area) const {
     return to.waiting_.contains(area) || to.catching_up_.contains(area);
 }
 
+bool area_offers::has_work(session_id id) const {
+    const peer& to = peers_.at(id);
+    return !to.waiting_.empty() || !to.catching_up_.empty() ||
+           std::ranges::any_of(to.retries_,
+                               [](const auto& e) { return e.second.at != instant::never(); });
+}
+
 std::set<std::string> area_offers::coming(session_id id) const {
     const peer& to = peers_.at(id);
     std::set<std::string> out;

@@ -46,6 +46,8 @@ public:
     };
 
     void add_link(session_id id, std::string name, bool full);
+    // Whether some channel is to be opened, or is catching up.
+    [[nodiscard]] bool has_work(session_id id) const;
     void remove_link(session_id id) { peers_.erase(id); }
     [[nodiscard]] std::map<session_id, peer>& links() { return peers_; }
     [[nodiscard]] peer* find(session_id id);

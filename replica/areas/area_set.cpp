@@ -7,6 +7,7 @@
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/areas/device_door.hpp"
 #include "replica/areas/own_device.hpp"
+#include "replica/areas/pending_watch.hpp"
 #include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -44,6 +45,8 @@ result<void> area_set::start(const std::shared_ptr<driver>& member, device_entra
     partial_ = options.is_partial();
     in_use_ = partial_;
     member_name_ = options.name;
+    pending_ = std::make_shared<pending_watch>(*this, *member);
+    read_confirmations(*member, false);
     if (const std::string& url = options.archive.url; !url.empty())
         archive_.hash = XXH3_64bits(url.data(), url.size()) | 1U;
     channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
@@ -230,7 +233,7 @@ result<void> area_set::open_area(held_area& area) {
     }
     open_.insert(area.name);
     count_closed(area, 0);
-    read_confirmations(area, was_confirmed);
+    read_confirmations(**engine, was_confirmed && devices_.own);
     // The store reports a failure to its listener.
     (void)write_summary(*(deferred ? deferred->directory() : store_->directory(area.name)),
                         area.summary);
@@ -353,6 +356,8 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (glance.has_attachment_news) [[unlikely]]
         attachments_->look_at(engine.area());
     if (&engine == member_) {
+        pending_->on_news(false);
+        if (glance.has_confirmation_news) on_confirmation_news(engine, glance);
         if (joints_.depends())
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
@@ -368,7 +373,8 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (area == nullptr || area->open->closing) return;
     held_area::in_memory& open = *area->open;
     core_glance before = std::exchange(open.last, glance);
-    if (glance.has_confirmation_news) store_confirmations(*area);
+    pending_->on_news(glance.operations != before.operations);
+    if (glance.has_confirmation_news) on_confirmation_news(engine, glance);
     if (glance.operations != before.operations) {
         open.used = now();
         area->changed_ns.store(open.used.ns, std::memory_order_relaxed);
@@ -458,6 +464,7 @@ void area_set::tick() {
     }
     if (member_ != nullptr && now() >= pace_.next_expiry_check) check_expiries();
     if (member_ != nullptr && now() >= pace_.next_lag_report) report_lags();
+    if (member_ != nullptr && now() >= pace_.next_storing) store_all_confirmations();
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tick(now());
     if (member_ != nullptr) check_awaited_writes();
@@ -483,9 +490,9 @@ void area_set::tick() {
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
 
-    instant due =
-        std::min({pace_.next_idle_check, pace_.next_expiry_check, pace_.next_lag_report,
-                  discovery_.due(now()), view_.awaits() ? instant::never() : offers_.due()});
+    instant due = std::min({pace_.next_idle_check, pace_.next_storing, pace_.next_expiry_check,
+                            pace_.next_lag_report, discovery_.due(now()),
+                            view_.awaits() ? instant::never() : offers_.due()});
     if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty())
         due = std::min(due, now().after_ms(waiters_poll_ms));
     if (due == instant::never()) return pace_.next->cancel();
@@ -571,6 +578,7 @@ void area_set::before_close(driver& engine) {
     if (member_ == nullptr) return;
     if (&engine == member_) {
         finishing_ = true;
+        store_confirmations(engine);
         if (devices_.door) devices_.door->stop();
         for (const std::string& name : std::set(open_)) {
             if (auto one = engine_of(name)) (void)one->close();
@@ -583,7 +591,8 @@ void area_set::before_close(driver& engine) {
         c.data.history.seal();
         return summary_of(c, area->open->confirmed, archive_.hash);
     });
-    store_confirmations(*area);
+    store_confirmations(engine);
+    summary.pending = pending_at_close(engine);
     summary.doubted = area->summary.doubted;
     summary.attachments = attachments_->totals_of(engine);
     if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);
@@ -649,6 +658,7 @@ void area_set::stop() {
     member_ = nullptr;
     if (devices_.door) devices_.door->stop();
     if (devices_.waits) devices_.waits->stop();
+    if (pending_) pending_->stop();
     if (attachments_) attachments_->stop();
     pace_.next.reset();
     channels_.reset();

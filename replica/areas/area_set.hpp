@@ -11,6 +11,7 @@
 #include "replica/cluster/area_holders.hpp"
 #include "replica/types/area_status.hpp"
 #include "replica/types/peer_progress.hpp"
+#include "replica/types/pending.hpp"
 
 #include <atomic>
 #include <functional>
@@ -26,6 +27,7 @@ namespace weft {
 class attachment_keeper;
 class device_door;
 class own_device;
+class pending_watch;
 class transport_registry;
 class wait_watch;
 struct device_account;
@@ -53,6 +55,7 @@ struct area_opening {
 struct area_pace {
     std::unique_ptr<timer> next;
     bool posted = false;
+    instant next_storing = instant::never(); // of confirmations
     instant next_idle_check = instant::never();
     instant next_lag_report = instant::never(); // while no peer lags in any area
     instant next_expiry_check;                  // never while no area has an object that expires
@@ -110,6 +113,7 @@ public:
     // On a device. It names only waits that hold up some change, and histories that differ.
     [[nodiscard]] own_device_status status_of_device(driver& common);
     [[nodiscard]] wait_watch& waits() const { return *devices_.waits; }
+    [[nodiscard]] pending_watch& watch_of_pending() const { return *pending_; }
     // At a member: that device is not served until an operator allows it.
     void shut_out(const std::string& device, const std::string& why);
     [[nodiscard]] std::size_t held_count() const { return held_.size(); }
@@ -149,6 +153,14 @@ public:
     void when_linked(const std::string& name, std::function<void()> then);
     // As replica::when_peer, for all areas that the peer holds.
     void when_peer(const std::string& peer, peer_wait what, instant until, answer done);
+    // What follows the changes in that wait: files, and areas without a grant. An empty `area` means all.
+    void when_peer_has_rest(const std::string& peer, const std::string& area, instant until,
+                            answer done);
+    [[nodiscard]] bool has_areas_or_files() const;
+    [[nodiscard]] std::vector<peer_progress> progress_of_peers();
+    // The one answer to "is all work uploaded?". Nothing while logs have yet to be read: call it again.
+    [[nodiscard]] std::optional<pending_status> pending();
+    void ask_for_confirmations();
 
     [[nodiscard]] attachment_keeper& attachments() const { return *attachments_; }
     // Of the areas that have any, the common one first. Opens none.
@@ -287,15 +299,29 @@ private:
     void follow_settings();
 
     // area_confirmations.cpp
-    void read_confirmations(held_area& area, bool were_complete);
-    void store_confirmations(held_area& area);
-    void link_unconfirmed();
+    void read_confirmations(driver& engine, bool were_complete);
+    void on_confirmation_news(driver& engine, const core_glance& glance);
+    void store_confirmations(driver& engine, bool may_wait = false);
+    void store_all_confirmations();
+    [[nodiscard]] static bool is_confirmed(driver& engine);
+    [[nodiscard]] bool lacks_confirmation(const held_area& area) const;
+    void link_unconfirmed(const std::vector<held_area*>& areas);
     void trim_closed_logs();
     void read_restore_note();
     void write_restore_note();
     void on_refused_for_restore();
     void on_served(std::uint64_t restored_ms);
     [[nodiscard]] std::optional<std::string> why_not_confirmed(held_area& area);
+
+    // area_pending.cpp
+    [[nodiscard]] bool count_pending(driver& engine, std::int64_t& budget_bytes,
+                                     area_pending& into);
+    [[nodiscard]] area_pending pending_at_close(driver& engine);
+    [[nodiscard]] area_pending pending_while_closed(const held_area& area) const;
+    [[nodiscard]] bool add_pending(const std::string& name, std::int64_t& budget_bytes,
+                                   std::uint64_t& weight, pending_status& sum);
+    [[nodiscard]] std::optional<std::string> area_without_grant();
+    [[nodiscard]] peer_progress progress_of(const std::string& peer);
 
     // area_attachments.cpp
     void start_attachments(std::function<std::unique_ptr<worker>(loop&)> make_worker);
@@ -362,6 +388,7 @@ private:
     area_pace pace_;
     device_parts devices_;                           // set by `start`
     std::shared_ptr<attachment_keeper> attachments_; // the same
+    std::shared_ptr<pending_watch> pending_;         // the same
 };
 
 } // namespace weft

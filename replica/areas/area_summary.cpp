@@ -62,6 +62,8 @@ std::optional<area_summary> read_summary(disk& files) {
         for (std::uint64_t* number : attachment_numbers_of(out.attachments.emplace()))
             *number = in.varint();
     }
+    if (!in.at_end())
+        out.pending = {in.varint(), in.u8() != 0, in.varint(), in.varint(), in.u8() != 0};
     if (!in.good()) return std::nullopt;
     return out;
 }
@@ -87,6 +89,13 @@ result<void> write_summary(disk& files, const area_summary& what) {
     if (what.attachments) {
         for (const std::uint64_t* number : attachment_numbers_of(*what.attachments))
             out.varint(*number);
+    }
+    if (what.attachments && what.pending) {
+        out.varint(what.pending->weight);
+        out.u8(what.pending->is_exact ? 1 : 0);
+        out.varint(what.pending->attachments);
+        out.varint(what.pending->attachment_bytes);
+        out.u8(what.pending->needs_channel ? 1 : 0);
     }
     return write_whole(files, summary_name, out.view());
 }

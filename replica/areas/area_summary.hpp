@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/areas/area_store.hpp"
+#include "replica/areas/pending_changes.hpp"
 #include "replica/history/expiry_reports.hpp"
 #include "replica/types/attachment.hpp"
 
@@ -35,6 +36,7 @@ struct area_summary {
     bool removed = false; // as is_removed_area
     // As they were when the area was closed, without `area` and `wanted`. Nothing if nobody counted them.
     std::optional<attachment_totals> attachments;
+    std::optional<area_pending> pending; // the same
     // The file does not have the rest. An area with expired objects is opened after a start.
     std::uint64_t expired_objects = 0;
     expiry_outlook expiry;

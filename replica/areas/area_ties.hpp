@@ -1,5 +1,6 @@
 #pragma once
 #include "base/result.hpp"
+#include "replica/areas/pending_changes.hpp"
 #include "replica/history/expiry_reports.hpp"
 
 #include <atomic>
@@ -16,6 +17,7 @@ struct held_area;
 // Connects a driver with the other areas of its member.
 struct area_ties {
     std::shared_ptr<area_set> all; // null in a driver that stands for an area which is not held
+    pending_counter pending;       // for the loop
     // The rest is for drivers of other areas than the common one.
     std::weak_ptr<driver> member;      // the driver of the common area
     held_area* held = nullptr;         // while the driver is open; for the loop
@@ -41,6 +43,7 @@ struct core_glance {
     bool wants_links = false;       // for presence, messages or a report of expiry
     // Of all.
     bool has_confirmation_news = false; // that has to be stored
+    bool has_taken_back = false;        // a confirmation
     std::uint64_t awaited_writes = 0;   // earlier_writes::revision
     bool has_attachment_news = false;
     bool awaits = false;

@@ -113,8 +113,8 @@ void attachment_keeper::add_device(session_id id, const std::shared_ptr<device_a
         link_of_device(id),
         {.name = account->name,
          .is_device = true,
-         .gives = [account](
-                      const std::string& area) { return account->settings.grants.may_write(area); },
+         // It is asked only for files whose entries were admitted, so they finish without a grant.
+         .gives = [](const std::string&) { return true; },
          .takes =
              [account](const std::string& area) {
                  return !area.empty() && account->settings.grants.may_read(area);
@@ -127,7 +127,7 @@ void attachment_keeper::remove_device(session_id id) { remove_link(link_of_devic
 void attachment_keeper::on_member_changed() {
     is_member_stale_ = true;
     bool has_members = !links_.empty() && links_.begin()->first < part_link_id{first_device_link};
-    if (has_members || !fetcher_.empty()) tick_soon();
+    if (has_members || !fetcher_.empty() || !outgoing_.sizes.empty()) tick_soon();
 }
 
 void attachment_keeper::follow_member() {
@@ -224,7 +224,17 @@ void attachment_keeper::look_at(const std::string& area) {
 
 // An area that is opened has news of its whole table.
 void attachment_keeper::follow_table(const std::string& area, attachment_news news) {
-    if (!areas_.holds(area) || erased_.contains(area)) return;
+    auto unnoted_here = [&] {
+        std::set<std::string> out;
+        for (auto at = outgoing_.sizes.lower_bound({area, ""});
+             at != outgoing_.sizes.end() && at->first.first == area; ++at)
+            out.insert(at->first.second);
+        return out;
+    };
+    if (!areas_.holds(area) || erased_.contains(area)) {
+        for (const std::string& sha256 : unnoted_here()) follow_notes({area, sha256}, nullptr);
+        return;
+    }
     auto engine = areas_.open_engine(area);
     if (!engine || is_stopped_ || (*engine)->closed()) return;
     const replica_options& options = member_.options();
@@ -233,6 +243,7 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
         news.hashes.merge(more.hashes);
         const bool has_single_news = !news.hashes.empty();
         if (news.all || more.all) {
+            news.hashes.merge(unnoted_here());
             for (std::string& sha256 : fetcher_.wanted_in(area))
                 news.hashes.insert(std::move(sha256));
             auto add = [&](attachment_entry one) {
@@ -252,6 +263,7 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
             } else if (!options.attachments_on_demand || fetcher_.wants(area, sha256)) {
                 fetcher_.want(area, *entry);
             }
+            follow_notes({area, sha256}, has_all ? &*entry : nullptr);
             if (has_all && !options.archive.url.empty())
                 whole_[area].insert_or_assign(sha256, *entry);
             bool keeps = has_all && !options.is_partial();
@@ -353,7 +365,8 @@ error attachment_keeper::not_here_yet(const reading& what) {
                                     " of " + std::to_string(now.size) + " bytes have come to '" +
                                     member_.options().name + "', and " +
                                     fetcher_.why_missing(what.entry->part(what.area, what.index),
-                                                         member_.options().name)};
+                                                         member_.options().name) +
+                                    archive_trouble_};
 }
 
 // ---- proofs
@@ -500,7 +513,8 @@ void attachment_keeper::tick() {
     }
     if (is_stopped_) return;
     giver_->tick();
-    due = std::min({due, fetcher_.tick(), unnoted_.empty() ? instant::never() : next_note_});
+    due = std::min({due, fetcher_.tick(), publish_traffic(),
+                    unnoted_.empty() ? instant::never() : next_note_});
     if (member_.options().checks_steps) fetcher_.check_invariants();
     if (!timer_ && due == instant::never()) return;
     if (!timer_) timer_ = member_.run().make_timer([this] { tick(); });

@@ -10,6 +10,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -22,6 +23,15 @@ class core;
 class driver;
 class paced_line;
 struct device_account;
+
+// The files that a replica has whole, and that no other member has noted.
+struct unnoted_files {
+    using name = std::pair<std::string, std::string>; // area and hash
+    std::map<name, std::uint64_t> sizes;
+    std::uint64_t size_bytes = 0;                      // of all
+    std::map<part_link_id, std::uint64_t> given_bytes; // of them, about, to each linked full member
+    instant moved;                                     // when some bytes last left, or could not
+};
 
 // Makes a member's parts follow the tables of its areas: it wants what a table lists and the disk lacks, and
 // keeps this member's notes true. It owns the store, the fetcher, the giver and the links that they use. An
@@ -88,6 +98,24 @@ public:
 
     [[nodiscard]] std::vector<part_id> stranded_parts() const { return fetcher_.parked_parts(); }
 
+    // ---- what is on its way: attachment_traffic.cpp
+
+    // Visits the files of that area that are here, and of which no other full member has a confirmed note.
+    void for_each_only_here(driver& engine,
+                            const std::function<void(const attachment_entry&)>& visit);
+    [[nodiscard]] bool is_asked_by_full_member() const;
+    // The unnoted files of that area, or with "" of all areas. None unless the peer is a linked full member.
+    [[nodiscard]] std::vector<unnoted_files::name> unnoted_for(const std::string& peer,
+                                                               const std::string& area);
+    [[nodiscard]] bool is_unnoted(const unnoted_files::name& file) const {
+        return outgoing_.sizes.contains(file);
+    }
+    [[nodiscard]] std::vector<part_id> wanted_parts() const { return fetcher_.wanted_parts(); }
+    void on_archive_failed(const error& why);
+    [[nodiscard]] attachment_traffic measure_traffic();
+    // What was measured last. From any thread.
+    [[nodiscard]] attachment_traffic traffic() const;
+
     // ---- for the release of an area
 
     // Erases the area's parts once linked full members have shown that they have all that is here; without
@@ -111,6 +139,9 @@ private:
     void read_again(const std::string& area);
     void follow_table(const std::string& area, attachment_news news);
     [[nodiscard]] error not_here_yet(const reading& what);
+    [[nodiscard]] bool is_other_keeper(const std::string& name) const;
+    void follow_notes(const unnoted_files::name& file, const attachment_entry* whole);
+    [[nodiscard]] instant publish_traffic();
     void tick_soon();
     void tick();
 
@@ -132,6 +163,11 @@ private:
     std::map<std::string, part_roll_call> roll_calls_; // of releases, by area
     std::list<std::weak_ptr<file_proof>> proofs_;      // whose calls are under way
     attachment_entries whole_;                         // only with an archive
+    unnoted_files outgoing_;
+    std::string archive_trouble_; // a sentence, while some part is missing
+    mutable std::mutex traffic_mutex_;
+    attachment_traffic traffic_;
+    instant next_measuring_;
     std::shared_ptr<void> pins_ = std::make_shared<char>();
     std::uint64_t next_draft_ = 1;
     std::unique_ptr<timer> timer_;

@@ -27,8 +27,12 @@ core_glance glance_at(const core& decisions) {
     out.awaited_writes = decisions.links.presence_channel.waiting().revision();
     out.has_attachment_news = decisions.data.history.has_attachment_news();
     const bool is_device = decisions.basics.options.is_device();
-    out.has_confirmation_news = is_device && decisions.links.holders.of_full().unstored() >=
-                                                 confirmations::change::own_confirmed;
+    const auto unstored = decisions.links.holders.of_full().unstored();
+    out.has_taken_back = unstored == confirmations::change::taken_back;
+    // Notes of attachments are operations of others.
+    out.has_confirmation_news = unstored >= confirmations::change::own_confirmed ||
+                                (unstored == confirmations::change::others_confirmed &&
+                                 has_attachment_table(decisions.data.history.objects()));
     if (!decisions.is_area()) {
         if (auto why = is_device ? refusal_by_members(decisions) : std::nullopt)
             out.hears_of_restore =

@@ -50,6 +50,8 @@ bool member_view::on_step(const core_glance& glance, time_source& time) {
     core_glance before = std::exchange(last_, glance);
     before.awaited_writes = glance.awaited_writes;
     before.has_attachment_news = glance.has_attachment_news;
+    before.has_confirmation_news = glance.has_confirmation_news;
+    before.has_taken_back = glance.has_taken_back;
     if (before == glance) return false;
     is_removed_ = glance.is_removed;
     clock_behind_.set(static_cast<std::int64_t>(glance.clock_behind_ms), time.wall_ms(),

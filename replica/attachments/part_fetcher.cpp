@@ -43,6 +43,7 @@ void part_fetcher::want(const std::string& area, const attachment_entry& entry) 
         part.attached_by.insert(entry.attached_by.begin(), entry.attached_by.end());
         if (part.in == nullptr) {
             part.in = &parked_;
+            part.parked_at = environment_.time.now();
             part.place = parked_.insert(parked_.end(), &part);
             part.draft = next_draft_++;
         }
@@ -118,6 +119,28 @@ std::vector<part_id> part_fetcher::parked_parts() const {
     return out;
 }
 
+std::vector<part_id> part_fetcher::wanted_parts() const {
+    std::vector<part_id> out;
+    out.reserve(parts_.size());
+    for (const auto& [id, part] : parts_) out.push_back(id);
+    return out;
+}
+
+attachment_traffic part_fetcher::traffic(instant parked_before, const std::string& self) const {
+    attachment_traffic out{attachments_.size()};
+    for (const auto& [id, part] : parts_)
+        out.wanted_bytes += id.size - part.drafted_bytes - part.unwritten.size();
+    for (const auto& [name, missing] : attachments_) {
+        auto stuck = std::ranges::find_if(missing, [&](const wanted* part) {
+            return why_paused_ || (part->in == &parked_ && part->parked_at < parked_before);
+        });
+        if (stuck == missing.end() || out.stuck++ > 0) continue;
+        out.why_stuck = shown_attachment(name.first, {name.second}) +
+                        " does not arrive: " + why_missing(*(*stuck)->id, self);
+    }
+    return out;
+}
+
 std::uint32_t part_fetcher::received_bytes(const part_id& part) const {
     auto found = parts_.find(part);
     if (found == parts_.end()) return 0;
@@ -174,6 +197,7 @@ void part_fetcher::place(wanted& part) {
         best = &from.queued;
         best_rank = *own;
     }
+    if (part.in != &parked_) part.parked_at = now;
     move(part, *best);
     listener_.has_work();
 }

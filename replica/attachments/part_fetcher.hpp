@@ -2,6 +2,7 @@
 #include "replica/attachments/part_link.hpp"
 #include "replica/attachments/part_store.hpp"
 #include "replica/links/device_account.hpp"
+#include "replica/types/pending.hpp"
 
 #include <functional>
 #include <list>
@@ -47,6 +48,9 @@ public:
     [[nodiscard]] std::uint32_t received_bytes(const part_id& part) const;
     // The parts for which no link can be asked.
     [[nodiscard]] std::vector<part_id> parked_parts() const;
+    [[nodiscard]] std::vector<part_id> wanted_parts() const;
+    // What is wanted. It is stuck if a part was parked before `parked_before`, or cannot be stored.
+    [[nodiscard]] attachment_traffic traffic(instant parked_before, const std::string& self) const;
     // Why a wanted part is not here, for people.
     [[nodiscard]] std::string why_missing(const part_id& part, const std::string& self) const;
 
@@ -72,6 +76,7 @@ private:
         std::set<part_link_id> tried;
         part_list* in = nullptr;
         part_list::iterator place;
+        instant parked_at;
         std::uint32_t drafted_bytes = 0; // that the store was given
         bytes unwritten;                 // behind those
         std::uint64_t draft = 0;         // tells answers about earlier drafts apart

@@ -48,6 +48,19 @@ void part_giver::tick() {
     for (const auto& [id, peer] : takers_) read_next(id);
 }
 
+std::uint64_t part_giver::asked_bytes(part_link_id id) const {
+    std::uint64_t out = 0;
+    if (auto found = takers_.find(id); found != takers_.end()) {
+        for (const request& one : found->second->waiting) out += one.part.size - one.offset;
+    }
+    return out;
+}
+
+std::uint64_t part_giver::take_given_bytes(part_link_id id) {
+    auto found = takers_.find(id);
+    return found == takers_.end() ? 0 : std::exchange(found->second->given_bytes, 0);
+}
+
 void part_giver::read_next(part_link_id id) {
     taker& peer = *takers_.at(id);
     if (peer.is_reading || peer.waiting.empty() || peer.queued_slices == queued_slices_max) return;
@@ -84,6 +97,7 @@ void part_giver::on_read(part_link_id id, const request& asked, result<bytes> da
         first.offset += static_cast<std::uint32_t>(data->size());
         if (first.offset == asked.part.size) peer.waiting.pop_front();
         ++peer.queued_slices;
+        peer.given_bytes += data->size();
         links_.at(id).send({part_frame::step::data, asked.part, asked.offset, std::move(*data)},
                            [of = found->second, has_work = has_work_] {
                                if (of->queued_slices-- == queued_slices_max) has_work();

@@ -26,6 +26,10 @@ public:
     void remove_link(part_link_id id) { takers_.erase(id); }
     void tick();
 
+    // What that peer has asked for and not got, and what it has got since the last call of the second.
+    [[nodiscard]] std::uint64_t asked_bytes(part_link_id id) const;
+    [[nodiscard]] std::uint64_t take_given_bytes(part_link_id id);
+
 private:
     struct request {
         part_id part;
@@ -37,6 +41,7 @@ private:
         std::deque<request> waiting;
         std::set<std::string> awaited_areas;
         std::size_t queued_slices = 0; // in the link
+        std::uint64_t given_bytes = 0;
         bool is_reading = false;
     };
 

@@ -79,6 +79,7 @@ public:
     [[nodiscard]] result<log_hold> hold(log_index from, std::string why) {
         return retention_.hold(from, std::move(why));
     }
+    void want_cut() { retention_.want_cut(); }
     void release(log_hold which) { retention_.release(which); }
     [[nodiscard]] const retention& kept() const { return retention_; }
     [[nodiscard]] bool in_progress() const { return in_progress_; }

@@ -293,6 +293,11 @@ public:
     // The parts that are wanted here, and that no linked peer has.
     [[nodiscard]] std::vector<part_id> stranded_parts() const;
     [[nodiscard]] bool has_part(const part_id& part) const;
+    // The archive has a part that this member lacks, and cannot give it.
+    void report_unreturned_part(const error& why);
+    // For the simulator: whether each named area here is equal at that replica, if it holds it, and no file
+    // has yet to come from there.
+    [[nodiscard]] bool has_same_areas(engine_port& other);
     // Both check the part's hash.
     void read_part(const part_id& part, std::function<void(result<bytes>)> done);
     void store_part(const part_id& part, bytes data, std::function<void(result<void>)> done);

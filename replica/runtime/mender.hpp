@@ -31,6 +31,8 @@ public:
     using reset_callback = std::function<void(result<reset_summary>)>;
     void reset(const reset_options& asked, reset_callback done);
     [[nodiscard]] std::vector<void_change> listed();
+    // Whether some change is listed, or was written again and is not durable yet.
+    [[nodiscard]] bool has_set_aside() const { return !aside_.empty(); }
     using retry_callback = std::function<void(result<std::uint64_t>)>;
     void retry(std::vector<dot> which, retry_callback done);
     [[nodiscard]] result<std::uint64_t> drop(const std::vector<dot>& which);

@@ -271,6 +271,15 @@ std::vector<catalogue_write> writes_of_forgetting(const keyspace& state,
     return out;
 }
 
+bool covers_note(const version_vector& seen, const keyspace& state, std::string_view sha256,
+                 std::string_view member) {
+    const object* note = state.find(std::array{attachments_key, sha256, kept_by_field, member},
+                                    {type_kind::lww_register});
+    return note != nullptr && note->writes() != nullptr &&
+           std::ranges::any_of(*note->writes(),
+                               [&](const auto& one) { return seen.covers(one.at); });
+}
+
 bool is_attachment_note(const operation& op) {
     return op.path.size() == 4 && op.path[0] == attachments_key && op.path[2] == kept_by_field;
 }

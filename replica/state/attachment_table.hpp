@@ -78,6 +78,9 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
 // Writes the note of a full member, or removes it.
 [[nodiscard]] catalogue_write write_of_note(const attachment_entry& entry,
                                             const std::string& member, bool keeps);
+// Whether `seen` covers the note of that member in the entry.
+[[nodiscard]] bool covers_note(const version_vector& seen, const keyspace& state,
+                               std::string_view sha256, std::string_view member);
 [[nodiscard]] bool is_attachment_note(const operation& op);
 
 // Writes `unused`, or removes it if there is no time.

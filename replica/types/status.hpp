@@ -6,6 +6,7 @@
 #include "replica/types/area_status.hpp"
 #include "replica/types/devices.hpp"
 #include "replica/types/options.hpp"
+#include "replica/types/pending.hpp"
 #include "replica/types/snapshot_info.hpp"
 #include "replica/types/state_digest.hpp"
 #include "topology/members.hpp"
@@ -60,7 +61,7 @@ struct link_rates {
 // What a member has yet to send over one link, in all areas that are open: docs/lines.md.
 struct link_progress {
     std::string peer;                // its name
-    std::uint64_t waiting_bytes = 0; // of changes and states, also those that are under way
+    std::uint64_t waiting_bytes = 0; // of changes, states and files, also those under way
     // What the link delivered in the last seconds in which data waited for it; 0 if that is not known.
     double bytes_per_s = 0;
     std::optional<std::int64_t> remaining_ms; // at that rate; nothing if it is not known
@@ -366,6 +367,7 @@ struct replica_status {
     std::string dir_key_name = {}; // the public name of the directory's key; empty: not encrypted
     device_totals devices = {};    // in the status of a member's common area
     std::optional<own_device_status> device = {}; // in the status of a device itself
+    attachment_traffic attachments = {};          // of all areas, in the status of the common one
 };
 
 } // namespace weft

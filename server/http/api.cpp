@@ -9,6 +9,7 @@
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
 #include "server/http/object_pages.hpp"
+#include "server/http/pending_api.hpp"
 #include "server/http/presence_api.hpp"
 #include "server/http/reset_api.hpp"
 #include "server/http/routes.hpp"
@@ -183,7 +184,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
             404, {errc::not_found,
                   "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
                   "watch, yjs/KEY, sql, tables, indexes, import, snapshot, backup, revert, verify, "
-                  "claim, reset, void, conflicts, "
+                  "claim, reset, void, pending, pending/keys, conflicts, "
                   "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                   "members, members/NAME, topology, primary, health, rights, dr, tokens, "
                   "devices, devices/NAME, resume/devices, attachments, attachments/KEY, collect, "
@@ -222,6 +223,9 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "yjs") return reply(answer_yjs(area_of(request), request));
     if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
     if (path[1] == "indexes") return indexes(request, reply);
+    if (path[1] == "pending") return answer_pending(area_of(request), request, reply);
+    if (path[1] == "link" && path.size() == 3)
+        return answer_peer_wait(area_of(request), request, reply);
     if (path[1] == "link") return reply(link(request));
     if (path[1] == "redial") {
         node_.network_changed();
@@ -331,7 +335,7 @@ http_response api::keys(const http_request& request) const {
 
 bool api::reads_long(const http_request& request) {
     if (request.path.size() == 3)
-        return request.path[1] == "yjs" ||
+        return request.path[1] == "yjs" || request.path[1] == "pending" ||
                (request.path[1] == "areas" && request.method == "DELETE");
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
@@ -643,10 +647,20 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
     std::string prefix(request.parameter("prefix"));
     auto of_waits = flag(request, "waiting");
     if (!of_waits) return fail(of_waits.error());
+    auto of_pending = flag(request, "pending");
+    if (!of_pending) return fail(of_pending.error());
+    if ((*of_waits || *of_pending) && !prefix.empty())
+        return fail(errc::invalid_argument,
+                    "pending work and waits are about whole areas: watch them without a "
+                    "prefix, and with a token that has none");
+    if (*of_pending) {
+        auto made = area.on_pending(
+            [on_line](const pending_status& now) { on_line(to_text(json_of(now)) + "\n"); });
+        if (!made) return fail(made.error());
+        auto kept = std::make_shared<scoped_subscription>(std::move(*made));
+        return watching{[kept] { kept->end(); }, nullptr, *alive_s};
+    }
     if (*of_waits) {
-        if (!prefix.empty())
-            return fail(errc::invalid_argument, "waits are about whole areas: watch them without a "
-                                                "prefix, and with a token that has none");
         return until(
             area.on_waiting([on_line = std::move(on_line)](const std::vector<device_wait>& all) {
                 on_line(to_text(boost::json::object{{"waits", json_of(all)}}) + "\n");

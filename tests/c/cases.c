@@ -491,6 +491,14 @@ static void a_device_is_invited_and_hears_of_its_revocation(void) {
     OK(weft_wait(change, "replicated=2", -1));
     OK(weft_area(r, "a", &area));
     CHECK(get(area, N("n"))->integer == 2);
+    OK(weft_wait_for_peer(device, "hub", "gave_all", -1));
+    FAILS(weft_wait_for_peer(device, "hub", "all", 0), INVALID_ARGUMENT, "has_all");
+    OK(weft_wait_until_uploaded(device, -1));
+    FAILS(weft_wait_until_uploaded(r, 0), TIMED_OUT, "offline");
+    OK(weft_pending(r, &added));
+    CHECK(weft_field(added, "changes")->integer == 1);
+    OK(weft_watch(device, N("pending", "true"), &waits));
+    CHECK(weft_field(next(waits), "uploaded")->integer == 1);
     OK(weft_watch(device, N("waiting", "true"), &waits));
     ask("DELETE", N("devices", "d"), "");
     CHECK(is(weft_field(&weft_field(next(waits), "waits")->items[0], "code"), "forbidden"));

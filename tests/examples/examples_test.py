@@ -164,6 +164,9 @@ class Examples(unittest.TestCase):
     def test_a_device_from_invitation_to_revocation(self):
         self.assertEqual(self.output("devices"), ["milk costs 1.20", "the till hears: revoked"])
 
+    def test_the_sync_indicator_and_the_logout(self):
+        self.assertEqual(self.output("pending"), ["offline, unsent changes: 1", "0", "1"])
+
     def test_attachments(self):
         self.assertEqual(self.output("attachments"), ["The pump leaks."])
 

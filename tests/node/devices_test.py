@@ -335,6 +335,38 @@ class Lines(DeviceCase):
         self.writes_through(self.hub, invitation, "--proxy", f"http://127.0.0.1:{port}")
 
 
+class Pending(DeviceCase):
+    def test_the_command(self):
+        tab = self.device("tab", "--write", "jobs")
+        tab.do("set", "old", 1, "--area", "jobs")
+        self.assertRegex(tab.do("pending", "--wait", "--timeout", PATIENCE_S), "uploaded +yes\n.*\nlast contact")
+        self.hub.kill()
+        tab.do("set", "job:2", 1, "--area", "jobs")
+        tab.do("attach", "job:1", "photo", __file__, "--area", "jobs")
+        late = tab.weft("pending", "--wait", "--timeout", "0.1", "--json", "--keys")
+        left = json.loads(late.out)
+        self.assertEqual((late.returncode, left["state"], left["uploaded"], left["changes"], left["attachment_bytes"]),
+                         (DATA, "offline", False, 2, os.path.getsize(__file__)))
+        self.assertEqual(left["keys"], [{"area": "jobs", "key": "job:1"}, {"area": "jobs", "key": "job:2"}])
+        self.assertRegex(tab.do("pending", "--keys"), r"(?s)NO: 2 changes, 1 attachment of .*\njobs +job:2$")
+        self.assertRegex(tab.do("status"), "pending +2 changes")
+
+    def test_a_file_that_the_archive_cannot_give_back_is_reported(self):
+        node = Node(self, "a", "--archive", self.place / "store", "--archive-interval", 1, "--http", "127.0.0.1:0")
+        node.do("attach", "job", "photo", __file__)
+        node.do("backup", self.place / "store")
+        node.stop()
+        shutil.rmtree(node.dir / "attachments")
+        part, = self.place.glob("store/**/attachments/parts/*")
+        part.write_bytes(bytes(part.stat().st_size))
+        node.start()
+        eventually("the event", lambda: "attachment.not_returned" in node.events())
+        eventually("it is stuck", lambda: node.status()["attachments"]["stuck"] == 1)
+        eventually("a warning", lambda: re.search("WARNING +attachments: .*The archive cannot", node.do("status")))
+        with urllib.request.urlopen(node.http_url + "/metrics") as metrics:
+            self.assertIn(b"weft_attachments_stuck 1", metrics.read())
+
+
 class Manual(DeviceCase):
     def test_the_steps_after_a_restore(self):
         page = (pathlib.Path(__file__).resolve().parents[2] / "docs/devices.md").read_text()

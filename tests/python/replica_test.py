@@ -148,7 +148,7 @@ def test_all_that_is_public_has_a_docstring():
 
 
 @pytest.mark.filterwarnings("ignore:pandas only supports")
-@pytest.mark.parametrize("page", ["README.md", "docs/python.md", "docs/devices.md"])
+@pytest.mark.parametrize("page", ["README.md", "docs/python.md", "docs/devices.md", "docs/pending.md"])
 def test_the_pages_print_what_they_say(page, capsys):
     code = "".join(re.findall(r"```python\n(.*?)```", (ROOT / page).read_text(), re.S))
     exec(code, {"__name__": __name__})

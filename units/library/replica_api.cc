@@ -12,6 +12,7 @@
 #include "replica/api/link_progress.cpp"
 #include "replica/api/members.cpp"
 #include "replica/api/missed_changes.cpp"
+#include "replica/api/pending_calls.cpp"
 #include "replica/api/presence_calls.cpp"
 #include "replica/api/primary.cpp"
 #include "replica/api/replica.cpp"

@@ -32,6 +32,7 @@
 #include "node/commands/link.cpp"
 #include "node/commands/listen.cpp"
 #include "node/commands/members.cpp"
+#include "node/commands/pending.cpp"
 #include "node/commands/plan_report.cpp"
 #include "node/commands/presence.cpp"
 #include "node/commands/primary.cpp"

@@ -2,3 +2,4 @@
 // The stories about attachments.
 #include "tests/sim/attachments_test.cpp"
 #include "tests/sim/device_attachments_test.cpp"
+#include "tests/sim/pending_test.cpp"

@@ -1,0 +1,142 @@
+// What an attachment_keeper says of the files that are on their way, or stuck.
+#include "replica/areas/area_set.hpp"
+#include "replica/areas/attachment_keeper.hpp"
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t stuck_after_ms = 30'000;
+constexpr std::int64_t measuring_ms = 500;
+constexpr std::uint64_t measured_per_ms =
+    20; // attachments; so that many of them are measured less often
+
+} // namespace
+
+// A device does not know the members.
+bool attachment_keeper::is_other_keeper(const std::string& name) const {
+    return name != member_.options().name &&
+           (member_.options().is_device() || members_.contains(name));
+}
+
+// A note that the linked members lack was lost in a restore, and so were the bytes.
+void attachment_keeper::for_each_only_here(
+    driver& engine, const std::function<void(const attachment_entry&)>& visit) {
+    if (!store_.has_folder()) return;
+    follow_member();
+    engine.with_core([&](core& c) {
+        const version_vector& confirmed = c.links.holders.of_full().confirmed();
+        for_each_attachment_entry(c.state(), "", [&](const attachment_entry& one) {
+            auto keeps = [&](const std::string& name) {
+                return is_other_keeper(name) && covers_note(confirmed, c.state(), one.sha256, name);
+            };
+            if (std::ranges::none_of(one.kept_by, keeps) && is_here(engine.area(), one)) visit(one);
+            return true;
+        });
+    });
+}
+
+bool attachment_keeper::is_asked_by_full_member() const {
+    return std::ranges::any_of(links_, [this](const auto& e) {
+        return e.second.is_full && giver_->asked_bytes(e.first) > 0;
+    });
+}
+
+// `whole` is null unless the file is listed, and here.
+void attachment_keeper::follow_notes(const unnoted_files::name& file,
+                                     const attachment_entry* whole) {
+    if (whole != nullptr && std::ranges::none_of(whole->kept_by, [this](const std::string& name) {
+            return is_other_keeper(name);
+        })) {
+        if (outgoing_.sizes.empty()) outgoing_ = {{}, 0, {}, member_.now()};
+        if (outgoing_.sizes.emplace(file, whole->size).second) outgoing_.size_bytes += whole->size;
+    } else if (auto gone = outgoing_.sizes.extract(file)) {
+        outgoing_.size_bytes -= gone.mapped();
+        for (auto& [id, given] : outgoing_.given_bytes) {
+            given += giver_->take_given_bytes(id);
+            given -= std::min(given, gone.mapped());
+        }
+        outgoing_.moved = member_.now();
+    }
+}
+
+std::vector<unnoted_files::name> attachment_keeper::unnoted_for(const std::string& peer,
+                                                                const std::string& area) {
+    std::vector<unnoted_files::name> out;
+    if (outgoing_.sizes.empty()) return out;
+    follow_member();
+    if (std::ranges::none_of(
+            links_, [&](const auto& e) { return e.second.is_full && e.second.name == peer; }))
+        return out;
+    for (const auto& [file, size] : outgoing_.sizes) {
+        if (area.empty() || file.first == area) out.push_back(file);
+    }
+    return out;
+}
+
+void attachment_keeper::on_archive_failed(const error& why) {
+    if (archive_trouble_.empty())
+        member_.environment().events.on(
+            {severity::error, "attachment.not_returned",
+             "the archive cannot give back a part that this member lacks: " + why.detail});
+    archive_trouble_ = ". The archive cannot give a part back: " + why.detail;
+}
+
+attachment_traffic attachment_keeper::measure_traffic() {
+    const instant now = member_.now();
+    std::map<std::string, std::uint64_t> unsent_bytes;
+    std::map<part_link_id, std::uint64_t> given_bytes;
+    for (const auto& [id, link] : links_) {
+        if (link.is_device) break; // they come last
+        std::uint64_t left = giver_->asked_bytes(id);
+        if (link.is_full) {
+            const std::uint64_t fresh = giver_->take_given_bytes(id);
+            if (fresh > 0 || left > 0 || outgoing_.given_bytes.empty()) outgoing_.moved = now;
+            given_bytes[id] = std::min(outgoing_.given_bytes[id] + fresh, outgoing_.size_bytes);
+            left = std::max(left, outgoing_.size_bytes - given_bytes[id]);
+        }
+        if (left > 0) unsent_bytes[link.name] = left;
+    }
+    outgoing_.given_bytes = std::move(given_bytes);
+    const bool has_full_link = !outgoing_.given_bytes.empty();
+    // Being offline is no trouble for a device or a partial member.
+    const bool expects_files = has_full_link || !member_.options().is_partial();
+    attachment_traffic out = fetcher_.traffic(
+        expects_files ? now.after_ms(-stuck_after_ms) : instant{INT64_MIN}, member_.options().name);
+    if (out.wanted == 0) archive_trouble_.clear();
+    if (out.stuck > 0) out.why_stuck += archive_trouble_;
+    out.unsent_bytes = std::move(unsent_bytes);
+    if (has_full_link && !outgoing_.sizes.empty() &&
+        now.ms_since(outgoing_.moved) >= 2 * stuck_after_ms) {
+        const auto& [area, sha256] = outgoing_.sizes.begin()->first;
+        out.stuck += outgoing_.sizes.size();
+        out.why_stuck =
+            shown_attachment(area, {sha256}) +
+            " is only here, and no linked member fetches it. The member's status may say why";
+    }
+    return out;
+}
+
+// Gives when it has to be called again.
+instant attachment_keeper::publish_traffic() {
+    const instant now = member_.now();
+    if (now < next_measuring_) return next_measuring_;
+    attachment_traffic fresh = measure_traffic();
+    next_measuring_ =
+        now.after_ms(measuring_ms + static_cast<std::int64_t>(fresh.wanted / measured_per_ms));
+    const bool may_change = fresh.wanted > 0 || !fresh.unsent_bytes.empty() ||
+                            (!outgoing_.sizes.empty() && !outgoing_.given_bytes.empty());
+    std::lock_guard hold(traffic_mutex_);
+    traffic_ = std::move(fresh);
+    return may_change ? next_measuring_ : instant::never();
+}
+
+attachment_traffic attachment_keeper::traffic() const {
+    std::lock_guard hold(traffic_mutex_);
+    return traffic_;
+}
+
+} // namespace weft

@@ -1,0 +1,79 @@
+#pragma once
+#include "base/env.hpp"
+#include "replica/types/peer_progress.hpp"
+#include "replica/types/pending.hpp"
+#include "replica/types/subscription.hpp"
+
+#include <atomic>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+namespace weft {
+
+class area_set;
+class core;
+class driver;
+
+// Owns those who wait for, or have subscribed to, the pending work of all areas or the progress of peers in
+// them. Decides when the area_set is asked again: soon after each step, but with at most a tenth of the
+// loop's time.
+class pending_watch : public std::enable_shared_from_this<pending_watch> {
+public:
+    // Both outlive `stop`.
+    pending_watch(area_set& areas, driver& common) : areas_(areas), common_(common) {}
+
+    // From any thread. The callbacks are called on the loop, and must not block.
+    [[nodiscard]] subscription_id subscribe(pending_callback callback);
+    [[nodiscard]] subscription_id subscribe_progress(core& common, progress_callback callback);
+    void unsubscribe(subscription_id id);
+
+    // The rest is for the loop. With `until`, the answer waits until all is uploaded.
+    using answer = std::function<void(result<pending_status>)>;
+    void ask(std::optional<instant> until, answer done);
+    // A core has made a step.
+    void on_news(bool has_changes) {
+        changes_ += has_changes ? 1 : 0;
+        if (is_watched_.load(std::memory_order_relaxed)) look_at(rested_at_);
+    }
+    void stop();
+
+private:
+    struct subscriber {
+        pending_callback callback;
+        std::optional<pending_status> told = {};
+    };
+    struct progress_subscriber {
+        progress_callback callback;
+        // By peer: how it stood, and `changes_` then.
+        std::map<std::string, std::pair<peer_progress, std::uint64_t>> seen = {};
+    };
+    struct question {
+        std::optional<instant> until;
+        answer done;
+    };
+
+    void look_at(instant when);
+    void look();
+    void tell(const pending_status& now, std::vector<std::function<void()>>& calls);
+    void tell(const peer_progress& now, std::vector<std::function<void()>>& calls);
+
+    area_set& areas_;
+    driver& common_;
+    std::list<question> questions_;
+    std::unique_ptr<timer> timer_;
+    instant due_ = instant::never();
+    instant rested_at_;
+    std::uint64_t changes_ = 0;
+    bool is_stopped_ = false;
+    std::atomic<bool> is_watched_ = false;
+
+    std::mutex mutex_; // for the rest
+    std::map<subscription_id, subscriber> subscribers_;
+    std::map<subscription_id, progress_subscriber> of_progress_;
+    std::uint64_t next_id_ = std::uint64_t{1} << 58U; // apart from those of other subscriptions
+};
+
+} // namespace weft
