@@ -202,6 +202,7 @@ class Live(Case):
         a.do("import", "-", stdin="".join(json.dumps({"id": n}) + "\n" for n in range(1_000)).encode())
         self.converged(a, b)
         eventually("no lag", lambda: a.peer("b")["lag_changes"] == 0)
+        a.do("pending", "--wait")  # for a peer that is away, only what is on its disk counts
         b.kill()
         a.do("set", "k", "v")
         eventually("it is told", lambda: "lag.critical" in a.events())
