@@ -109,6 +109,13 @@ public:
         auto good = check(key);
         return good ? map_at(key).template update<Struct>(std::move(change)) : good;
     }
+    // Makes the compiler warn of a forgotten `&`.
+    template <std::invocable<Struct&> Change>
+        requires struct_codec::takes_copy<Change, Struct>
+    [[deprecated("the function takes a copy of the record, so update writes nothing: add an &")]]
+    result<void> update(std::string_view key, Change change) const {
+        return update(key, [&](Struct& content) { return change(content); });
+    }
     // Saves a form, as map_handle::update.
     result<void> update(std::string_view key, const Struct& as_read, const Struct& edited) const {
         auto good = check(key);

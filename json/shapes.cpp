@@ -134,7 +134,8 @@ private:
         const json::object* only = from.if_object();
         if (only == nullptr || only->size() != 1)
             refuse("a type must be a name, or an object such as {\"list\": TYPE}");
-        if (auto known = check_fields(*only, {"optional", "dictionary", "set", "list"}); !known)
+        if (auto known = check_fields(*only, {"optional", "dictionary", "set", "list", "whole"});
+            !known)
             refuse(known.error().detail);
         std::string_view how = only->begin()->key();
         shape_type inner = parse_type_of(only->begin()->value());
@@ -143,12 +144,19 @@ private:
             return inner;
         }
         bool is_map = inner.what == form::record || inner.what == form::dictionary;
-        if (how == "list" && (!is_map || inner.is_optional))
-            refuse(
-                "a list holds records or dictionaries; an array of values has the type \"value\"");
-        if (how == "set" &&
-            (inner.what != form::value || inner.stored_as != type_kind::lww_register))
-            refuse("a set holds single values");
+        if (how == "whole") {
+            if (!is_map) refuse("only a record or a dictionary can be whole");
+            inner.is_whole = true;
+            return inner;
+        }
+        bool is_single = inner.what == form::value && inner.stored_as == type_kind::lww_register;
+        if (how == "list" && is_single)
+            return {.what = form::list,
+                    .stored_as = type_kind::list,
+                    .inner = &shape_.types.emplace_back(inner)};
+        if (how == "list" && (!is_map || inner.is_optional || inner.is_whole))
+            refuse("a list holds records, dictionaries or single values");
+        if (how == "set" && !is_single) refuse("a set holds single values");
         return {.what = how == "list"  ? form::list
                         : how == "set" ? form::set
                                        : form::dictionary,

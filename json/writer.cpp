@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "crdt/json_array.hpp"
 #include "json/changed_fields.hpp"
+#include "json/document_put.hpp"
 #include "json/extended.hpp"
 #include "json/values.hpp"
 
@@ -425,9 +426,7 @@ result<json::value> json_writer::apply(const json::value& input) {
 
     result<json::value> out = json::value();
     if (names_document && !of_field && (*what == "put" || *what == "set")) {
-        const json::value* content = operation->if_contains("value");
-        if (auto put = put_document(*key, content == nullptr ? json::value() : *content); !put)
-            return fail(put.error());
+        if (auto put = put_document(*key, *operation); !put) return fail(put.error());
     } else if (*what != "expire" && *what != "persist") {
         out = write(*what, *key, *asked, *operation);
     }
@@ -437,12 +436,18 @@ result<json::value> json_writer::apply(const json::value& input) {
     return out;
 }
 
-result<void> json_writer::put_document(std::string_view key, const json::value& content) {
-    auto parsed = parse_json(to_text(content), verbatim::arrays);
+result<void> json_writer::put_document(std::string_view key, const json::object& operation) {
+    const json::value* as = operation.if_contains("as");
+    if (as != nullptr && *as != "map") return bad("\"as\" of a document's put can only be \"map\"");
+    const json::value* content = operation.if_contains("value");
+    auto parsed = parse_json(content == nullptr ? "null" : to_text(*content), verbatim::arrays);
     if (!parsed || !parsed->is_object())
         return bad("a remove_wins_map must be given as an object, {\"field\": value}");
+    document_put special(as != nullptr);
+    auto taken = special.take_from(change_.untyped(key), parsed->get_object());
+    if (!taken) return taken;
     auto put = put_fields(key, parsed->get_object(), false, true);
-    return put ? result<void>() : fail(put.error());
+    return put ? special.write() : fail(put.error());
 }
 
 result<json::value> json_writer::write(std::string_view what, std::string_view key,
@@ -470,6 +475,9 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         if (!operation.contains("value"))
             return bad("\"" + std::string(what) + "\" needs \"value\"");
         if (what == "put" && !operation.contains("field")) return bad("\"put\" needs \"field\"");
+        if (operation.contains("as") && asked && is_register(asked->kind))
+            return bad("\"as\" makes a list of maps, so it does not go with the \"type\" " +
+                       to_string(*asked));
         done = set_value(*to, operation);
     } else if (what == "insert") {
         done = insert_values(target, operation);

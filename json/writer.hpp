@@ -35,7 +35,7 @@ private:
     result<boost::json::value> write(std::string_view what, std::string_view key,
                                      std::optional<type_id> asked,
                                      const boost::json::object& operation);
-    result<void> put_document(std::string_view key, const boost::json::value& content);
+    result<void> put_document(std::string_view key, const boost::json::object& operation);
     result<void> transfer(const boost::json::object& operation);
     // Fails unless the target reads as `wanted`. If `wanted` is null, fails unless the target is absent.
     result<void> expect(const untyped_handle& target, std::optional<type_id> type,

@@ -227,6 +227,7 @@ std::vector<effect> core::close() {
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
     links.presence_channel.leave();
     data.arbiter.documents().report(basics.step, basics.options.area, true);
+    data.arbiter.losses().report(basics.options.area, true);
     for (auto& [id, s] : links.sessions) {
         if (s.open) links.acks.send(s); // a short link may not have sent one yet
         // An earlier release would warn of it.

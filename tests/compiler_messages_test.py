@@ -20,6 +20,8 @@ struct place { double lat, lon; };
 template <> struct weft::fields<place> {
     static constexpr auto list = std::tuple(field("lat", &place::lat), field("lon", &place::lon).formerly("lat"));
 };
+struct job { int n; };
+template <> struct weft::fields<job> { static constexpr auto list = std::tuple(field("n", &job::n)); };
 void use(weft::replica& r, weft::frozen_state& now) { %s }
 """
 
@@ -55,6 +57,16 @@ class Mistakes(unittest.TestCase):
                 self.assertFalse(compiles)
                 self.assertIn("In the place of const char* and std::string_view say std::string",
                               words.replace('" "', ""))
+
+    def test_an_update_that_takes_a_copy(self):
+        def updates(*kinds):
+            return "\n".join(f"(void){call}[]({kind} one) {{ (void)one.n; }});" for kind in kinds
+                             for call in ('r.map("x").update<job>(', 'r.documents<job>("").update("x", '))
+
+        self.assertEqual(self.said(updates("job&", "const job&", "auto&", "auto&&")), (True, ""))
+        compiles, words = self.said(updates("job", "auto"))
+        self.assertTrue(compiles, words)
+        self.assertEqual(len(re.findall("warning: .*update writes nothing", words)), 4, words)
 
     def test_two_members_under_one_name(self):
         compiles, words = self.said('r.map("x").put(place{1, 2});')

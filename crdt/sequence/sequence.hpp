@@ -118,6 +118,8 @@ public:
         std::uint32_t position = 0; // in code points, of what readers see behind it
         value content = {};
     };
+    // Whether anything was ever formatted.
+    [[nodiscard]] bool has_marks() const { return marks_ > 0; }
     // The marks of that attribute that are not deleted, in their order.
     [[nodiscard]] std::vector<placed_mark> marks_named(std::string_view name) const;
     // The effect of a mark: the next `points` code points have its value. Without the mark they would have

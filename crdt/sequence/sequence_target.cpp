@@ -142,7 +142,9 @@ result<void> assign_text(sequence_target& to, std::string_view wanted) {
     std::vector<step> steps;
     std::size_t counted = 0; // bytes
     std::uint64_t at = 0;    // the same in code points
-    for (const replacement& each : text_difference(now, wanted)) {
+    // A space would take the format of its word, and a line end would lose its own.
+    for (const replacement& each :
+         to.items().has_marks() ? text_difference(now, wanted) : text_edits(now, wanted)) {
         std::string_view old(now);
         at += extent_of(old.substr(counted, each.first - counted)).points;
         std::uint64_t erased = extent_of(old.substr(each.first, each.end - each.first)).points;
@@ -152,8 +154,12 @@ result<void> assign_text(sequence_target& to, std::string_view wanted) {
     }
     // From the end on, so that the positions in front stay what they are.
     for (auto each = steps.rbegin(); each != steps.rend(); ++each) {
+        // Inside the old words, the new ones keep their format, and their order to concurrent neighbours.
+        const auto inside = static_cast<std::uint32_t>(each->at + (each->erased > 0 ? 1 : 0));
+        item_run run = run_in(to.items(), inside, &extent::points, item_kind::text);
+        run.text = each->inserted;
         if (auto done = erase_items(to, each->at, each->erased); !done) return done;
-        if (auto done = insert_text(to, each->at, each->inserted); !done) return done;
+        if (auto done = insert_in_gap(to, run); !done) return done;
     }
     return {};
 }

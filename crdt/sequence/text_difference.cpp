@@ -1,6 +1,6 @@
 #include "crdt/sequence/text_difference.hpp"
 
-#include "base/whole_characters.hpp"
+#include "crdt/sequence/words.hpp"
 
 #include <algorithm>
 #include <numeric>
@@ -15,10 +15,6 @@ constexpr std::ptrdiff_t differences_max = 1'000;
 // Nor is more work: two large texts that have little in common would hold up the replica for seconds. What is
 // not compared any more is replaced as a whole.
 constexpr std::size_t steps_max = 20'000'000;
-
-bool is_cut(std::string_view text, std::size_t at) { // between two characters
-    return at >= text.size() || begins_character(text[at]);
-}
 
 // An equal part of both: where it begins, and how long it is.
 struct common {
@@ -199,84 +195,180 @@ std::vector<replacement> between(const std::vector<common>& equal, std::size_t o
     return out;
 }
 
-// Shrinks ranges of equal bytes to the characters that are whole in both texts.
-std::vector<common> equal_characters(std::string_view before, std::string_view after,
-                                     const std::vector<common>& equal) {
-    std::vector<common> out;
-    for (const common& part : equal) {
-        std::size_t begin = 0; // the bytes before it are equal, their characters are not
-        while (begin < part.size && !is_cut(before, part.old_at + begin)) ++begin;
-        std::size_t end = part.size;
-        while (end > begin &&
-               !(is_cut(before, part.old_at + end) && is_cut(after, part.new_at + end)))
-            --end;
-        if (begin < end) out.push_back({part.old_at + begin, part.new_at + begin, end - begin});
-    }
-    return out;
-}
+using text_pieces = std::span<const std::string_view>;
 
-// Splits `text`. Each piece keeps the separator at its end.
-std::vector<std::string_view> pieces_of(std::string_view text, char separator) {
+// Each line keeps its end.
+std::vector<std::string_view> lines_with_ends(std::string_view text) {
     std::vector<std::string_view> out;
     while (!text.empty()) {
-        std::size_t end = text.find(separator);
-        std::size_t size = end == text.npos ? text.size() : end + 1;
-        out.push_back(text.substr(0, size));
-        text.remove_prefix(size);
+        out.push_back(text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1));
+        text.remove_prefix(out.back().size());
     }
     return out;
 }
 
-// Texts that differ much are compared by lines first, and differing lines by words. `separators` are the ones
-// that were not tried yet.
-void add_differences(std::string_view before, std::string_view after, std::size_t old_at,
-                     std::size_t new_at, std::string_view separators, std::size_t& steps_left,
-                     std::vector<replacement>& out) {
-    std::size_t front = equal_front(before, after);
-    while (front > 0 && !(is_cut(before, front) && is_cut(after, front))) --front;
-    std::size_t back = equal_back(before, after, front);
-    while (back > 0 && !is_cut(before, before.size() - back)) --back;
-    before = before.substr(front, before.size() - back - front);
-    after = after.substr(front, after.size() - back - front);
-    old_at += front;
-    new_at += front;
-    if (before.empty() && after.empty()) return;
-    auto add = [&](const replacement& one) {
-        out.push_back(
-            {old_at + one.first, old_at + one.end, new_at + one.new_first, new_at + one.new_end});
+std::size_t words_among(text_pieces all, std::size_t first, std::size_t end) {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(all.subspan(first, end - first), is_word_token));
+}
+
+// Appends an edit of the tokens `a`. It joins the last edit if no word and no line end stands between them.
+void append_joined(text_pieces a, const replacement& one, std::vector<replacement>& out) {
+    auto separates = [](std::string_view token) { return token == "\n" || is_word_token(token); };
+    if (out.empty() ||
+        std::ranges::any_of(a.subspan(out.back().end, one.first - out.back().end), separates))
+        return out.push_back(one);
+    out.back().end = one.end;
+    out.back().new_end = one.new_end;
+}
+
+// What a rewritten sentence shares with the old one is chance. If that stayed, two rewrites would interleave.
+std::vector<replacement> with_whole_sentences(text_pieces a, text_pieces b,
+                                              std::span<const replacement> edits) {
+    std::vector<replacement> out;
+    auto is_break = [&](std::size_t at) {
+        return at == 0 || at == a.size() || is_sentence_break(a[at - 1], a[at]);
     };
-    if (before.empty() || after.empty()) return add({0, before.size(), 0, after.size()});
-    if (auto equal = few_differences(before, after, steps_left)) {
-        for (const replacement& one :
-             between(equal_characters(before, after, *equal), before.size(), after.size()))
-            add(one);
-        return;
+    while (!edits.empty()) {
+        const std::size_t reached = out.empty() ? 0 : out.back().end;
+        std::size_t first = edits.front().first;
+        while (first > reached && !is_break(first)) --first;
+        std::size_t end = first;
+        std::size_t count = 0; // of the edits in this sentence
+        std::size_t erased = 0;
+        std::size_t inserted = 0;
+        while (count == 0 || !is_break(end)) {
+            if (count == edits.size() || end < edits[count].first) {
+                ++end;
+                continue;
+            }
+            const replacement& one = edits[count++];
+            erased += words_among(a, one.first, one.end);
+            inserted += words_among(b, one.new_first, one.new_end);
+            end = one.end;
+        }
+        const std::size_t kept = words_among(a, first, end) - erased;
+        // One changed word of two is no rewrite.
+        if (std::min(erased, inserted) >= (kept < 2 ? kept + 1 : kept)) {
+            const replacement& last = edits[count - 1];
+            append_joined(a,
+                          {first, end, edits.front().new_first - (edits.front().first - first),
+                           last.new_end + (end - last.end)},
+                          out);
+        } else {
+            for (const replacement& one : edits.first(count)) append_joined(a, one, out);
+        }
+        edits = edits.subspan(count);
     }
-    if (separators.empty()) return add({0, before.size(), 0, after.size()});
-    std::vector<std::string_view> a = pieces_of(before, separators.front());
-    std::vector<std::string_view> b = pieces_of(after, separators.front());
-    separators.remove_prefix(1);
-    auto place = [](std::string_view text, const std::vector<std::string_view>& pieces,
-                    std::size_t at) {
-        return at == pieces.size() ? text.size()
-                                   : static_cast<std::size_t>(pieces[at].data() - text.data());
-    };
-    std::vector<common> equal = equal_parts<std::string_view>(a, b, steps_left);
-    for (const replacement& one : between(equal, a.size(), b.size())) {
-        std::size_t first = place(before, a, one.first);
-        std::size_t new_first = place(after, b, one.new_first);
-        add_differences(before.substr(first, place(before, a, one.end) - first),
-                        after.substr(new_first, place(after, b, one.new_end) - new_first),
-                        old_at + first, new_at + new_first, separators, steps_left, out);
+    return out;
+}
+
+class text_comparison {
+public:
+    text_comparison(std::string_view before, std::string_view after)
+        : before_(before), after_(after) {}
+
+    // Compares whole lines by words. If they differ much, it `may_split` them, and compares lines first.
+    void compare(const replacement& range, bool may_split) {
+        const std::string_view was = before_.substr(range.first, range.end - range.first);
+        const std::string_view is = after_.substr(range.new_first, range.new_end - range.new_first);
+        if (was.empty() || is.empty()) return edits.push_back(range);
+        std::vector<std::string_view> a = text_tokens(was);
+        std::vector<std::string_view> b = text_tokens(is);
+        if (auto found = token_edits(a, b, may_split)) {
+            for (const replacement& one : with_whole_sentences(a, b, *found))
+                edits.push_back(in_bytes(a, b, one));
+            return;
+        }
+        a = lines_with_ends(was);
+        b = lines_with_ends(is);
+        for (const replacement& one :
+             between(equal_parts<std::string_view>(a, b, steps_left_), a.size(), b.size()))
+            compare(in_bytes(a, b, one), false);
+    }
+
+    std::vector<replacement> edits;
+
+private:
+    std::optional<std::vector<replacement>> token_edits(text_pieces a, text_pieces b,
+                                                        bool only_few) {
+        const std::size_t front = equal_front(a, b);
+        const std::size_t back = equal_back(a, b, front);
+        a = a.subspan(front, a.size() - front - back);
+        b = b.subspan(front, b.size() - front - back);
+        std::optional<std::vector<common>> equal(std::in_place);
+        if (!a.empty() && !b.empty())
+            equal = only_few ? few_differences(a, b, steps_left_) : equal_parts(a, b, steps_left_);
+        if (!equal) return std::nullopt;
+        std::vector<replacement> out = between(*equal, a.size(), b.size());
+        for (replacement& one : out)
+            one = {front + one.first, front + one.end, front + one.new_first, front + one.new_end};
+        return out;
+    }
+
+    [[nodiscard]] replacement in_bytes(text_pieces a, text_pieces b, const replacement& one) const {
+        auto place = [](std::string_view text, text_pieces all, std::size_t at) {
+            const char* there =
+                at < all.size() ? all[at].data() : all.back().data() + all.back().size();
+            return static_cast<std::size_t>(there - text.data());
+        };
+        return {place(before_, a, one.first), place(before_, a, one.end),
+                place(after_, b, one.new_first), place(after_, b, one.new_end)};
+    }
+
+    std::string_view before_;
+    std::string_view after_;
+    std::size_t steps_left_ = steps_max;
+};
+
+// Inserting "b " behind "a " is the same as inserting " b" behind "a". All edits take the second form, so a
+// space belongs to the word behind it, and concurrent edits of neighbouring words share none.
+void lead_with_spaces(std::string_view before, std::string_view after,
+                      std::vector<replacement>& edits) {
+    std::size_t reached = 0;
+    for (replacement& one : edits) {
+        if (one.first > reached && before[one.first - 1] == ' ' && before[one.end - 1] == ' ' &&
+            after[one.new_end - 1] == ' ')
+            one = {one.first - 1, one.end - 1, one.new_first - 1, one.new_end - 1};
+        reached = one.end;
     }
 }
 
 } // namespace
 
 std::vector<replacement> text_difference(std::string_view before, std::string_view after) {
-    std::vector<replacement> out;
-    std::size_t steps_left = steps_max;
-    add_differences(before, after, 0, 0, "\n ", steps_left, out);
+    if (before == after) return {};
+    const std::size_t front = equal_front(before, after);
+    const std::size_t first = before.substr(0, front).rfind('\n') + 1;
+    const std::size_t end = std::min(
+        before.find('\n', before.size() - equal_back(before, after, front)), before.size());
+    text_comparison both(before, after);
+    both.compare({first, end, first, after.size() - (before.size() - end)}, true);
+    lead_with_spaces(before, after, both.edits);
+    return std::move(both.edits);
+}
+
+std::vector<replacement> text_edits(std::string_view before, std::string_view after) {
+    std::vector<replacement> out = text_difference(before, after);
+    auto is_blank = [](char one) { return one == ' ' || one == '\n' || one == '\r'; };
+    for (std::size_t at = 0; at < out.size(); ++at) {
+        replacement& one = out[at];
+        if (one.new_first == one.new_end || is_blank(after[one.new_first]) ||
+            is_blank(after[one.new_end - 1]))
+            continue;
+        if (one.first > (at == 0 ? 0 : out[at - 1].end) && before[one.first - 1] == ' ') {
+            --one.first;
+            --one.new_first;
+        } else if (one.first < one.end && !is_blank(before[one.first])) {
+            const std::size_t next = at + 1 < out.size() ? out[at + 1].first : before.size();
+            for (std::string_view space : {" ", "\n", "\r\n"}) {
+                if (!before.substr(one.end, next - one.end).starts_with(space)) continue;
+                one.end += space.size();
+                one.new_end += space.size();
+                break;
+            }
+        }
+    }
     return out;
 }
 

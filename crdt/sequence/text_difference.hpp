@@ -16,14 +16,17 @@ struct replacement {
     bool operator==(const replacement&) const = default;
 };
 
-// The replacements that turn `before` into `after`, in order. None cuts a character.
+// The replacements that turn `before` into `after`, in order. None cuts a word (words.hpp). A sentence
+// in which half of the words are replaced is replaced as a whole.
 //
-//   cost    O((n + m) * d) for d different bytes, up to 1,000. Texts that differ in more are compared by
-//           lines, and such lines by words. Only words that differ in more are replaced as a whole
+//   cost    O((n + m) * d) for d different tokens, up to 1,000. Texts that differ in more are compared by
+//           lines first
 //   source  Myers, "An O(ND) Difference Algorithm and Its Variations", 1986
 [[nodiscard]] std::vector<replacement> text_difference(std::string_view before,
                                                        std::string_view after);
-// The same of lists.
+// The same, to be written: new words take an adjoining space along, so that concurrent ones stay apart.
+[[nodiscard]] std::vector<replacement> text_edits(std::string_view before, std::string_view after);
+// The difference of two lists.
 [[nodiscard]] std::vector<replacement> element_difference(std::span<const value> before,
                                                           std::span<const value> after);
 

@@ -101,7 +101,7 @@ int run(const edit_command& args) {
         return keep({errc::invalid_argument, "the editor saved text that is not UTF-8"});
 
     json::array changes;
-    for (const replacement& each : text_difference(before->text, after)) {
+    for (const replacement& each : text_edits(before->text, after)) {
         std::size_t first = units_before(before->text, each.first);
         changes.push_back(
             json::object{{"at", first},

@@ -15,7 +15,7 @@ from ._devices import Device, VoidChange, Wait
 from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, Forbidden, IntegrityError, InterfaceError,
                       InternalError, InvalidArgument, Locked, NotFound, NotHeld, NotHereYet, NotSupportedError,
                       OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongKey, WrongType)
-from ._fields import Formerly, Key
+from ._fields import Formerly, Key, Whole
 from ._objects import Counter, List, Map, Set, Text
 from ._pending import Pending
 from ._query import Condition, Gaps, where
@@ -28,7 +28,7 @@ __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "
            "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked",
            "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "Pending",
            "ProgrammingError", "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning",
-           "Watch", "WrongKey", "WrongType", "connect", "open", "register_converter", "where"]
+           "Watch", "Whole", "WrongKey", "WrongType", "connect", "open", "register_converter", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

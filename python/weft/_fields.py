@@ -9,13 +9,17 @@ from typing import Annotated, Any, Literal, get_args, get_origin
 
 from ._converters import Converter, converter_for, is_numpy_scalar, on_register
 from ._errors import WrongType
-from ._objects import MISSING, Counter, Text, shown
+from ._objects import MISSING, Counter, List, Text, shown
 from ._store import Path
 from ._values import SIMPLE, encode, to_http
 
 
 class Key:
     """In `Annotated[str, weft.Key]`: this field tells the elements of a list apart."""
+
+
+class Whole:
+    """In `Annotated[Signature, weft.Whole]`: the dataclass is stored as one value, so concurrent changes never mix."""
 
 
 class Formerly:
@@ -217,7 +221,7 @@ class Entries(Merging):
 
 
 class Rows(Merging):
-    """A list of maps."""
+    """A list that merges by element: one of maps, or one of values that is marked with `List`."""
 
     def __init__(self, row: Field) -> None:
         self.kind, self.row = list, row
@@ -230,6 +234,25 @@ class Rows(Merging):
 
     def flat(self, path: Path, value: Any) -> Any:
         return [self.row.flat((*path, str(at)), one) for at, one in enumerate(self.checked(path, value))]
+
+
+class Packed(Merging):
+    """A dataclass or dict that is marked with `Whole`."""
+
+    def __init__(self, inner: Field) -> None:
+        self.kind, self.inner = inner.kind, inner
+
+    def shape(self, records: Records) -> Any:
+        return {"whole": self.inner.shape(records)}
+
+    def empty(self) -> Any:
+        return self.inner.empty()
+
+    def read(self, path: Path, stored: Any) -> Any:
+        return self.inner.read(path, stored)
+
+    def flat(self, path: Path, value: Any) -> Any:
+        return self.inner.flat(path, value)
 
 
 class Maybe(Field):
@@ -316,7 +339,7 @@ class Record(Field):
             name, field = one.name, one.field
             if name in given:
                 value = given[name]
-            elif name in stored or isinstance(field, Record) and not one.has_default():
+            elif name in stored or isinstance(field, (Record, Packed)) and not one.has_default():
                 value = field.read((*path, name), stored.get(name, {}))
             elif (value := field.empty()) is MISSING:
                 if one.declared.init and not one.has_default():
@@ -348,7 +371,7 @@ def _marks_of(hint: Any) -> tuple[Any, ...]:
 def _fits_json(field: Field) -> bool:
     if isinstance(field, (Maybe, Entries)):
         return _fits_json(field.inner if isinstance(field, Maybe) else field.entry)
-    return not isinstance(field, (Record, Rows)) and field.kind not in (bytes, datetime, set)
+    return not isinstance(field, (Record, Rows, Packed)) and field.kind not in (bytes, datetime, set)
 
 
 record_for = functools.lru_cache(Record)
@@ -361,10 +384,25 @@ def _unaliased(hint: Any) -> Any:
     return hint
 
 
+def _marked_field(hint: Any, mark: type, where: str) -> Field:
+    """The field for a type that is marked with `List` or `Whole`."""
+    origin, parts = get_origin(hint), get_args(hint)
+    if origin in (typing.Union, types.UnionType) and len(parts) == 2 and type(None) in parts:
+        return Maybe(_marked_field(_unaliased(parts[parts[0] is type(None)]), mark, where))
+    if mark is List and origin is list and parts:
+        return Rows(field_for(parts[0], where))
+    if mark is Whole and isinstance(inner := field_for(hint, where), (Record, Entries)):
+        return Packed(inner)
+    wanted = "a list" if mark is List else "a dataclass or dict"
+    raise TypeError(f"{where}: weft.{mark.__name__} is for {wanted}, and not for {hint}")
+
+
 def field_for(hint: Any, where: str) -> Field:
     hint = _unaliased(hint)
     origin, parts = get_origin(hint), get_args(hint)
     if origin is Annotated:
+        if List in parts[1:] or Whole in parts[1:]:
+            return _marked_field(_unaliased(parts[0]), Whole if Whole in parts else List, where)
         if Counter not in parts and Text not in parts:
             return field_for(parts[0], where)
         if _unaliased(parts[0]) is (int if Counter in parts else str):

@@ -72,6 +72,11 @@ template <class T>
 concept list_member =
     std::same_as<T, std::vector<typename T::value_type>> && map_member<typename T::value_type>;
 
+// A std::vector of values.
+template <class T>
+concept array_member =
+    value_member<T> && std::same_as<T, std::vector<typename value_traits<T>::wrapped_type>>;
+
 // Makes the compiler explain what is wrong with a type that no field can hold.
 template <class T>
 consteval bool check_field() {
@@ -142,21 +147,37 @@ struct field_of {
     type_kind kind = type_kind::lww_register;
     bool is_key = false;
     std::tuple<Formers...> former = {};
+    bool is_whole = false;
 
     // For an integer, or a std::map of them: concurrent changes add up.
     [[nodiscard]] constexpr field_of as_counter() const {
         static_assert((std::is_integral_v<T> && !std::same_as<T, bool>) || requires {
             requires std::is_integral_v<typename T::mapped_type>;
         }, "as_counter is for an integer, or a std::map of integers");
-        return {name, member, type_kind::counter, is_key, former};
+        return {name, member, type_kind::counter, is_key, former, is_whole};
     }
     // For a std::string: concurrent edits merge.
     [[nodiscard]] constexpr field_of as_text() const {
         static_assert(std::same_as<T, std::string>, "as_text is for a std::string");
         return {name, member, type_kind::text, is_key, former};
     }
+    // For a std::vector of values: concurrent insertions and removals merge.
+    [[nodiscard]] constexpr field_of as_list() const {
+        static_assert(array_member<T> || list_member<T>, "as_list is for a std::vector");
+        return {name, member, type_kind::list, is_key, former};
+    }
+    // For a struct whose members belong together, or a std::optional of it: it is stored as one value, so
+    // concurrent changes never mix. A std::map or std::variant can be whole, too.
+    [[nodiscard]] constexpr field_of as_whole() const {
+        static_assert(map_member<T> || (is_optional<T> &&
+                                        requires { requires map_member<typename T::value_type>; }),
+                      "as_whole is for a struct with weft::fields, a std::map or a std::variant");
+        return {name, member, kind, is_key, former, true};
+    }
     // This member tells the elements of a std::vector apart.
-    [[nodiscard]] constexpr field_of as_key() const { return {name, member, kind, true, former}; }
+    [[nodiscard]] constexpr field_of as_key() const {
+        return {name, member, kind, true, former, is_whole};
+    }
 
     // Earlier versions of the program call the field so. Give several names newest first.
     [[nodiscard]] constexpr auto formerly(std::string_view former_name) const {
@@ -185,7 +206,8 @@ struct field_of {
 private:
     template <class One>
     [[nodiscard]] constexpr field_of<Struct, T, Formers..., One> with(One more) const {
-        return {name, member, kind, is_key, std::tuple_cat(former, std::tuple<One>(more))};
+        return {name,    member, kind, is_key, std::tuple_cat(former, std::tuple<One>(more)),
+                is_whole};
     }
 };
 // One line of weft::fields: `member` is stored in the field `name`. The name is borrowed: give a literal.

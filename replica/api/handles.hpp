@@ -631,9 +631,17 @@ public:
                 return write_members(all, path_, &before, struct_codec::tree_of(content), true);
             });
     }
+    // Makes the compiler warn of a forgotten `&`.
+    template <has_fields Struct, std::invocable<Struct&> Change>
+        requires struct_codec::takes_copy<Change, Struct>
+    [[deprecated("the function takes a copy of the record, so update writes nothing: add an &")]]
+    result<void> update(Change change) {
+        return update<Struct>([&](Struct& content) { return change(content); });
+    }
     // Saves a form: writes what differs between the struct as it was read and as it was edited. What others
-    // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone, or if
-    // an edited member has changed meanwhile, and a rule other than last_writer_wins governs it.
+    // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone, if edited
+    // words of a text have changed meanwhile, or if an edited member has, and a rule other than
+    // last_writer_wins governs it.
     template <has_fields Struct>
     result<void> update(const Struct& as_read, const Struct& edited) {
         return struct_codec::with_struct<Struct>(

@@ -89,6 +89,8 @@ void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stam
     }
     if (where.flipped) touch_key(state, op.path[0], false);
     if (op.what != action::remove) return;
+    if (op.path.size() > 1 && op.type.kind == type_kind::map) losses_.note_removal(op.path, at);
+    if (conflicts_.all().empty()) return;
     for (conflict_index::place& gone : conflicts_.at_and_below(op.path))
         touched_.push_back({std::move(gone)});
 }
@@ -143,15 +145,22 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
 
 void arbiter::note_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,
                            const version_vector& moment, log_index run) {
+    for (const dropped_write& one : all) {
+        const std::string writer = conflicts_.written_by(one.at).member;
+        documents_.note_write(one.path.front(), writer.empty() ? to_string(one.at.replica) : writer,
+                              moment);
+    }
+    audit_dropped(all, remove, run);
+}
+
+void arbiter::audit_dropped(std::span<const dropped_write> all,
+                            const std::optional<sibling>& remove, log_index run) {
     const std::size_t before = begin_decisions();
     for (const dropped_write& one : all) {
         conflict what{
             conflict_kind::delete_write, one.path, one.type, {conflicts_.written_by(one.at)}};
         what.siblings.front().stamp = one.stamp;
         what.siblings.front().content = one.content;
-        const std::string& writer = what.siblings.front().member;
-        documents_.note_write(one.path.front(), writer.empty() ? to_string(one.at.replica) : writer,
-                              moment);
         if (remove) {
             what.siblings.push_back(conflicts_.written_by(remove->at));
             what.siblings.back().stamp = remove->stamp;
@@ -209,6 +218,7 @@ void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {
 
 void arbiter::hand_out_audits() {
     documents_.report(step_, options_.area);
+    losses_.report(options_.area);
     if (decided_.entries.empty()) return;
     for (audit_entry& entry : decided_.entries) {
         entry.replica = ids_.id();

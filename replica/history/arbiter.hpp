@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/history/merge_losses.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/removed_documents.hpp"
 #include "replica/state/conflicts.hpp"
@@ -45,8 +46,9 @@ public:
 
     // An operation was applied, and left `where` contested.
     void note(const keyspace& state, const operation& op, dot at, hlc stamp, contested where) {
-        bool may_touch = where || conflicts_.rules().may_bound(op.path, op.type) ||
-                         (op.what == action::remove && !conflicts_.all().empty());
+        bool may_touch =
+            where || conflicts_.rules().may_bound(op.path, op.type) ||
+            (op.what == action::remove && (op.path.size() > 1 || !conflicts_.all().empty()));
         if (may_touch) touch(state, op, at, stamp, where);
     }
     // Whether the change touched places that may be in conflict. If so, call `settle` when the change ends.
@@ -66,7 +68,11 @@ public:
     void note_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,
                       const version_vector& moment, log_index run);
     [[nodiscard]] removed_documents& documents() { return documents_; }
-    [[nodiscard]] instant due() const { return documents_.due(); }
+    [[nodiscard]] merge_losses& losses() { return losses_; }
+    // Records writes that a removal has taken along.
+    void audit_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,
+                       log_index run);
+    [[nodiscard]] instant due() const { return std::min(documents_.due(), losses_.due()); }
 
     // Asks to record the decisions that were made.
     void hand_out_audits();
@@ -100,6 +106,7 @@ private:
     std::vector<conflict_index::touched> touched_; // by the change under way
     conflict_index::outcome decided_;              // entries that are not handed out yet
     removed_documents documents_;
+    merge_losses losses_{conflicts_, step_};
     std::optional<log_index> rules_since_ = log_index{};
     bool decides_anew_ = false;
 };

@@ -393,7 +393,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
         std::optional<object_changes> notified;
         if (notifies) notified = subscribers_.notify(step_, change, run.header, from.who.member);
-        std::size_t entry = 0; // of `said`
+        std::size_t entry = 0;             // of `said`
+        std::optional<bool> is_concurrent; // found out only where it matters
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
             if (is_reserved(op.path.front())) [[unlikely]]
@@ -412,8 +413,15 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (op.what == action::resolve && !replaying) report_clash(op, change, at.replica);
             if (where.dropped) [[unlikely]]
                 note_dropped(op, change, at, seen, replaying);
+            if (!merge_losses::concerns(op, where) || replaying) continue;
+            if (!is_concurrent) is_concurrent = !operation_seen{seen, at}.covers_all(applied_);
+            if (*is_concurrent) arbiter_.losses().note(state_, op, where, {seen, at});
         }
         left.end_change();
+        if (is_concurrent == true)
+            arbiter_.audit_dropped(
+                arbiter_.losses().end_change(state_, {run.header.origin, change.first}), {},
+                tail_.end());
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
     }

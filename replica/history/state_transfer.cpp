@@ -346,11 +346,17 @@ bool state_transfer::stand_on_joined() {
         "the state of '" + done.peer + "' was joined with this one: " + std::to_string(operations) +
             " operations, " + std::to_string(keys) + " keys" +
             (done.is_difference ? fmt::format(", by a difference of {} bytes", done.staged) : ""));
+    // The edit of a removed element changes what is stored, and not what is shown.
+    std::vector<dropped_write> hidden;
+    if (const auto& changed = done.joined.touched ? done.joined.touched : done.joined.changed)
+        hidden =
+            arbiter_.losses().after_join(state, *changed, before, done.joined.dropped.their_seen);
     subscribers_.add_state(done.peer, std::move(done.joined.changed));
     arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms, done.joined.touched);
     const dropped_by_join& dropped = done.joined.dropped;
     arbiter_.note_dropped(dropped.mine, {}, before, history_.tail().end());
     arbiter_.note_dropped(dropped.theirs, {}, dropped.their_seen, history_.tail().end());
+    arbiter_.audit_dropped(hidden, {}, history_.tail().end());
     return true;
 }
 

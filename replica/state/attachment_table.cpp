@@ -4,6 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/state/object_path.hpp"
 #include "replica/types/attachment.hpp"
 
 #include <algorithm>
@@ -338,6 +339,26 @@ object table_of_only(const object& table, const std::set<std::string>& hashes) {
         if (!hashes.contains(std::string(which.name()))) entry = object(map_store());
     });
     return out;
+}
+
+std::optional<std::string> lost_reference(const value& lost, std::span<const value> kept) {
+    std::optional<std::string> out;
+    if (!lost.as_json().value_or("").starts_with('[')) return out;
+    std::set<std::string_view> named;
+    for (const value& one : kept)
+        find_references_in(one,
+                           [&](std::string_view hash, std::string_view) { named.insert(hash); });
+    find_references_in(lost, [&](std::string_view hash, std::string_view text) {
+        if (!out && !named.contains(hash)) out = text.substr(0, text.find('"'));
+    });
+    return out;
+}
+
+std::string why_reference_lost(std::span<const std::string_view> path,
+                               const std::string& reference) {
+    return shown(path) + " is one register, and a concurrent write has left out " + reference +
+           ". Add it again if it is needed. To keep the files of all writers, mark the field with "
+           ".as_list() or weft.List";
 }
 
 } // namespace weft

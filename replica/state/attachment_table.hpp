@@ -122,4 +122,12 @@ struct attachment_news {
     [[nodiscard]] bool empty() const { return !all && hashes.empty(); }
 };
 
+// The first reference in the JSON array `lost` whose file none of the `kept` values names.
+[[nodiscard]] std::optional<std::string> lost_reference(const value& lost,
+                                                        std::span<const value> kept);
+// The event for that, and its text.
+inline constexpr const char* lost_reference_event = "attachment.overwritten";
+[[nodiscard]] std::string why_reference_lost(std::span<const std::string_view> path,
+                                             const std::string& reference);
+
 } // namespace weft

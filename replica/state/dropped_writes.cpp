@@ -40,27 +40,28 @@ dropped_write write_in(const object& there, type_id type, dot at, const dot_test
 void find_below_map(const map_store& map, const dot_test& is_dropped,
                     std::vector<std::string>& path, std::vector<dropped_write>& out) {
     for (const child_entry& child : map.children()) {
-        const type_id type = child.key.type();
-        if (!child.value.live() && !is_container(type.kind)) continue;
         path.emplace_back(child.key.name());
-        std::map<replica_id, std::uint64_t> last;
-        if (is_container(type.kind)) {
-            find_below_map(child.value.as<map_store>(), is_dropped, path, out);
-        } else {
-            child.value.for_each_dot([&](dot one) {
-                if (is_dropped(one)) last[one.replica] = std::max(last[one.replica], one.counter);
-            });
-        }
-        for (const auto& [writer, counter] : last) {
-            dropped_write one = write_in(child.value, type, {writer, counter}, is_dropped);
-            one.path = path;
-            if (is_present(one.content)) out.push_back(std::move(one)); // else a kept remove
-        }
+        find_writes(child.value, child.key.type(), path, is_dropped, out);
         path.pop_back();
     }
 }
 
 } // namespace
+
+void find_writes(const object& there, type_id type, std::vector<std::string>& path,
+                 const dot_test& is_meant, std::vector<dropped_write>& out) {
+    if (is_container(type.kind)) return find_below_map(there.as<map_store>(), is_meant, path, out);
+    if (!there.live()) return;
+    std::map<replica_id, std::uint64_t> last;
+    there.for_each_dot([&](dot one) {
+        if (is_meant(one)) last[one.replica] = std::max(last[one.replica], one.counter);
+    });
+    for (const auto& [writer, counter] : last) {
+        dropped_write one = write_in(there, type, {writer, counter}, is_meant);
+        one.path = path;
+        if (is_present(one.content)) out.push_back(std::move(one)); // else a kept remove
+    }
+}
 
 void find_dropped_writes(std::string_view key, const map_store& document, const map_store& other,
                          const any_seen& their_seen, std::vector<dropped_write>& out) {

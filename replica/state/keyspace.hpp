@@ -24,6 +24,11 @@ struct operation_seen {
     [[nodiscard]] bool covers(dot d) const {
         return d.replica == at.replica ? d.counter < at.counter : dependencies.covers(d);
     }
+    // Whether it has seen all of these.
+    [[nodiscard]] bool covers_all(const version_vector& all) const {
+        return std::ranges::all_of(
+            all.entries(), [this](const auto& e) { return covers({e.replica, e.counter}); });
+    }
 };
 
 // Where an operation may have opened, changed or closed a conflict.

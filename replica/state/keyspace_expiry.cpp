@@ -75,6 +75,7 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
             undo->steps.back().before = object(moments);
         }
         bool was_known = moments.is_only_carried();
+        bool was_live = was_known && find(op.path, op.type) != nullptr;
         write_moments(moments, op, argument, seen);
         if (!is_applied) apply_shown(op, std::move(argument), seen, stamp, undo, where);
         if (!moments.is_only_carried()) return;
@@ -82,6 +83,11 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
         bool stays_covered = was_known && !moments.is_outlived &&
                              op.type.kind != type_kind::expiry &&
                              (op.moment < 0 || op.what == action::remove);
+        // An object that comes alive shows older dots again, as the marks of a remove-wins set.
+        if (stays_covered && (!was_live || op.what == action::remove)) {
+            const object* there = find_record(op.path, op.type);
+            stays_covered = there == nullptr || !outlives(*there, moments);
+        }
         moments.is_outlived = (op.moment == 0 && leaves_live_dot(op)) ||
                               (!stays_covered && outlives(root_, key, moments));
     };

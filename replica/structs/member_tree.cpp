@@ -4,12 +4,15 @@
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
 #include "replica/api/sequence_handles.hpp"
+#include "replica/state/attachment_table.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/type_rules.hpp"
 #include "replica/structs/merging.hpp"
+#include "replica/structs/packed_members.hpp"
 #include "replica/structs/plain_content.hpp"
 #include "replica/structs/record_shape.hpp"
 #include "replica/structs/stored_content.hpp"
+#include "replica/structs/stored_part.hpp"
 
 #include <algorithm>
 #include <map>
@@ -35,6 +38,10 @@ member_tree emptied(const member_tree& of) {
         empty.former = part.former;
     }
     return out;
+}
+
+bool is_retyped(const member_tree& of) {
+    return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
 }
 
 // Writes the fields of one map. After the first error it does nothing more.
@@ -131,9 +138,9 @@ private:
         if (is_current_) return;
         bool is_unseen = false;
         read([&](const stored_fields& now) {
-            is_unseen =
-                (is_written && was_emptied_unseen(now, as_read)) ||
-                ((!is_written || as_read.what == form::value) && has_unseen_value(now, as_read));
+            is_unseen = (is_written && was_emptied_unseen(now, as_read)) ||
+                        ((!is_written || as_read.what == form::value || as_read.is_whole) &&
+                         has_unseen_value(now, as_read));
         });
         if (is_unseen)
             refuse(errc::outdated, as_read.name,
@@ -160,11 +167,8 @@ private:
         if (is_there && outcome_) keep(map_handle(all_, path_).remove_field(name));
     }
 
-    static bool is_retyped(const member_tree& of) {
-        return std::ranges::any_of(of.former, [](const auto* one) { return one->read != nullptr; });
-    }
     static type_id usual_type(const member_tree& of) {
-        if (of.what == form::value) return {};
+        if (of.what == form::value || of.is_whole) return {};
         if (of.what == form::set) return of.type;
         return {of.what == form::list ? type_kind::list : type_kind::map};
     }
@@ -217,7 +221,11 @@ private:
             if (before != nullptr) check_seen(*before, false);
             return write_absent(after);
         }
+        if (after.is_whole) return write_whole(before, after);
+        if (is_list_of_values(after)) return write_packed(before, after);
         stored_member now = look_at(after);
+        if (after.what == form::value && after.type.kind == type_kind::list && !is_retyped(after))
+            return write_elements(before, after, now);
         if (before != nullptr &&
             !(after.what == form::value && now.content && reads_as(after, *now.content)))
             check_seen(*before, true);
@@ -270,6 +278,64 @@ private:
             .write_map(before, after);
     }
 
+    // A map of that name is from before the member was whole, or from a tool. The value takes its place.
+    void write_whole(const member_tree* before, const member_tree& after) {
+        const stored_member now = look_at(after);
+        const object_path field = path_.child(now.name);
+        value map;
+        if (now.type) {
+            if (*now.type != type_id{} && now.type->kind != type_kind::map)
+                return refuse_twin(now, {});
+            if (!now.has_siblings && now.content != value() && is_stored_as_json(after)) return;
+            keep(all_.read([&](const state_view& state) {
+                map = stored_json(state, object_path::parts(field), {type_kind::map});
+            }));
+        }
+        if (before != nullptr) check_seen(*before, true);
+        auto packed = pack_member(after, now.content.value_or(map));
+        if (!packed) return keep(fail(packed.error()));
+        apply(now.name, {}, action::write, packed->content);
+        if (map != value()) apply(now.name, {type_kind::map}, action::remove);
+    }
+
+    void write_packed(const member_tree* before, const member_tree& after) {
+        auto was =
+            pack_member(before != nullptr && is_list_of_values(*before) ? *before : emptied(after));
+        auto is = pack_member(after);
+        if (!was || !is) return keep(fail(was ? is.error() : was.error()));
+        write_elements(before == nullptr ? nullptr : &*was, *is, look_at(*is));
+    }
+
+    // Of a list of values, whose content is a JSON array.
+    void write_elements(const member_tree* before, const member_tree& after,
+                        const stored_member& now) {
+        const value stored = now.content.value_or(value());
+        const std::vector<value> wanted =
+            merge_elements(before == nullptr ? stored : before->content, after, stored);
+        if (elements_of_json(stored) == wanted) return;
+        if (now.type == type_id{} && (stored == value() || stored.as_json() == "[]")) {
+            write_absent(after);
+        } else if (now.type == type_id{} &&
+                   bracket_of(stored) == '[') { // two converters would double it
+            return refuse(errc::wrong_type, now.name,
+                          "holds a JSON array, and no list; convert it first, at one member: " +
+                              conversion_of(now.name, "list"));
+        } else if (now.type && (now.type->kind != type_kind::list || !now.content)) {
+            return refuse_twin(now, after.type);
+        }
+        if (outcome_)
+            keep(assign_list(all_, object_path::parts(path_.child(now.name)), wanted,
+                             json_as::values));
+    }
+
+    // A form that saves a plain vector replaces what others have added meanwhile.
+    void report_unseen_files(const value& as_read, const member_tree& after, const value& stored) {
+        if (is_current_) return;
+        if (auto lost = lost_reference(stored, std::array{as_read, after.content}))
+            all_.warn(lost_reference_event, "a form replaces an attachment",
+                      why_reference_lost(object_path::parts(path_.child(after.name)), *lost));
+    }
+
     // The command that converts one field.
     std::string conversion_of(std::string_view name, const char* type) {
         const object_path field = path_.child(name);
@@ -310,7 +376,7 @@ private:
         type_id type = now.type.value_or(after.type);
         if (is_retyped(after) && (!is_register(type.kind) || after.type != type_id{}))
             return refuse(errc::invalid_argument, now.name,
-                          "is a counter, flag or text, and cannot have a converter");
+                          "is a counter, flag, text or list, and cannot have a converter");
         if (!now.type && before != nullptr && awaits_state_ && is_register(type.kind))
             return refuse_unknown(now.name);
         value stored = now.content.value_or(value());
@@ -332,34 +398,35 @@ private:
                 "holds a register, which would not merge as a text; convert it first, at one "
                 "member: " +
                     conversion_of(now.name, "text"));
+        // A tool has converted the array.
+        if (type.kind == type_kind::list && after.shape == nullptr && now.content &&
+            can_read_as(type, after.content))
+            return write_elements(before, after, now);
+        report_unseen_files(base, after, stored);
         if (is_register(type.kind)) return write_registers(after, now, type);
-        // A struct cannot read a list as one value.
+        // A struct cannot read a list of objects as one value.
         if (!takes(type, write_kind::assignment) || !can_read_as(type, after.content) ||
             (type.kind == type_kind::list && after.shape == nullptr))
             return refuse_twin(now, after.type);
         value wanted = after.content;
-        if (type.kind == type_kind::text && base != stored)
-            wanted = merge_texts(base.as_text().value_or(""), wanted.as_text().value_or(""),
-                                 stored.as_text().value_or(""));
+        if (type.kind == type_kind::text && base != stored) {
+            auto merged = merge_texts(base.as_text().value_or(""), wanted.as_text().value_or(""),
+                                      stored.as_text().value_or(""));
+            if (!merged)
+                return refuse(errc::outdated, now.name,
+                              "has changed in the edited words since it was read; read it again");
+            wanted = *merged;
+        }
         if (outcome_)
             keep(write_content(all_, object_path::parts(path_.child(now.name)), type, wanted));
     }
 
-    // Older programs read and write the former fields. They empty an optional by removing its field, so a
-    // renamed optional must not have a second one.
     void write_registers(const member_tree& after, const stored_member& now, type_id type) {
         if (after.former.empty()) return apply(after.name, type, action::write, after.content);
-        if (after.is_optional && !is_retyped(after))
-            return apply(now.name, type, action::write, after.content);
-        std::map<std::string_view, value> writes{{after.name, after.content}};
-        for (const former_field* one : after.former) {
-            if (!one->is_one_way())
-                writes[one->name] =
-                    one->write == nullptr ? after.content : one->write(*one, after.content);
-        }
+        const auto writes = registers_of(after, now.name);
         for (const auto& [name, content] : writes) {
             apply(name, type, action::write, content);
-            if (name != after.name) check_rules(after.name, name, type);
+            if (name != after.name && writes.size() > 1) check_rules(after.name, name, type);
         }
     }
 
@@ -563,6 +630,20 @@ private:
 };
 
 } // namespace
+
+// Older programs read and write the former fields. They empty an optional by removing its field, so a
+// renamed optional must not have a second one.
+std::map<std::string_view, value> registers_of(const member_tree& member,
+                                               std::string_view name_in_use) {
+    if (member.is_optional && !is_retyped(member)) return {{name_in_use, member.content}};
+    std::map<std::string_view, value> out{{member.name, member.content}};
+    for (const former_field* one : member.former) {
+        if (!one->is_one_way())
+            out[one->name] =
+                one->write == nullptr ? member.content : one->write(*one, member.content);
+    }
+    return out;
+}
 
 result<void> write_members(store_access& all, const object_path& path, const member_tree* before,
                            const member_tree& after, bool is_current) {

@@ -2,6 +2,7 @@
 #include "replica/api/store_access.hpp"
 #include "replica/structs/stored_fields.hpp"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,12 +39,17 @@ struct member_tree {
     member_tree (*defaults)(const member_tree&) = nullptr;
     // Of a value in a struct: a stored value, after the member has held it. Null if that changes nothing.
     value (*reread)(const value&) = nullptr;
+    bool is_whole = false; // as in field_of
 };
 
 // Whether every element that a struct has written holds this part of its key.
 [[nodiscard]] inline bool is_required_key(const member_tree& part) {
     return part.is_key && part.what == member_tree::form::value && !part.is_optional;
 }
+
+// The registers that a write of this value sets: its own, and its former ones. It is stored as `name_in_use`.
+[[nodiscard]] std::map<std::string_view, value> registers_of(const member_tree& member,
+                                                             std::string_view name_in_use);
 
 // Writes what differs between two versions of a struct into the map at `path`, inside a transaction. Without
 // `before`, it writes what differs from the stored fields. `is_current` says that `before` was read in this

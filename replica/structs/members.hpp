@@ -3,6 +3,7 @@
 
 #include <array>
 #include <charconv>
+#include <functional>
 #include <stdexcept>
 #include <string>
 #include <utility>
@@ -140,10 +141,10 @@ template <class T>
     return out;
 }
 
-// A counter or text begins with nothing. Each member that made it would add its default once more.
+// A counter, text or list begins empty. Each member that made it would add its default once more.
 template <class T>
 void clear_if_merged(type_kind kind, T& member) {
-    if constexpr (std::is_integral_v<T> || std::same_as<T, std::string>) {
+    if constexpr (std::is_integral_v<T> || std::same_as<T, std::string> || array_member<T>) {
         if (kind != type_kind::lww_register) member = T{};
     }
 }
@@ -151,7 +152,8 @@ void clear_if_merged(type_kind kind, T& member) {
 // Reads one field, and says whether it is there. If not, optionals and containers become empty, and other
 // members stay as they are.
 template <class T>
-bool read_field(const stored_fields& from, std::string_view name, former_fields former, T& into) {
+bool read_field(const stored_fields& from, std::string_view name, former_fields former, T& into,
+                bool is_whole = false) {
     static_assert(check_field<T>());
     if constexpr (!value_member<T>) name = from.name_in_use(name, former);
     if constexpr (value_member<T>) {
@@ -165,10 +167,10 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         return content.has_value();
     } else if constexpr (is_optional<T>) {
         into = typename T::value_type{};
-        if (!struct_codec::read_field(from, name, {}, *into)) into.reset();
+        if (!struct_codec::read_field(from, name, {}, *into, is_whole)) into.reset();
         return into.has_value();
     } else if constexpr (map_member<T>) {
-        auto there = from.map(name);
+        auto there = is_whole ? from.whole(name) : from.map(name);
         if (there || dictionary_member<T>) into = T{};
         if (there) struct_codec::read_map(*there, into);
         return there.has_value();
@@ -239,7 +241,8 @@ template <class T>
 void read_map(const stored_fields& from, T& into) {
     if constexpr (has_fields<T>) {
         struct_codec::each_field<T>([&](const auto& line, former_fields former) {
-            bool is_there = struct_codec::read_field(from, line.name, former, into.*line.member);
+            bool is_there =
+                struct_codec::read_field(from, line.name, former, into.*line.member, line.is_whole);
             if (!is_there) struct_codec::clear_if_merged(line.kind, into.*line.member);
         });
     } else if constexpr (is_variant<T>) {
@@ -316,6 +319,7 @@ void describe_map(const T& content, member_tree& out) {
             member_tree& added = add(line.name, content.*line.member, line.kind);
             added.former = former;
             added.is_key = line.is_key;
+            added.is_whole = line.is_whole;
         });
     } else if constexpr (is_variant<T>) {
         out.what = member_tree::form::choice;
@@ -370,6 +374,18 @@ template <class T>
     if (!done || failure) return fail(done ? failure->why() : done.error());
     return out;
 }
+
+// Only declared, for takes_copy.
+template <class Struct, class Result>
+void by_value(std::function<Result(Struct)>);
+// The same for the call operator of a generic lambda.
+template <class Struct, class Result, class Lambda>
+void by_value(Result (Lambda::*)(Struct) const);
+// A function that takes a Struct by value, so that its caller never sees its changes.
+template <class Change, class Struct>
+concept takes_copy = requires(Change change) {
+    struct_codec::by_value<Struct>(std::function{std::move(change)});
+} || requires { struct_codec::by_value<Struct>(&Change::template operator()<Struct>); };
 
 // Reads the struct at `path`, and calls `write` with it, in one transaction.
 template <class Struct, class Write>

@@ -1,5 +1,6 @@
 #include "replica/structs/merging.hpp"
 
+#include "crdt/json_array.hpp"
 #include "crdt/sequence/text_difference.hpp"
 
 #include <algorithm>
@@ -147,21 +148,82 @@ std::vector<std::optional<element_origin>> match_elements(const std::vector<memb
     return out;
 }
 
-std::string merge_texts(std::string_view base, std::string_view ours, std::string_view theirs) {
-    std::vector<bool> erased(base.size());
-    std::map<std::size_t, std::string> inserted;
+std::optional<std::string> merge_texts(std::string_view base, std::string_view ours,
+                                       std::string_view theirs) {
+    struct edit {
+        std::pair<std::size_t, std::size_t> erased;
+        std::string_view inserted;
+        bool operator==(const edit&) const = default;
+    };
+    std::vector<edit> all;
     for (std::string_view side : {theirs, ours}) {
-        for (const replacement& one : text_difference(base, side)) {
-            for (std::size_t at = one.first; at < one.end; ++at) erased[at] = true;
-            std::string_view fresh = side.substr(one.new_first, one.new_end - one.new_first);
-            if (inserted[one.first] != fresh) inserted[one.first] += fresh;
-        }
+        for (const replacement& one : text_difference(base, side))
+            all.push_back(
+                {{one.first, one.end}, side.substr(one.new_first, one.new_end - one.new_first)});
     }
+    std::ranges::stable_sort(all, {}, &edit::erased);
+    all.erase(std::unique(all.begin(), all.end()), all.end());
     std::string out;
+    std::size_t reached = 0;
+    for (const auto& [erased, inserted] : all) {
+        const auto [first, end] = erased;
+        if (first >= reached) {
+            out += base.substr(reached, first - reached);
+        } else if (first + 1 < reached || base[first] != ' ') { // two neighbours may share a space
+            return std::nullopt;
+        }
+        out += inserted;
+        reached = std::max(reached, end);
+    }
+    return out += base.substr(reached);
+}
+
+std::vector<value> merge_elements(const value& base, const member_tree& ours, const value& stored) {
+    auto elements_in = [](const value& array) {
+        return elements_of_json(array).value_or(std::vector<value>());
+    };
+    auto as_read = [&](const value& array) {
+        std::vector<value> all = elements_in(ours.reread == nullptr ? array : ours.reread(array));
+        for (value& one : all) {
+            if (auto whole = whole_number(one)) one = *whole;
+        }
+        return all;
+    };
+    const std::vector<value> was = as_read(base);
+    const std::vector<value> is = as_read(stored);
+    // For each element of `was`: where it stands now, or would stand.
+    std::vector<std::size_t> place;
+    std::vector<bool> is_in_place(was.size(), true);
+    std::multimap<value, std::size_t> fresh; // or moved
+    std::vector<replacement> theirs = element_difference(was, is);
+    theirs.push_back({was.size() + 1, was.size() + 1, is.size() + 1, is.size() + 1});
+    for (const replacement& one : theirs) {
+        while (place.size() < one.first)
+            place.push_back(one.new_first - (one.first - place.size()));
+        for (; place.size() < one.end; place.push_back(one.new_end))
+            is_in_place[place.size()] = false;
+        for (std::size_t at = one.new_first; at < one.new_end; ++at) fresh.emplace(is[at], at);
+    }
+    const std::vector<value> wanted = elements_in(ours.content);
+    std::vector<bool> erased(is.size());
+    std::multimap<std::size_t, value> inserted;
+    for (const replacement& one : element_difference(was, as_read(ours.content))) {
+        for (std::size_t at = one.first; at < one.end; ++at) {
+            if (is_in_place[at]) {
+                erased[place[at]] = true;
+            } else if (auto moved = fresh.extract(was[at])) {
+                erased[moved.mapped()] = true;
+            }
+        }
+        for (std::size_t at = one.new_first; at < one.new_end; ++at)
+            inserted.emplace(place[one.first], wanted[at]);
+    }
+    const std::vector<value> kept = elements_in(stored);
+    std::vector<value> out;
     auto next = inserted.begin();
-    for (std::size_t at = 0; at <= base.size(); ++at) {
-        if (next != inserted.end() && next->first == at) out += (next++)->second;
-        if (at < base.size() && !erased[at]) out += base[at];
+    for (std::size_t at = 0; at <= kept.size(); ++at) {
+        for (; next != inserted.end() && next->first == at; ++next) out.push_back(next->second);
+        if (at < kept.size() && !erased[at]) out.push_back(kept[at]);
     }
     return out;
 }

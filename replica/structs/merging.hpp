@@ -20,8 +20,13 @@ struct element_origin {
 [[nodiscard]] std::vector<std::optional<element_origin>>
 match_elements(const std::vector<member_tree>& before, const std::vector<member_tree>& after);
 
-// `base` with the edits of both sides.
-[[nodiscard]] std::string merge_texts(std::string_view base, std::string_view ours,
-                                      std::string_view theirs);
+// `base` with the edits of both sides; an edit that both have made counts once. Nothing if they have changed
+// the same words in different ways.
+[[nodiscard]] std::optional<std::string> merge_texts(std::string_view base, std::string_view ours,
+                                                     std::string_view theirs);
+
+// The JSON array `stored`, with the insertions and removals that turn `base` into the content of `ours`.
+[[nodiscard]] std::vector<value> merge_elements(const value& base, const member_tree& ours,
+                                                const value& stored);
 
 } // namespace weft

@@ -1,6 +1,7 @@
 #include "replica/structs/record_shape.hpp"
 
 #include "crdt/json_array.hpp"
+#include "replica/structs/packed_members.hpp"
 
 #include <algorithm>
 
@@ -20,6 +21,7 @@ member_tree part_of_type(const shape_type& type, std::string_view name) {
     out.is_optional = type.is_optional;
     out.type = {type.stored_as};
     out.shape = &type;
+    out.is_whole = type.is_whole;
     if (type.what == tree_form::list) out.read_element = &read_element_by_shape;
     if (type.what == tree_form::record) out.defaults = &defaults_by_shape;
     return out;
@@ -100,6 +102,7 @@ private:
             }
             return !part.parts.empty();
         }
+        if (is_list_of_values(part)) return read_values(from, name, part);
         if (part.what == tree_form::list) {
             for (const stored_fields& one : from.list(name)) {
                 if (one.was_moved() && lacks_key_of(one, *part.shape->inner)) {
@@ -110,9 +113,24 @@ private:
             }
             return from.find(name) != nullptr && !from.is_null(name);
         }
-        auto map = from.map(name);
+        auto map = part.is_whole ? from.whole(name) : from.map(name);
         if (map) read_map(*map, part);
         return map.has_value();
+    }
+
+    static bool read_values(const stored_fields& from, std::string_view name, member_tree& list) {
+        value made;
+        const value* there = from.value_of(list.name, list.former, made);
+        if (there == nullptr || *there == value()) return false;
+        const auto elements = elements_of_json(*there);
+        if (!elements) from.refuse(name, *there);
+        const shape_type& type = *list.shape->inner;
+        for (const value& one : elements.value_or(std::vector<value>())) {
+            auto content = type.is_optional && one == value() ? one : as_member(type, one);
+            if (!content) from.refuse(name, one);
+            if (content) list.parts.emplace_back().content = std::move(*content);
+        }
+        return true;
     }
 
     bool read_value(const stored_fields& from, member_tree& part) const {

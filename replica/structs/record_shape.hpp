@@ -27,12 +27,13 @@ struct shape_type {
     };
     member_tree::form what = member_tree::form::value;
     kind holds = kind::single;
-    type_kind stored_as = type_kind::lww_register; // or a counter, or a text
+    type_kind stored_as = type_kind::lww_register; // or a counter, a text, or a list of values
     bool is_optional = false;
     const shape_type* inner = nullptr;                  // of a dictionary, set or list
     const std::vector<shape_member>* members = nullptr; // of a record
     // Of the kind `any`: what a map, set, list or multi-value register holds, as one JSON value.
     value (*as_json)(const stored_fields& in, const stored_fields::entry& field) = nullptr;
+    bool is_whole = false; // as in field_of
 };
 
 struct shape_member {

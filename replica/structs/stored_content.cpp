@@ -1,5 +1,7 @@
 #include "replica/structs/stored_content.hpp"
 
+#include "crdt/json_array.hpp"
+#include "replica/structs/packed_members.hpp"
 #include "replica/structs/record_shape.hpp"
 
 #include <algorithm>
@@ -27,18 +29,20 @@ bool reads_as(const member_tree& part, const value& stored) {
                                       std::is_eq(compare_as_sql(stored, part.content)));
 }
 
-bool is_stored_map(const stored_fields& map, const member_tree& whole) {
+bool is_stored_map(const stored_fields& map, const member_tree& whole, bool as_read) {
     if (whole.what != member_tree::form::record && map.names().size() > whole.parts.size())
         return false;
-    return std::ranges::all_of(whole.parts,
-                               [&](const member_tree& one) { return is_stored(map, one); });
+    return std::ranges::all_of(
+        whole.parts, [&](const member_tree& one) { return is_stored(map, one, as_read); });
 }
 
-bool is_stored(const stored_fields& in, const member_tree& part) {
+bool is_stored(const stored_fields& in, const member_tree& part, bool as_read) {
     using form = member_tree::form;
     std::string_view name = in.name_in_use(part.name, part.former);
     if (in.find(name) == nullptr || (in.is_null(name) && part.what != form::value))
-        return is_empty_part(part) || (part.what == form::list && part.parts.empty());
+        return is_empty_part(part) || (part.what == form::list && part.parts.empty()) ||
+               (as_read && !part.is_optional &&
+                (part.what == form::value || part.what == form::record));
     if (part.is_absent) return in.is_null(name);
     if (part.what == form::value) {
         value made;
@@ -51,10 +55,18 @@ bool is_stored(const stored_fields& in, const member_tree& part) {
         std::vector<value> stored = in.set(name, part.type.element);
         return std::set<value>(stored.begin(), stored.end()) == wanted;
     }
-    if (part.what == form::list)
-        return std::ranges::equal(in.list(name), part.parts, is_stored_map);
-    auto map = in.map(name);
-    return map && is_stored_map(*map, part);
+    if (is_list_of_values(part)) {
+        value made;
+        const value* stored = in.value_of(part.name, part.former, made);
+        auto elements = stored == nullptr ? std::nullopt : elements_of_json(*stored);
+        return elements && std::ranges::equal(part.parts, *elements, reads_as);
+    }
+    auto is_same = [&](const stored_fields& map, const member_tree& one) {
+        return is_stored_map(map, one, as_read);
+    };
+    if (part.what == form::list) return std::ranges::equal(in.list(name), part.parts, is_same);
+    auto map = part.is_whole ? in.whole(name) : in.map(name);
+    return map && is_same(*map, part);
 }
 
 bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
@@ -64,6 +76,8 @@ bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
     const stored_fields::entry* field = in.find(name);
     if (field == nullptr) return false;
     if (field->value.writes() != nullptr) {
+        if (as_read.is_whole)
+            return in.is_governed(as_read.name, as_read.former) && !is_stored(in, as_read, true);
         if (as_read.what != form::value || !in.is_governed(as_read.name, as_read.former))
             return false;
         value made;
@@ -86,7 +100,7 @@ bool has_unseen_value(const stored_fields& in, const member_tree& as_read) {
 bool was_emptied_unseen(const stored_fields& in, const member_tree& as_read) {
     std::string_view name = in.name_in_use(as_read.name, as_read.former);
     if (!as_read.is_optional || is_empty_part(as_read) || in.find(name) != nullptr) return false;
-    if (as_read.what == member_tree::form::value)
+    if (as_read.what == member_tree::form::value || as_read.is_whole)
         return in.is_governed(as_read.name, as_read.former);
     if (as_read.what == member_tree::form::set || as_read.what == member_tree::form::list)
         return false;

@@ -4,6 +4,7 @@
 #include "crdt/sequence/object_name.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/structs/stored_part.hpp"
 
 #include <algorithm>
 
@@ -79,6 +80,9 @@ void stored_fields::leave_out() const {
 }
 
 void stored_fields::refuse(std::string_view name, const value& content) const {
+    const entry* there = content.as_json() ? find(name) : nullptr;
+    if (there != nullptr && there->key.type().kind == type_kind::list)
+        return refuse_as(name, "a list");
     refuse_as(name, "a value of kind " + std::string(to_string(content.kind())));
 }
 
@@ -115,6 +119,8 @@ std::optional<value> stored_fields::json_in(std::string_view name, char bracket)
     if (there == nullptr || there->key.type().kind != type_kind::lww_register) return std::nullopt;
     value made;
     const value* content = content_of(*there, made);
+    // Inside JSON, a struct whose only member is called `time` looks like a time.
+    if (content != nullptr && opened_ != nullptr) content = &(made = as_json_object(*content));
     if (content == nullptr || !content->as_json().value_or("").starts_with(bracket))
         return std::nullopt;
     return *content;
@@ -213,6 +219,11 @@ std::vector<std::string_view> stored_fields::names() const {
 
 const value* stored_fields::content_of(const entry& field, value& made) const {
     const auto* writes = field.value.writes();
+    if (field.key.type().kind == type_kind::list) {
+        const std::vector<value> all = list_content(sequence_items_in(&field.value)).elements();
+        if (std::ranges::all_of(all, [](const value& one) { return !one.as_object(); }))
+            return &(made = json_array_of_vector(all));
+    }
     if (writes == nullptr) {
         const value* content = single_value(field.value, field.key.type(), made);
         if (content == nullptr) refuse_as(field.key.name(), "a " + to_string(field.key.type()));
@@ -323,6 +334,16 @@ std::optional<stored_fields> stored_fields::map(std::string_view name) const {
     return there == nullptr ? std::nullopt : std::optional(below(name, there));
 }
 
+std::optional<stored_fields> stored_fields::whole(std::string_view name) const {
+    const entry* there = find(name);
+    value made;
+    const value* content =
+        there == nullptr || there->value.writes() == nullptr ? nullptr : content_of(*there, made);
+    auto out =
+        content == nullptr ? std::nullopt : below(name, nullptr).opened(as_json_object(*content));
+    return out ? out : map(name);
+}
+
 std::vector<stored_fields> stored_fields::list(std::string_view name) const {
     const entry* found = map_->children().find_entry(child_ref{name, {type_kind::list_objects}});
     const object* objects = found == nullptr ? nullptr : &found->value;
@@ -335,7 +356,8 @@ std::vector<stored_fields> stored_fields::list(std::string_view name) const {
                                     ? nullptr
                                     : objects->as<map_store>().find({*inner, {type_kind::map}}));
         } else if (element != nullptr) {
-            one = below("", nullptr).opened(*element);
+            one =
+                below("", nullptr).opened(opened_ == nullptr ? *element : as_json_object(*element));
         }
         if (!one) {
             refuse_as(name, "a list whose element " + std::to_string(out.size()) + " is no map");

@@ -58,13 +58,15 @@ public:
     [[nodiscard]] std::vector<std::string_view> names() const;
 
     // What a register, counter, flag or text holds, converted if a former field is newer. It lies in the
-    // state or in `made`. Null if there is none.
+    // state or in `made`. Null if there is none. A list of values gives a JSON array.
     [[nodiscard]] const value* value_of(std::string_view name, former_fields former,
                                         value& made) const;
     // The elements of a set.
     [[nodiscard]] std::vector<value> set(std::string_view name, element_kind preferred) const;
     // A map below this one.
     [[nodiscard]] std::optional<stored_fields> map(std::string_view name) const;
+    // The same for a member that is stored as one value. That wins over a map of the same name.
+    [[nodiscard]] std::optional<stored_fields> whole(std::string_view name) const;
     // The maps that stand in a list.
     [[nodiscard]] std::vector<stored_fields> list(std::string_view name) const;
     // The map `name` below this one, with the fields of `map`, which may be null.

@@ -30,6 +30,11 @@ public:
         return out;
     }
 
+    // The path names `around`.
+    value child(const map_store& around, std::string_view name, type_id type, const object& there) {
+        return read(around, name, type, there).content;
+    }
+
 private:
     stored_part element(const object* objects, const value& one) {
         auto name = one.as_object();
@@ -108,6 +113,13 @@ std::vector<stored_part> stored_elements(const state_view& now, path_names path,
     if (list == nullptr) return {};
     return part_reader(now.conflicts, path)
         .elements(*now.objects.around(path), *list, first, count);
+}
+
+value stored_json(const state_view& now, path_names path, type_id type) {
+    const object* there = find_shown(now, path, type);
+    if (there == nullptr) return {};
+    return part_reader(now.conflicts, path.first(path.size() - 1))
+        .child(*now.objects.around(path), path.back(), type, *there);
 }
 
 void usual_types::add(const stored_part& one) {

@@ -21,6 +21,9 @@ struct stored_part {
 [[nodiscard]] std::vector<stored_part> stored_elements(const state_view& now, path_names path,
                                                        std::size_t first, std::size_t count);
 
+// The object at `path` as JSON shows it; null if it is not there.
+[[nodiscard]] value stored_json(const state_view& now, path_names path, type_id type);
+
 // The types that the elements of one list have, each at the same place in its element.
 class usual_types {
 public:

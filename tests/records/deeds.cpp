@@ -3,11 +3,10 @@
 #include "json/text.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 namespace weft::records {
 namespace {
-
-constexpr std::size_t note_bytes = 3; // of each character of the notes
 
 // The element that a path is, or lies in; empty if there is none.
 std::string element_of(const std::string& path) {
@@ -35,12 +34,14 @@ void add_fields(flat_order& to, const std::string& above, const json::object& fi
         if (name == "visits" || name == "count") {
             to.counters[path] = one.as_int64();
         } else if (name == "notes") {
-            for (std::size_t at = 0; at < one.as_string().size(); at += note_bytes)
-                to.values[path + '/' + std::string(one.as_string().subview(at, note_bytes))] = true;
-        } else if (name == "tags") {
-            for (const json::value& tag : one.as_array())
-                to.values[path + '/' + tag.as_string().c_str()] = true;
-        } else if (one.is_object()) {
+            std::istringstream words(one.as_string().c_str());
+            for (std::string word; words >> word;) to.values[path + '/' + word] = true;
+        } else if (name == "tags" || name == "photos") {
+            for (const json::value& each : one.as_array()) {
+                if (!to.values.emplace(path + '/' + each.as_string().c_str(), true).second)
+                    throw violation(to_text(each) + " stands twice");
+            }
+        } else if (one.is_object() && name != "approval") {
             if (one.as_object().empty()) throw violation(path + " is shown, and holds nothing");
             add_fields(to, path + '/', one.as_object());
         } else {
@@ -167,7 +168,8 @@ void record_deeds::check_value(const std::string& path, const flat_order& merged
         may_keep_remove =
             may_keep_remove || (!last && (one->removed_record || !one->removed.empty()));
     }
-    bool is_register = !path.starts_with("tags") && !path.starts_with("notes");
+    bool is_register =
+        !path.starts_with("tags") && !path.starts_with("notes") && !path.starts_with("photos");
     bool remove_may_win = is_register && how_.keeps_removes && how_.rule != "manual";
     auto of_office = all.empty() || all.front() != members_.data()
                          ? std::nullopt
@@ -220,7 +222,8 @@ std::set<std::string> record_deeds::lost_writes(const flat_order& merged) const 
             const bool is_in_view =
                 element_of(path).empty() || merged.values.contains(element_of(path));
             if ((is_removed_document && !one.removed_record) ||
-                (how_.rule == "manual" && is_in_view))
+                (is_in_view ? how_.rule == "manual"
+                            : !how_.keeps_removes && !one.removed.contains(element_of(path))))
                 out.emplace(written->as_string());
         }
     }

@@ -6,8 +6,8 @@ namespace weft::records {
 
 inline constexpr std::size_t member_count = 3; // the first is the office
 
-// A record by paths, such as "lines/OBJECT/note". An element of a list, a member of a set and a character of
-// a text have the value true. The new names of version 2 are left out.
+// A record by paths, such as "lines/OBJECT/note". An element of a list, a member of a set and a word of a
+// text have the value true. The approval is one value. The new names of version 2 are left out.
 struct flat_order {
     explicit flat_order(const stored_order& from);
 

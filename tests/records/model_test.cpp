@@ -246,6 +246,21 @@ private:
         }
     }
 
+    // What HTTP gives is put back. That changes nothing.
+    void put_back() {
+        for (const std::string& key : must(office().keys(table_ + ':'))) {
+            const std::vector<type_id> types =
+                must(office().untyped(key).field("approval").types());
+            apply_json(office(), {{"op", "put"},
+                                  {"key", key},
+                                  {"type", "remove_wins_map"},
+                                  {"value", read_order(office(), key).content}});
+            if (must(office().untyped(key).field("approval").types()) != types)
+                throw violation("a put of " + key + " has taken its approval apart");
+        }
+        sync();
+    }
+
     void revert_after(bool deletion) {
         const std::string moment = to_string(must(office().freeze()).applied());
         if (deletion) {
@@ -282,9 +297,10 @@ private:
         const json::object source = read_everywhere();
         if (must(office().keys(table_ + ':')).empty()) return;
         const std::string number = std::to_string(++copies_);
-        const std::array<const char*, 5> kinds{"export and import", "area move", "revert",
-                                               "revert of a deletion", "restore"};
-        const std::size_t kind = random_.below(kinds.size());
+        const std::array<const char*, 6> kinds{
+            "export and import",    "area move", "revert",
+            "revert of a deletion", "restore",   "put of their JSON"};
+        const std::size_t kind = random_.below(kinds.size() - (how_.documents ? 0 : 1));
         log += std::string("copy: ") + kinds.at(kind) + '\n';
         if (kind == 0) {
             export_and_import("r" + number);
@@ -294,6 +310,8 @@ private:
                 must(move_to_area(office(), {.prefix = table_ + ':', .to = "area" + number}));
             if (!moved.left.empty()) throw violation(moved.left.front().why.detail);
             go_to("area" + number, std::string(table_));
+        } else if (kind == 5) {
+            put_back();
         } else if (kind != 4) {
             revert_after(kind == 3);
         }

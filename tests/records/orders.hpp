@@ -44,6 +44,8 @@ struct order {
     std::vector<remark> remarks = {};
     std::vector<slot> slots = {};
     std::optional<std::string> extra = {}; // of version 2
+    std::vector<std::string> photos = {};
+    std::optional<records::seal> approval = {};
     bool operator==(const order&) const = default;
 };
 
@@ -84,12 +86,13 @@ struct fields<records::seal> {
 template <>
 struct fields<records::order<1>> {
     using of = records::order<1>;
-    static constexpr auto list =
-        std::tuple(field("name", &of::name), field("price", &of::price), field("due", &of::due),
-                   field("seal", &of::seal), field("visits", &of::visits).as_counter(),
-                   field("notes", &of::notes).as_text(), field("tags", &of::tags),
-                   field("labels", &of::labels), field("lines", &of::lines),
-                   field("remarks", &of::remarks), field("slots", &of::slots));
+    static constexpr auto list = std::tuple(
+        field("name", &of::name), field("price", &of::price), field("due", &of::due),
+        field("seal", &of::seal), field("visits", &of::visits).as_counter(),
+        field("notes", &of::notes).as_text(), field("tags", &of::tags),
+        field("labels", &of::labels), field("lines", &of::lines), field("remarks", &of::remarks),
+        field("slots", &of::slots), field("photos", &of::photos).as_list(),
+        field("approval", &of::approval).as_whole());
 };
 template <>
 struct fields<records::order<2>> {
@@ -101,7 +104,8 @@ struct fields<records::order<2>> {
         field("visits", &of::visits).as_counter(), field("notes", &of::notes).as_text(),
         field("tags", &of::tags), field("labels", &of::labels),
         field("items", &of::lines).formerly("lines"), field("remarks", &of::remarks),
-        field("slots", &of::slots), field("extra", &of::extra));
+        field("slots", &of::slots), field("extra", &of::extra),
+        field("photos", &of::photos).as_list(), field("approval", &of::approval).as_whole());
 };
 
 } // namespace weft

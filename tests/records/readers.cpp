@@ -62,6 +62,7 @@ stored_order read_order(const replica& in, const std::string& key) {
         if (map == nullptr) return;
         out.content = json_of(now.objects.root(), *map, {type_kind::map}, path, now.conflicts)
                           .value_or(nullptr);
+        out.content = reparsed(out.content);
         for (const char* name : list_names) {
             path = {key, name};
             const object* list = now.objects.find(path, {type_kind::list});
@@ -116,12 +117,14 @@ json::value json_of_struct(const std::optional<order<Version>>& one) {
                      {"lines", lines},
                      {"remarks", remarks},
                      {"slots", slots},
+                     {"photos", json::value_from(one->photos)},
                      {"extra", json_or_null(one->extra)}};
     if constexpr (Version == 1) {
         out["price"] = cents_of(one->price);
     } else {
         out["price"] = one->price;
     }
+    if (one->approval) out["approval"] = {{"by", one->approval->by}, {"role", one->approval->role}};
     if (one->seal)
         out["seal"] = without_defaults({{"by", one->seal->by}, {"role", one->seal->role}});
     return without_defaults(std::move(out));
@@ -145,6 +148,7 @@ void order_readers::follow(const object_change& change) {
     // The end of a document takes concurrent insertions along, and has no edits for them.
     if (change.fields.empty()) return (void)followed_.erase(record);
     if (change.type.kind != type_kind::list || change.what == "remove") return;
+    if (change.fields.front() == "photos") return; // it follows objects, by their names
     std::vector<std::string>& list = record->second[change.fields.front()];
     auto names_in = [](const value& elements) {
         std::vector<std::string> out;

@@ -12,6 +12,8 @@ constexpr std::string_view common_members = R"(
     {"name": "price", "type": "real", "default": 0}, {"name": "seal", "type": {"optional": "seal"}},
     {"name": "visits", "type": "counter"}, {"name": "notes", "type": "text"},
     {"name": "tags", "type": {"set": "string"}}, {"name": "labels", "type": {"dictionary": "string"}},
+    {"name": "photos", "type": {"list": "string"}},
+    {"name": "approval", "type": {"optional": {"whole": "seal"}}},
     {"name": "remarks", "type": {"list": "remark"}}, {"name": "slots", "type": {"list": "slot"}}],
     "seal": [{"name": "by", "type": "string", "default": ""},
              {"name": "role", "type": "string", "default": ""}],

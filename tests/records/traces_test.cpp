@@ -159,6 +159,29 @@ BOOST_AUTO_TEST_CASE(a_remove_or_an_edit_that_comes_in_a_state_is_audited_too) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(the_edit_of_a_removed_element_is_audited_if_it_comes_in_a_state) {
+    sim::story world;
+    sim::host& a = sim::open_forgetful(world, "a", {"b"});
+    sim::host& b = sim::open_forgetful(world, "b", {"a"});
+    world.run_ms(2'000);
+    map_handle element = must(b->list("all").insert_object(0, type_kind::map)).map();
+    must(element.put("id", 1));
+    world.expect_equal();
+    world.cut("a", "b");
+    must(a->list("all").erase(0));
+    must(element.put("remark", "leak"));
+    for (int each = 0; each < 200; ++each) {
+        must(b->map("filler").put("x", std::string(500, static_cast<char>('a' + each % 26))));
+        world.run_ms(200);
+    }
+    world.network().heal_all();
+    world.expect_equal(120'000);
+    world.run_ms(100);
+    BOOST_REQUIRE(sim::reported(a, "transfer.done"));
+    BOOST_TEST((dropped_at(world, a) == std::set<std::string>{R"(remark="leak" by b)"}));
+    BOOST_TEST(sim::reported(a, "element.edit_dropped"));
+}
+
 BOOST_AUTO_TEST_CASE(agreement_settles_equal_values_and_leaves_others_to_a_person) {
     two_members both({{.how = must(parse_resolver("agreement > manual"))}});
     both.later();

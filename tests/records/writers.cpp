@@ -37,7 +37,8 @@ bool is_whole(const json::value& stored) {
                                    [&](const json::value& one) { return has(one, names); });
     };
     return !stored.is_null() &&
-           has(stored, {"name", "price", "visits", "notes", "lines", "remarks", "slots"}) &&
+           has(stored,
+               {"name", "price", "visits", "notes", "lines", "remarks", "slots", "photos"}) &&
            (!has(stored, {"seal"}) || has(stored.at("seal"), {"by", "role"})) &&
            all_have("lines", {"id", "note", "count"}) && all_have("remarks", {"id", "text"});
 }
@@ -84,12 +85,16 @@ std::string order_writers::text(const std::string& owner, const char* field) {
     return owner + '.' + field + '.' + std::to_string(++written_);
 }
 
-// A character of three bytes that no text has yet.
-std::string order_writers::character() {
-    auto point = static_cast<unsigned>(0x4E00 + ++written_);
-    return {static_cast<char>(0xE0U | point >> 12U),
-            static_cast<char>(0x80U | (point >> 6U & 0x3FU)),
-            static_cast<char>(0x80U | (point & 0x3FU))};
+// A word that no text has yet, with a space in front. It shares most letters with the others.
+std::string order_writers::word() { return " word" + std::to_string(++written_); }
+
+// Removes, replaces or inserts one word.
+void order_writers::edit_words(std::string& notes) {
+    auto next_word = [&](std::size_t at) { return std::min(notes.find(' ', at), notes.size()); };
+    const std::size_t first = next_word(position(notes.size() + 1));
+    const bool removes = random_.chance(0.6);
+    notes.replace(first, removes ? next_word(first + 1) - first : 0,
+                  removes && random_.chance(0.3) ? "" : word());
 }
 
 // ---- structs
@@ -150,9 +155,11 @@ void order_writers::edit_list(std::vector<Element>& list, const char* name) {
 template <int Version>
 order<Version> order_writers::fresh_order() {
     order<Version> out{
-        .name = text("r", "name"), .visits = random_.between(0, 3), .notes = character()};
+        .name = text("r", "name"), .visits = random_.between(0, 3), .notes = word() + word()};
     out.price = static_cast<decltype(out.price)>(++written_);
     if (random_.chance(0.7)) out.seal = seal{text("r", "by"), text("r", "role")};
+    if (random_.chance(0.7)) out.approval = seal{text("r", "by"), text("r", "role")};
+    if (random_.chance(0.7)) out.photos = {text("r", "photo"), text("r", "photo")};
     out.lines.resize(random_.below(5));
     out.remarks.resize(random_.below(4));
     out.slots.resize(random_.below(4));
@@ -168,7 +175,7 @@ void order_writers::edit(order<Version>& one, bool& may_guess) {
     auto toggle = [&](std::optional<std::string>& member, const char* field) {
         member = member && random_.chance(0.5) ? std::nullopt : std::optional(text("r", field));
     };
-    switch (random_.below(18)) {
+    switch (random_.below(24)) {
         case 0:
         case 1: one.name = text("r", "name"); break;
         case 2:
@@ -190,9 +197,26 @@ void order_writers::edit(order<Version>& one, bool& may_guess) {
             break;
         case 6: one.visits += random_.between(1, 9); break;
         case 7:
-            if (!std::exchange(may_guess, false)) break;
-            one.notes = random_.chance(0.3) && !one.notes.empty() ? one.notes.substr(3)
-                                                                  : one.notes + character();
+        case 18:
+        case 19:
+            if (std::exchange(may_guess, false)) edit_words(one.notes);
+            break;
+        case 14:
+        case 15: {
+            auto at =
+                one.photos.begin() + static_cast<std::ptrdiff_t>(position(one.photos.size() + 1));
+            if (at != one.photos.end() && random_.chance(0.5)) at = one.photos.erase(at);
+            if (random_.chance(0.7)) one.photos.insert(at, text("r", "photo"));
+            break;
+        }
+        case 16:
+            one.approval = one.approval ? std::nullopt
+                                        : std::optional(seal{text("r", "by"), text("r", "role")});
+            break;
+        case 17:
+            if (one.approval)
+                (random_.chance(0.5) ? one.approval->by : one.approval->role) =
+                    text("r", "approval");
             break;
         case 8:
             if (!one.tags.empty() && random_.chance(0.4)) one.tags.erase(one.tags.begin());

@@ -48,7 +48,8 @@ private:
 
     std::string text(const std::string& owner, const char* field);
     std::string new_owner() { return "e" + std::to_string(++written_); }
-    std::string character();
+    std::string word();
+    void edit_words(std::string& notes);
     std::size_t position(std::size_t size) { return random_.below(size); }
 
     random_generator& random_;

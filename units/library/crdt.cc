@@ -22,6 +22,7 @@
 #include "crdt/sequence/sequence_store.cpp"
 #include "crdt/sequence/sequence_target.cpp"
 #include "crdt/sequence/text_difference.cpp"
+#include "crdt/sequence/words.cpp"
 #include "crdt/summed_register.cpp"
 #include "crdt/text.cpp"
 #include "crdt/value.cpp"

@@ -1,5 +1,6 @@
 #include "json/boost_json.cpp"
 #include "json/changed_fields.cpp"
+#include "json/document_put.cpp"
 #include "json/exported_object.cpp"
 #include "json/extended.cpp"
 #include "json/fields.cpp"

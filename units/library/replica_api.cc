@@ -32,6 +32,7 @@
 #include "replica/structs/plain_content.cpp"
 #include "replica/structs/stored_part.cpp"
 #include "replica/structs/merging.cpp"
+#include "replica/structs/packed_members.cpp"
 #include "replica/structs/record_shape.cpp"
 #include "replica/structs/stored_content.cpp"
 #include "replica/structs/stored_fields.cpp"

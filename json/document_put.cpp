@@ -1,0 +1,98 @@
+#include "json/document_put.hpp"
+
+#include "crdt/json_array.hpp"
+#include "json/extended.hpp"
+#include "json/values.hpp"
+#include "replica/structs/stored_part.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+struct field_before_put {
+    std::optional<type_id> type;
+    value content; // null for a map
+    bool is_contested = false;
+};
+
+result<field_before_put> look_before_put(const untyped_handle& field) {
+    field_before_put out;
+    auto was_read = field.look([&](const state_view& now, path_names path) {
+        const std::vector<type_id> types = shown_types(now, path);
+        if (types.empty()) return;
+        const type_id type = out.type.emplace(types.front());
+        if (type.kind != type_kind::map) out.content = stored_json(now, path, type);
+        out.is_contested = type == type_id{} && now.objects.find(path, type)->writes()->size() > 1;
+    });
+    return was_read ? result<field_before_put>(out) : fail(was_read.error());
+}
+
+// The one value that a JSON object stands for; nothing if it is a map.
+std::optional<value> single_value_for(const boost::json::value& given,
+                                      const field_before_put& old) {
+    if (old.type == type_id{type_kind::map} || extended_value(given.get_object()))
+        return std::nullopt;
+    auto out = bracket_of(old.content) == '{' ? value::of_json(to_text(given)) : value_of(given);
+    return out ? std::optional(std::move(*out)) : std::nullopt;
+}
+
+} // namespace
+
+result<void> document_put::take_from(const untyped_handle& map, boost::json::object& fields) {
+    boost::json::object left;
+    for (auto& [name, given] : fields) {
+        auto is_taken = take(map.field(name), given);
+        if (!is_taken) return fail(is_taken.error());
+        if (!*is_taken) left.emplace(name, std::move(given));
+    }
+    fields = std::move(left);
+    return {};
+}
+
+result<bool> document_put::take(const untyped_handle& field, boost::json::value& given) {
+    if (!given.is_object() && !verbatim_text(given)) return false;
+    auto old = look_before_put(field);
+    if (!old) return fail(old.error());
+    const type_kind held = old->type.value_or(type_id{}).kind;
+    auto assign = [&](const value& content, json_as how, bool replaces) {
+        writes_.emplace_back([=] {
+            auto gone = replaces ? field.remove() : result<void>();
+            return gone ? field.set(content, how) : gone;
+        });
+    };
+    if (given.is_object()) {
+        const auto content = single_value_for(given, *old);
+        if (!content) return take_from(field, given.get_object()).map([] { return false; });
+        if (*content != old->content || old->is_contested)
+            assign(*content, json_as::neighbours, is_set(held) || held == type_kind::list);
+        return true;
+    }
+    const value array = value_of(given).value_or(value());
+    const std::vector<value> elements = elements_of_json(array).value_or(std::vector<value>());
+    if (elements.empty()) return false;
+    if (makes_maps_ &&
+        std::ranges::all_of(elements, [](const value& one) { return bracket_of(one) == '{'; })) {
+        assign(array, json_as::maps, old->type && held != type_kind::list);
+        return true;
+    }
+    if (held == type_kind::mv_register) return array == old->content; // it reads as an array
+    if (!is_set(held)) return false;
+    std::vector<value> stored = elements_of_json(old->content).value_or(std::vector<value>());
+    std::ranges::sort(stored);
+    std::vector<value> added = elements;
+    std::erase_if(added, [&](const value& one) { return std::ranges::binary_search(stored, one); });
+    if (std::ranges::any_of(added, [](const value& one) { return one.as_json().has_value(); }))
+        return false;
+    if (!added.empty()) writes_.emplace_back([=] { return field.add(added); });
+    return true;
+}
+
+result<void> document_put::write() const {
+    for (const auto& one : writes_) {
+        if (auto done = one(); !done) return done;
+    }
+    return {};
+}
+
+} // namespace weft

@@ -1,0 +1,219 @@
+#include "replica/history/merge_losses.hpp"
+
+#include "base/check.hpp"
+#include "base/file_owner.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/state/attachment_table.hpp"
+#include "replica/state/object_content.hpp"
+#include "replica/state/object_path.hpp"
+#include "replica/state/shown_objects.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+namespace weft {
+namespace {
+
+constexpr std::size_t removals_kept_min = 1'000;
+constexpr std::size_t losses_reported_max = 10; // at once
+constexpr std::int64_t losses_report_ms = 5'000;
+constexpr const char* element_edit_event = "element.edit_dropped";
+
+std::size_t removal_hash(std::span<const std::string_view> path) {
+    std::size_t out = 0;
+    for (std::string_view name : path) out = out * 31 + std::hash<std::string_view>()(name);
+    return out;
+}
+
+} // namespace
+
+void merge_losses::note_removal(std::span<const std::string_view> path, dot at) {
+    if (is_object_name(path.back()) || is_reserved(path.front())) return;
+    if (removals_[0].size() == removals_kept_min) removals_[1] = std::exchange(removals_[0], {});
+    removals_[0][removal_hash(path)] = at;
+}
+
+void merge_losses::note(const keyspace& state, const operation& op, const contested& where,
+                        const operation_seen& seen) {
+    if (is_reserved(op.path.front())) return;
+    if (where.object && op.type == type_id{}) check_array(op.path, state.find(op.path, op.type));
+    if (op.what == action::erase) return note_erased(state, op, seen.writer());
+    if (op.what == action::remove) {
+        if (state.find(op.path, op.type) != nullptr || op.type.kind == type_kind::list_objects ||
+            (op.type.kind == type_kind::map && state.find_record(op.path, op.type) != nullptr))
+            touched_[owned_path(op.path)] = cause::removed;
+        return;
+    }
+    for (std::size_t depth = op.path.size(); depth > 1; --depth) {
+        const auto above = op.path.first(depth);
+        if (is_object_name(above.back()))
+            return (void)touched_.emplace(owned_path(above), cause::written);
+        for (const auto& all : removals_) {
+            auto removal = all.empty() ? all.end() : all.find(removal_hash(above));
+            if (removal != all.end() && !seen.covers(removal->second))
+                touched_.emplace(owned_path(above), cause::written_after_removal);
+        }
+    }
+}
+
+// No remove follows the erasure of an element that its writer saw empty.
+void merge_losses::note_erased(const keyspace& state, const operation& op, replica_id by) {
+    const object* objects = state.find_record(op.path, {type_kind::list_objects});
+    if (objects == nullptr) return;
+    const auto& all = objects->as<map_store>();
+    byte_reader in(op.argument.as_binary().value_or(byte_view()));
+    std::size_t left = all.children().size() + removals_kept_min; // a peer chooses the ranges
+    for (const auto& [author, first, end] : decode_ranges(in, author_of(by))) {
+        for (std::uint64_t clock = first; clock < end && left > 0; ++clock, --left) {
+            std::string name =
+                object_name(static_cast<std::uint8_t>(type_kind::map), {author, clock});
+            if (first_live(all, name) == nullptr) continue;
+            place path = owned_path(op.path);
+            path.push_back(std::move(name));
+            touched_[std::move(path)] = cause::removed;
+        }
+    }
+}
+
+std::vector<dropped_write> merge_losses::end_change(const keyspace& state, dot first) {
+    std::vector<dropped_write> out;
+    for (const auto& [where, why] : std::exchange(touched_, {})) {
+        // What is left after a removal is what its writer had not seen.
+        auto is_meant = [first, of_others = why == cause::removed](dot one) {
+            return of_others ? one.replica != first.replica
+                             : one.replica == first.replica && one.counter >= first.counter;
+        };
+        const search in{state, is_meant, out};
+        place path = where;
+        if (why != cause::written_after_removal) search_name(in, path);
+        if (why != cause::written) check_fragment(in, path);
+    }
+    // Places can lie inside each other.
+    std::set<dot> known;
+    std::erase_if(out, [&](const dropped_write& one) { return !known.insert(one.at).second; });
+    return out;
+}
+
+std::vector<dropped_write> merge_losses::after_join(const keyspace& state,
+                                                    std::span<const std::string> keys,
+                                                    const version_vector& ours,
+                                                    const version_vector& theirs) {
+    std::vector<dropped_write> out;
+    // A new member knows no writer yet, so it does not report the losses of all times.
+    auto is_new = [&](dot one) {
+        return ours.at(one.replica) > 0 && ours.covers(one) != theirs.covers(one);
+    };
+    const search in{state, is_new, out, true};
+    for (const std::string& key : keys) {
+        place path{key};
+        if (!is_reserved(key)) search_name(in, path);
+    }
+    return out;
+}
+
+void merge_losses::search_name(const search& in, place& path) {
+    const map_store* around =
+        in.state.is_hidden(path.front()) ? nullptr : in.state.around(path_views(path));
+    if (around == nullptr) return;
+    const auto& all = around->children();
+    for (auto at = all.lower_bound(child_ref{path.back(), before_all_types});
+         at != all.end() && at->key.name() == path.back(); ++at)
+        search_object(in, path, at->key.type(), at->value);
+}
+
+void merge_losses::search_object(const search& in, place& path, type_id type, const object& there) {
+    auto is_meant = [&] {
+        bool out = false;
+        there.for_each_dot([&](dot one) { out = out || in.is_meant(one); });
+        return out;
+    };
+    if (path.size() > 1 && is_object_name(path.back()) && is_meant() &&
+        !is_in_shown_elements(in.state, rules_, path_views(path))) {
+        const std::size_t before = in.found.size();
+        find_writes(there, type, path, in.is_meant, in.found);
+        if (in.found.size() == before) return;
+        const std::vector<std::string_view> list(path.begin(), path.end() - 1);
+        add(element_edit_event, path.front(),
+            fmt::format(
+                "an element of {} was removed while '{}' edited it, and the edit is gone with it",
+                shown(list), writers_of(std::span(in.found).subspan(before))));
+    } else if (const auto* map = std::get_if<map_store>(&there.data())) {
+        for (const child_entry& child : map->children()) {
+            path.emplace_back(child.key.name());
+            search_object(in, path, child.key.type(), child.value);
+            path.pop_back();
+        }
+    } else if (in.checks_arrays && type == type_id{} && there.writes()->size() > 1 && is_meant()) {
+        check_array(path_views(path), &there);
+    }
+}
+
+void merge_losses::check_array(std::span<const std::string_view> path, const object* there) {
+    if (there == nullptr) return;
+    for (const auto& one : *there->writes()) {
+        if (!lost_reference(one.payload.content, {})) continue;
+        const value winner = one_value_in(*there, path, {}, rules_).value_or(value());
+        if (auto lost = lost_reference(one.payload.content, {&winner, 1}))
+            add(lost_reference_event, path.front(), why_reference_lost(path, *lost));
+    }
+}
+
+// A map that holds more than the concurrent writes was made anew.
+void merge_losses::check_fragment(const search& in, place& path) {
+    if (path.size() == 1 || is_object_name(path.back())) return;
+    const object* map = in.state.find(path_views(path), {type_kind::map});
+    if (map == nullptr) return;
+    std::vector<dropped_write> writes;
+    find_writes(*map, {type_kind::map}, path, [](dot) { return true; }, writes);
+    if (writes.empty() || !std::ranges::all_of(writes, in.is_meant, &dropped_write::at)) return;
+    add("field.partly_removed", path.front(),
+        fmt::format("{} was removed while '{}' edited it, and is back with only the edited fields. "
+                    "A struct reads "
+                    "defaults for the others, so check it. If its fields belong together, mark it "
+                    "with .as_whole() or weft.Whole",
+                    shown(path_views(path)), writers_of(writes)));
+}
+
+std::string merge_losses::writers_of(std::span<const dropped_write> writes) const {
+    std::set<std::string> names;
+    for (const dropped_write& one : writes) {
+        const std::string member = rules_.written_by(one.at).member;
+        names.insert(member.empty() ? to_string(one.at.replica) : member);
+    }
+    return fmt::format("{}", fmt::join(names, "', '"));
+}
+
+void merge_losses::add(const char* event, std::string_view key, std::string text) {
+    if (std::ranges::count(unreported_, text, &loss::text) > 0) return;
+    if (std::cmp_equal(std::ranges::count(unreported_, event, &loss::event), losses_reported_max)) {
+        ++left_out_;
+    } else {
+        unreported_.push_back({event, std::string(key), std::move(text)});
+    }
+    check_invariants();
+}
+
+void merge_losses::report(const std::string& area, bool is_last) {
+    if (unreported_.empty() || (step_.now < next_ && !is_last)) return;
+    next_ = step_.now.after_ms(losses_report_ms);
+    for (loss& one : unreported_) {
+        if (one.event == element_edit_event)
+            one.text += fmt::format(". To see what was written, run: weft audit --key {}{}",
+                                    word_for_shell(one.key),
+                                    area.empty() ? "" : " --area " + word_for_shell(area));
+        if (&one == &unreported_.back() && left_out_ > 0)
+            one.text +=
+                fmt::format(" ({} more such events are left out)", std::exchange(left_out_, 0));
+        step_.report(severity::warning, one.event, one.text);
+    }
+    unreported_.clear();
+}
+
+void merge_losses::check_invariants() const {
+    WEFT_CHECK(left_out_ == 0 || unreported_.size() >= losses_reported_max);
+    for (const auto& all : removals_) WEFT_CHECK(all.size() <= removals_kept_min);
+}
+
+} // namespace weft

@@ -1,0 +1,95 @@
+#include "replica/structs/packed_members.hpp"
+
+#include "crdt/json_array.hpp"
+#include "replica/structs/record_shape.hpp"
+#include "replica/structs/stored_part.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace weft {
+namespace {
+
+std::string packed_text(const member_tree& part, const value& stored);
+
+// An element gets the unknown fields of the stored element that has its key, or else all its content.
+std::string packed_elements(const member_tree& all, const value& stored) {
+    std::vector<std::string> texts;
+    const bool has_records =
+        !all.parts.empty() && all.parts.front().what == member_tree::form::record;
+    std::vector<value> old =
+        elements_of_json(has_records ? stored : value()).value_or(std::vector<value>());
+    for (const member_tree& one : all.parts) {
+        member_tree identity = one;
+        if (std::ranges::any_of(one.parts, &member_tree::is_key))
+            std::erase_if(identity.parts, [](const member_tree& part) { return !part.is_key; });
+        auto same = std::ranges::find_if(old, [&](const value& element) {
+            return packed_text(identity, element) == packed_text({.what = one.what}, element);
+        });
+        texts.push_back(packed_text(one, same == old.end() ? value() : *same));
+        if (same != old.end()) old.erase(same);
+    }
+    if (all.what == member_tree::form::set) std::ranges::sort(texts);
+    std::string out;
+    for (const std::string& one : texts) out.append(out.empty() ? "" : ",").append(one);
+    return '[' + out + ']';
+}
+
+std::string packed_fields(const member_tree& map, const value& stored) {
+    std::map<std::string_view, value> old;
+    std::map<std::string_view, std::string> texts;
+    const auto fields = fields_of_json(as_json_object(stored));
+    for (std::size_t at = 0; fields && at < fields->size(); ++at) {
+        const auto& [name, one] = (*fields)[at];
+        old[name] = one;
+        if (map.what == member_tree::form::record) texts[name] = to_string(one);
+    }
+    for (const member_tree& one : map.parts) {
+        std::string_view name = one.name;
+        texts.erase(name);
+        for (const former_field* former : one.former) {
+            if (!old.contains(name)) name = former->name;
+            if (one.is_absent) texts.erase(former->name);
+        }
+        if (one.is_absent) continue;
+        if (one.what != member_tree::form::value || one.type.kind == type_kind::list) {
+            texts[name] = packed_text(one, old[name]);
+            continue;
+        }
+        for (const auto& [field, content] : registers_of(one, name))
+            texts[field] = to_string(content);
+    }
+    std::string out;
+    for (const auto& [name, text] : texts)
+        out.append(out.empty() ? "" : ",").append(to_string(value(name))).append(":").append(text);
+    return '{' + out + '}';
+}
+
+std::string packed_text(const member_tree& part, const value& stored) {
+    using form = member_tree::form;
+    if (part.what == form::value) return to_string(part.content);
+    return part.what == form::set || part.what == form::list ? packed_elements(part, stored)
+                                                             : packed_fields(part, stored);
+}
+
+} // namespace
+
+bool is_list_of_values(const member_tree& member) {
+    return member.what == member_tree::form::list && member.shape != nullptr &&
+           member.shape->stored_as == type_kind::list;
+}
+
+result<member_tree> pack_member(const member_tree& member, const value& stored) {
+    auto content = value::of_json(packed_text(member, stored));
+    if (!content)
+        return fail(content.error().code,
+                    "member '" + member.name + "': " + content.error().detail);
+    return member_tree{.name = member.name,
+                       .is_absent = member.is_absent,
+                       .is_optional = member.is_optional,
+                       .type = {member.is_whole ? type_kind::lww_register : type_kind::list},
+                       .content = std::move(*content),
+                       .former = member.former};
+}
+
+} // namespace weft
