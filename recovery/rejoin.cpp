@@ -11,6 +11,7 @@
 #include "recovery/disk/wal.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/pending_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
@@ -204,6 +205,9 @@ private:
     bool is_written_ = false;
 };
 
+constexpr const char* rejoin_has_failed =
+    "the rejoin has left changes in the files rejoin-*: see the event rejoin.failed";
+
 // Reads the old logs piece by piece, on the loop, so that links and callers go on in between. The common area
 // comes first, then each area of the old volume.
 class rewriting : public std::enable_shared_from_this<rewriting> {
@@ -262,7 +266,7 @@ private:
     }
 
     void next_area(driver& member) {
-        if (areas_.empty()) return finish();
+        if (areas_.empty()) return finish(*member.ties().all);
         // The wait also ends if the link is lost.
         has_areas_ =
             has_areas_ || (std::exchange(giver_gave_all_, false) && giver_of(member) == giver_);
@@ -313,7 +317,9 @@ private:
         });
     }
 
-    void finish() {
+    void finish(area_set& all) {
+        all.watch_of_pending().rejoin = failed_ ? std::optional(rejoin_has_failed) : std::nullopt;
+        all.watch_of_pending().on_news(false);
         if (failed_) return;
         // If that fails or is lost, the next start looks again, and finds all written.
         (void)environment_.files.rename(aside(identity_file), aside(done_file));
@@ -373,7 +379,9 @@ void write_again_later(env environment, const replica_options& options,
         names && std::find(names->begin(), names->end(), aside(identity_file)) != names->end();
     if (!unfinished) return;
     auto work = std::make_shared<rewriting>(environment, options.cluster, by);
-    if (auto opened = work->begin(); !opened) {
+    const result<void> opened = work->begin();
+    by->ties().all->watch_of_pending().rejoin = opened ? "" : rejoin_has_failed;
+    if (!opened) {
         environment.events.on(
             {severity::error, "rejoin.failed",
              "what only the old member had is not written again: " + to_string(opened.error())});

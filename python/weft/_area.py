@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import builtins
+import functools
 import inspect
 import json
 import os
@@ -140,12 +141,17 @@ class Area(Keys, Map):
             self.area(name)
         return self._store.transact(body, names, ack and checked_ack(ack))
 
+    @functools.cached_property
+    def _is_top_of_device(self) -> bool:
+        """There the library's last commit also stands for the areas that only earlier processes have written."""
+        return not self._store.name and bool(self.ask("GET", "status")["device"])
+
     def _last_changes(self, timeout: float | None) -> Iterator[tuple[object, float | None]]:
         if _native.in_transaction():
             raise InvalidArgument("a transaction cannot wait: use its argument `ack`")
         begun = time.monotonic()
         for store in [self._store] if self._store.name else [*self._stores.values()]:
-            if store.was_written or store is self._store:
+            if store.was_written or (store is self._store and not self._is_top_of_device):
                 with suppress(NotHeld):  # a release has waited for them
                     left = None if timeout is None else timeout - (time.monotonic() - begun)
                     yield _native.commit(store.handle, (), True), left

@@ -11,8 +11,9 @@ namespace {
 
 result<void> check_outside_of_areas(const driver& member) {
     if (!holds_an_area_lock(member)) return {};
-    return fail(errc::nested_transaction,
-                "pending work cannot be read inside a transaction: read it outside of it");
+    return fail(
+        errc::nested_transaction,
+        "this call looks at all areas, so it cannot be inside a transaction: make it outside");
 }
 
 } // namespace

@@ -210,7 +210,8 @@ public:
 
     // A commit that stands for all changes that this replica has made in this area, under its current id.
     // Waiting for it waits for them all. Its `id` is the newest operation, and it has no stamp. A device has
-    // no common area, so there it stands for all areas. It never covers the bytes of attachments.
+    // no common area, so there it stands for all areas, and is refused inside a transaction. It never covers
+    // the bytes of attachments.
     [[nodiscard]] result<commit> last_commit() const;
 
     // Whether all work of this device or member is uploaded, in all areas and with all attachments, and

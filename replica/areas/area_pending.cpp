@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/attachment_keeper.hpp"
+#include "replica/areas/pending_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
@@ -24,6 +25,7 @@ struct full_links {
     std::set<std::string> linked;
     std::optional<instant> heard;
     std::string why_none = "no other full member is linked";
+    bool are_all_removed = false; // so their confirmations mean nothing
 };
 
 full_links full_links_of(const core& common) {
@@ -47,6 +49,12 @@ full_links full_links_of(const core& common) {
         if (p.last_error) out.why_none = p.last_error->detail;
         if (p.paused) out.why_none = "the link with '" + p.shown_name() + "' is paused";
     }
+    const catalogue& all = common.links.membership.listed();
+    out.are_all_removed = out.linked.empty() && !all.removals.empty() &&
+                          std::ranges::all_of(all.members, [&](const listed_member& one) {
+                              return one.what.partial || one.what.name == common.name();
+                          });
+    if (out.are_all_removed) out.why_none = "the cluster has no other full member";
     return out;
 }
 
@@ -136,6 +144,7 @@ bool area_set::add_pending(const std::string& name, std::int64_t& budget_bytes,
 std::optional<pending_status> area_set::pending() {
     if (member_ == nullptr) return std::nullopt;
     pending_status out;
+    out.reason = pending_->rejoin.value_or("");
     if (is_removed()) out.reason = "this member was removed from its cluster";
     if (devices_.own) {
         const std::vector<device_wait> waits = status_of_device(*member_).waits;
@@ -149,7 +158,7 @@ std::optional<pending_status> area_set::pending() {
     }
     out.changes = (weight + change_weight - 1) / change_weight;
     // A full member that asks for a file may be the successor of the one that has noted it.
-    out.uploaded = out.areas.empty() && !devices_.fears_restore &&
+    out.uploaded = out.areas.empty() && !pending_->rejoin && !devices_.fears_restore &&
                    !view_.glance().hears_of_restore &&
                    !(partial_ && attachments_->is_asked_by_full_member());
     const attachment_traffic files = attachments_->measure_traffic();
@@ -157,6 +166,7 @@ std::optional<pending_status> area_set::pending() {
     out.incoming_bytes = files.wanted_bytes;
 
     const full_links full = member_->with_core([](core& c) { return full_links_of(c); });
+    out.uploaded = out.uploaded && !full.are_all_removed;
     if (full.heard) {
         const auto ago_ms = static_cast<std::uint64_t>(now().ms_since(*full.heard));
         out.last_contact_ms = std::max(member_->wall_ms(), ago_ms) - ago_ms;

@@ -33,7 +33,11 @@ void attachment_keeper::for_each_only_here(
             auto keeps = [&](const std::string& name) {
                 return is_other_keeper(name) && covers_note(confirmed, c.state(), one.sha256, name);
             };
-            if (std::ranges::none_of(one.kept_by, keeps) && is_here(engine.area(), one)) visit(one);
+            // An own file that has lost a part here has to be attached again.
+            if (std::ranges::none_of(one.kept_by, keeps) &&
+                (std::ranges::count(one.attached_by, member_.options().name) > 0 ||
+                 is_here(engine.area(), one)))
+                visit(one);
             return true;
         });
     });
@@ -115,7 +119,10 @@ attachment_traffic attachment_keeper::measure_traffic() {
         out.stuck += outgoing_.sizes.size();
         out.why_stuck =
             shown_attachment(area, {sha256}) +
-            " is only here, and no linked member fetches it. The member's status may say why";
+            (areas_.may_read(area)
+                 ? " is only here, and no linked member fetches it. The member's status may say why"
+                 : " may have arrived, but without a grant to read the area this device hears no "
+                   "confirmation");
     }
     return out;
 }

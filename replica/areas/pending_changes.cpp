@@ -22,6 +22,9 @@ bool is_users_change(const change_view& change) {
         }
         const operation& op = change.operations[at];
         const std::string_view key = op.path.front();
+        // A revert can look like the removal of expired objects, but it leaves a record.
+        if (key == archive_key && op.path.back() == "revert" && op.what == action::write)
+            return true;
         if ((!is_reserved(key) || key == attachments_key || key == access_key ||
              key == indexes_key || key == removed_area_key) &&
             matters(op, false))

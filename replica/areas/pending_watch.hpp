@@ -40,6 +40,9 @@ public:
     }
     void stop();
 
+    // Set until a rejoin has written the old member's changes again; it says why, if that has failed.
+    std::optional<std::string> rejoin;
+
 private:
     struct subscriber {
         pending_callback callback;

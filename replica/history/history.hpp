@@ -209,6 +209,10 @@ public:
 
     // The member behind a replica id; empty if that is not known.
     [[nodiscard]] std::string member_of(replica_id which) const;
+    // The ids under which this directory has written before.
+    [[nodiscard]] std::vector<replica_id> earlier_ids() const {
+        return ids_before(ids_.predecessor());
+    }
     // The same for people: the id itself if the member is not known.
     [[nodiscard]] std::string name_of(replica_id which) const;
     // The newest operation here of each replica id that the member had.

@@ -124,8 +124,11 @@ version_vector holders::elsewhere() const {
 
 version_vector holders::of_others() const {
     version_vector out;
+    // The directory may have had another name.
+    const auto earlier = history_.earlier_ids();
     for (const auto& [id, known] : history_.origins()) {
-        if (known.who.member != options_.name) out.advance(id, history_.applied().at(id));
+        if (known.who.member != options_.name && std::ranges::count(earlier, id) == 0)
+            out.advance(id, history_.applied().at(id));
     }
     return out;
 }

@@ -351,6 +351,28 @@ class Pending(DeviceCase):
         self.assertRegex(tab.do("pending", "--keys"), r"(?s)NO: 2 changes, 1 attachment of .*\njobs +job:2$")
         self.assertRegex(tab.do("status"), "pending +2 changes")
 
+    def test_an_own_file_that_has_lost_its_bytes_is_not_uploaded(self):
+        tab = self.device("tab", "--write", "jobs")
+        tab.do("set", "old", 1, "--area", "jobs", "--ack", "replicated=2", "--timeout", PATIENCE_S)
+        self.hub.stop()
+        tab.do("attach", "job:1", "photo", __file__, "--area", "jobs")
+        tab.stop()
+        for part in (tab.dir / "attachments").rglob("*"):
+            if part.is_file():
+                part.unlink()
+        self.hub.start()
+        tab.start()
+        eventually("the change is uploaded", lambda: json.loads(tab.do("pending", "--json"))["changes"] == 0)
+        self.assertRegex(tab.do("pending"), "NO: .*1 attachment")
+
+    def test_work_under_an_earlier_name_counts(self):
+        node = Node(self, "old")
+        node.do("set", "k", 1)
+        node.stop()
+        node.words[node.words.index("--name") + 1] = "new"
+        node.start()
+        self.assertEqual(json.loads(node.do("pending", "--json"))["changes"], 1)
+
     def test_a_file_that_the_archive_cannot_give_back_is_reported(self):
         node = Node(self, "a", "--archive", self.place / "store", "--archive-interval", 1, "--http", "127.0.0.1:0")
         node.do("attach", "job", "photo", __file__)

@@ -144,6 +144,31 @@ BOOST_AUTO_TEST_CASE(uploaded_is_true_when_it_is_said_and_is_said_after_healing)
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_rejoin_is_not_uploaded_before_it_has_written_the_old_changes_again) {
+    upload_story s(uploader_kind::full);
+    s.cut("hub", "tab");
+    save_job(s.tab, "a", "job:1");
+    must_be(s.tab.stop());
+    must_be(s.hub->remove_member("tab"));
+    s.tab.options().rejoin = true;
+    s.start(s.tab);
+    s.run_ms(5'000);
+    BOOST_TEST(!pending_at(s.tab).uploaded);
+    s.network().heal_all();
+    s.wait_until([&] { return pending_at(s.tab).uploaded; }, 120'000);
+    BOOST_TEST(must_be(s.hub->area("a").map("job:1").exists()));
+}
+
+BOOST_AUTO_TEST_CASE(nothing_is_uploaded_once_the_only_other_member_is_removed) {
+    upload_story s(uploader_kind::full);
+    save_job(s.tab, "a", "job:1");
+    s.expect_idle();
+    s.hub.kill(false);
+    must_be(s.tab->remove_member("hub"));
+    s.run_ms(1'000);
+    BOOST_TEST(!pending_at(s.tab).uploaded);
+}
+
 BOOST_AUTO_TEST_CASE(three_saves_are_three_after_a_kill_a_stop_and_in_closed_areas) {
     for (uploader_kind kind : uploader_kinds) {
         upload_story s(kind);
