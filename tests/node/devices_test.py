@@ -354,13 +354,12 @@ class Pending(DeviceCase):
     def test_an_own_file_that_has_lost_its_bytes_is_not_uploaded(self):
         tab = self.device("tab", "--write", "jobs")
         tab.do("set", "old", 1, "--area", "jobs", "--ack", "replicated=2", "--timeout", PATIENCE_S)
-        self.hub.stop()
+        tab.do("link", "pause", "hub")
         tab.do("attach", "job:1", "photo", __file__, "--area", "jobs")
         tab.stop()
         for part in (tab.dir / "attachments").rglob("*"):
             if part.is_file():
                 part.unlink()
-        self.hub.start()
         tab.start()
         eventually("the change is uploaded", lambda: json.loads(tab.do("pending", "--json"))["changes"] == 0)
         self.assertRegex(tab.do("pending"), "NO: .*1 attachment")
