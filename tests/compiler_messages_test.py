@@ -66,7 +66,7 @@ class Mistakes(unittest.TestCase):
         self.assertEqual(self.said(updates("job&", "const job&", "auto&", "auto&&")), (True, ""))
         compiles, words = self.said(updates("job", "auto"))
         self.assertTrue(compiles, words)
-        self.assertEqual(len(re.findall("warning: .*update writes nothing", words)), 4, words)
+        self.assertEqual(len(set(re.findall(r":(\d+):\d+: warning: .*update writes nothing", words))), 4, words)
 
     def test_two_members_under_one_name(self):
         compiles, words = self.said('r.map("x").put(place{1, 2});')

@@ -454,7 +454,7 @@ static void a_wrong_shape_is_refused_with_its_place(void) {
     const char* const wrong[][2] = {
         {"[]", "must be an object"},
         {"{\"a\": [{\"name\": \"x\", \"type\": \"strnig\"}]}", "'a', member 'x'"},
-        {"{\"a\": [{\"name\": \"x\", \"type\": {\"list\": \"int\"}}]}", "a list holds records"},
+        {"{\"a\": [{\"name\": \"x\", \"type\": {\"list\": \"text\"}}]}", "a list holds records"},
         {"{\"a\": [{\"name\": \"x\", \"type\": \"int\", \"default\": \"1\"}]}", "\"default\""},
         {"{\"a\": [{\"name\": \"x\", \"type\": \"int\"}, {\"name\": \"x\", \"type\": \"int\"}]}",
          "another member"},

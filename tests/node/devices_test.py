@@ -354,7 +354,7 @@ class Pending(DeviceCase):
     def test_an_own_file_that_has_lost_its_bytes_is_not_uploaded(self):
         tab = self.device("tab", "--write", "jobs")
         tab.do("set", "old", 1, "--area", "jobs", "--ack", "replicated=2", "--timeout", PATIENCE_S)
-        tab.do("link", "pause", "hub")
+        tab.do("link pause", "hub")
         tab.do("attach", "job:1", "photo", __file__, "--area", "jobs")
         tab.stop()
         for part in (tab.dir / "attachments").rglob("*"):
