@@ -73,7 +73,7 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
     if (elements.empty()) return false;
     if (makes_maps_ &&
         std::ranges::all_of(elements, [](const value& one) { return bracket_of(one) == '{'; })) {
-        assign(array, json_as::maps, old->type && held != type_kind::list);
+        assign(array, json_as::maps, old->type && (is_register(held) || held == type_kind::map));
         return true;
     }
     if (held == type_kind::mv_register) return array == old->content; // it reads as an array

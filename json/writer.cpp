@@ -475,7 +475,8 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         if (!operation.contains("value"))
             return bad("\"" + std::string(what) + "\" needs \"value\"");
         if (what == "put" && !operation.contains("field")) return bad("\"put\" needs \"field\"");
-        if (operation.contains("as") && asked && is_register(asked->kind))
+        if (operation.contains("as") && asked && asked->kind != type_kind::list &&
+            asked->kind != type_kind::map)
             return bad("\"as\" makes a list of maps, so it does not go with the \"type\" " +
                        to_string(*asked));
         done = set_value(*to, operation);

@@ -64,6 +64,8 @@ class Mistakes(unittest.TestCase):
                              for call in ('r.map("x").update<job>(', 'r.documents<job>("").update("x", '))
 
         self.assertEqual(self.said(updates("job&", "const job&", "auto&", "auto&&")), (True, ""))
+        forwards = '(void)r.map("x").update<job>([](auto&& one) { [](job&) {}(std::forward<decltype(one)>(one)); });'
+        self.assertEqual(self.said(forwards), (True, ""))
         compiles, words = self.said(updates("job", "auto"))
         self.assertTrue(compiles, words)
         self.assertEqual(len(set(re.findall(r":(\d+):\d+: warning: .*update writes nothing", words))), 4, words)

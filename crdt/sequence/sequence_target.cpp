@@ -155,7 +155,8 @@ result<void> assign_text(sequence_target& to, std::string_view wanted) {
     // From the end on, so that the positions in front stay what they are.
     for (auto each = steps.rbegin(); each != steps.rend(); ++each) {
         // Inside the old words, the new ones keep their format, and their order to concurrent neighbours.
-        const auto inside = static_cast<std::uint32_t>(each->at + (each->erased > 0 ? 1 : 0));
+        const std::uint64_t skipped = each->erased > 2 && each->inserted.starts_with(' ') ? 2 : 1;
+        const auto inside = static_cast<std::uint32_t>(each->at + std::min(skipped, each->erased));
         item_run run = run_in(to.items(), inside, &extent::points, item_kind::text);
         run.text = each->inserted;
         if (auto done = erase_items(to, each->at, each->erased); !done) return done;

@@ -248,9 +248,11 @@ std::vector<replacement> with_whole_sentences(text_pieces a, text_pieces b,
             end = one.end;
         }
         const std::size_t kept = words_among(a, first, end) - erased;
-        // One changed word of two is no rewrite.
-        if (std::min(erased, inserted) >= (kept < 2 ? kept + 1 : kept)) {
-            const replacement& last = edits[count - 1];
+        const replacement& last = edits[count - 1];
+        // Words in a row cannot interleave, so they have to be more of the sentence.
+        const bool is_one_row = words_among(a, edits.front().first, last.end) == erased;
+        if (std::min(erased, inserted) >=
+            (is_one_row ? 2 * kept + 1 : std::max<std::size_t>(kept, 2))) {
             append_joined(a,
                           {first, end, edits.front().new_first - (edits.front().first - first),
                            last.new_end + (end - last.end)},
@@ -321,6 +323,16 @@ private:
     std::size_t steps_left_ = steps_max;
 };
 
+// The size of a space at the end of `text`, together with a sign such as $ or ( behind it. 0 without one.
+std::size_t space_at_end(std::string_view text) {
+    constexpr std::size_t bytes_max = 4;
+    const std::size_t space = text.find_last_of(" \n");
+    if (space == text.npos || text[space] != ' ' || text.size() - space > bytes_max) return 0;
+    return std::ranges::any_of(text_tokens(text.substr(space)), is_word_token)
+               ? 0
+               : text.size() - space;
+}
+
 // Inserting "b " behind "a " is the same as inserting " b" behind "a". All edits take the second form, so a
 // space belongs to the word behind it, and concurrent edits of neighbouring words share none.
 void lead_with_spaces(std::string_view before, std::string_view after,
@@ -339,9 +351,14 @@ void lead_with_spaces(std::string_view before, std::string_view after,
 std::vector<replacement> text_difference(std::string_view before, std::string_view after) {
     if (before == after) return {};
     const std::size_t front = equal_front(before, after);
-    const std::size_t first = before.substr(0, front).rfind('\n') + 1;
-    const std::size_t end = std::min(
-        before.find('\n', before.size() - equal_back(before, after, front)), before.size());
+    const std::size_t back = before.size() - equal_back(before, after, front);
+    // The changed lines, but of a long one only as much as a sentence may need.
+    constexpr std::size_t context_bytes = 2'000;
+    const std::size_t first =
+        std::max(before.substr(0, front).rfind('\n') + 1,
+                 before.substr(0, front - std::min(front, context_bytes)).rfind(' ') + 1);
+    const std::size_t end =
+        std::min({before.find('\n', back), before.find(' ', back + context_bytes), before.size()});
     text_comparison both(before, after);
     both.compare({first, end, first, after.size() - (before.size() - end)}, true);
     lead_with_spaces(before, after, both.edits);
@@ -353,21 +370,19 @@ std::vector<replacement> text_edits(std::string_view before, std::string_view af
     auto is_blank = [](char one) { return one == ' ' || one == '\n' || one == '\r'; };
     for (std::size_t at = 0; at < out.size(); ++at) {
         replacement& one = out[at];
-        if (one.new_first == one.new_end || is_blank(after[one.new_first]) ||
-            is_blank(after[one.new_end - 1]))
-            continue;
-        if (one.first > (at == 0 ? 0 : out[at - 1].end) && before[one.first - 1] == ' ') {
-            --one.first;
-            --one.new_first;
-        } else if (one.first < one.end && !is_blank(before[one.first])) {
-            const std::size_t next = at + 1 < out.size() ? out[at + 1].first : before.size();
-            for (std::string_view space : {" ", "\n", "\r\n"}) {
-                if (!before.substr(one.end, next - one.end).starts_with(space)) continue;
-                one.end += space.size();
-                one.new_end += space.size();
-                break;
-            }
-        }
+        if (one.new_first == one.new_end || is_blank(after[one.new_end - 1])) continue;
+        const std::size_t reached = at == 0 ? 0 : out[at - 1].end;
+        const std::size_t next = at + 1 < out.size() ? out[at + 1].first : before.size();
+        const bool has_space = is_blank(after[one.new_first]);
+        const std::size_t front =
+            has_space ? 0 : space_at_end(before.substr(reached, one.first - reached));
+        // The first words of a line can only take the space behind them. Inserted words may be their
+        // neighbours, so they bring both spaces.
+        const bool needs_back = one.first == one.end
+                                    ? after[one.new_first] == ' '
+                                    : !has_space && front == 0 && !is_blank(before[one.first]);
+        const std::size_t back = needs_back && one.end < next && before[one.end] == ' ' ? 1 : 0;
+        one = {one.first - front, one.end + back, one.new_first - front, one.new_end + back};
     }
     return out;
 }

@@ -17,7 +17,7 @@ struct replacement {
 };
 
 // The replacements that turn `before` into `after`, in order. None cuts a word (words.hpp). A sentence
-// in which half of the words are replaced is replaced as a whole.
+// that is mostly rewritten is replaced as a whole.
 //
 //   cost    O((n + m) * d) for d different tokens, up to 1,000. Texts that differ in more are compared by
 //           lines first

@@ -18,7 +18,7 @@ def _is_dropped_unawares(level: int) -> bool:
     """Whether `logging` would drop an event, in a program that has not set up the logger "weft"."""
     if logger.level != logging.NOTSET or logger.handlers or not logger.propagate or logger.manager.disable >= level:
         return False
-    handlers = logging.root.handlers or [logging.lastResort]
+    handlers = logging.root.handlers or (logging.lastResort,)
     return not logger.isEnabledFor(level) or not any(one and one.level <= level for one in handlers)
 
 

@@ -28,6 +28,6 @@ class Pending:
 
 def pending_from(answer: Mapping[str, Any]) -> Pending:
     heard_ms = answer["last_contact_ms"]
-    given = {**answer, "reason": answer["reason"] and in_pythons_words(answer["reason"]),
-             "last_contact": heard_ms and datetime.fromtimestamp(heard_ms / 1000, timezone.utc)}
+    given: dict[str, Any] = {**answer, "reason": answer["reason"] and in_pythons_words(answer["reason"])}
+    given["last_contact"] = heard_ms and datetime.fromtimestamp(heard_ms / 1000, timezone.utc)
     return Pending(*(given[one.name] for one in fields(Pending)))

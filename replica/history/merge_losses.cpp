@@ -50,12 +50,34 @@ void merge_losses::note(const keyspace& state, const operation& op, const contes
         const auto above = op.path.first(depth);
         if (is_object_name(above.back()))
             return (void)touched_.emplace(owned_path(above), cause::written);
-        for (const auto& all : removals_) {
-            auto removal = all.empty() ? all.end() : all.find(removal_hash(above));
-            if (removal != all.end() && !seen.covers(removal->second))
-                touched_.emplace(owned_path(above), cause::written_after_removal);
-        }
+        if (auto removal = removal_of(above); removal && !seen.covers(*removal))
+            touched_.emplace(owned_path(above), cause::written_after_removal);
     }
+}
+
+std::optional<dot> merge_losses::removal_of(std::span<const std::string_view> path) const {
+    for (const auto& all : removals_) {
+        auto found = all.empty() ? all.end() : all.find(removal_hash(path));
+        if (found != all.end()) return found->second;
+    }
+    return std::nullopt;
+}
+
+// Whether an item of its list names the element. That saves a pass over the list for each moved element.
+bool merge_losses::has_place(const keyspace& state, std::span<const std::string_view> element) {
+    const object* there = state.find(element.first(element.size() - 1), {type_kind::list});
+    if (there == nullptr) return false;
+    const auto& list = there->as<sequence_store>();
+    if (list.items().is_shown(item_in_object_name(element.back()))) return true;
+    if (!list.items().has_moved_objects()) return false;
+    if (std::exchange(moved_in_, list.order()) != list.order()) {
+        moved_.clear();
+        list.items().for_each_shown(0, [&](item_id item, std::string_view, const value* one) {
+            if (is_moved(item, one)) moved_.emplace(one->as_object().value_or(""));
+            return true;
+        });
+    }
+    return moved_.contains(element.back());
 }
 
 // No remove follows the erasure of an element that its writer saw empty.
@@ -96,21 +118,42 @@ std::vector<dropped_write> merge_losses::end_change(const keyspace& state, dot f
     return out;
 }
 
-std::vector<dropped_write> merge_losses::after_join(const keyspace& state,
+std::vector<dropped_write> merge_losses::after_join(const keyspace& old, const keyspace& state,
                                                     std::span<const std::string> keys,
                                                     const version_vector& ours,
                                                     const version_vector& theirs) {
     std::vector<dropped_write> out;
-    // A new member knows no writer yet, so it does not report the losses of all times.
-    auto is_new = [&](dot one) {
-        return ours.at(one.replica) > 0 && ours.covers(one) != theirs.covers(one);
-    };
+    auto is_new = [&](dot one) { return ours.covers(one) != theirs.covers(one); };
     const search in{state, is_new, out, true};
     for (const std::string& key : keys) {
         place path{key};
-        if (!is_reserved(key)) search_name(in, path);
+        // A new member does not report the losses of all times.
+        if (is_reserved(key) || first_live(old.root(), key) == nullptr) continue;
+        search_name(in, path);
+        if (const object* map = state.find(path_views(path), {type_kind::map}))
+            search_fragments(in, path, old.find(path_views(path), {type_kind::map}), *map, theirs);
     }
     return out;
+}
+
+// `old` is the map before the join. A removal by the other side shows only in the fields that it has lost.
+void merge_losses::search_fragments(const search& in, place& path, const object* old,
+                                    const object& map, const version_vector& theirs) {
+    const auto& fields = map.as<map_store>();
+    if (old == nullptr || !old->live()) {
+        if (auto removal = removal_of(path_views(path)); removal && !theirs.covers(*removal))
+            check_fragment(in, path);
+        return;
+    }
+    if (fields.live_children() < old->as<map_store>().live_children())
+        check_fragment({in.state, [&](dot one) { return !theirs.covers(one); }, in.found}, path);
+    for (const child_entry& child : fields.children()) {
+        if (!is_container(child.key.type().kind)) continue;
+        path.emplace_back(child.key.name());
+        search_fragments(in, path, old->as<map_store>().find({child.key.name(), child.key.type()}),
+                         child.value, theirs);
+        path.pop_back();
+    }
 }
 
 void merge_losses::search_name(const search& in, place& path) {
@@ -130,7 +173,7 @@ void merge_losses::search_object(const search& in, place& path, type_id type, co
         return out;
     };
     if (path.size() > 1 && is_object_name(path.back()) && is_meant() &&
-        !is_in_shown_elements(in.state, rules_, path_views(path))) {
+        !has_place(in.state, path_views(path))) {
         const std::size_t before = in.found.size();
         find_writes(there, type, path, in.is_meant, in.found);
         if (in.found.size() == before) return;
@@ -169,10 +212,9 @@ void merge_losses::check_fragment(const search& in, place& path) {
     find_writes(*map, {type_kind::map}, path, [](dot) { return true; }, writes);
     if (writes.empty() || !std::ranges::all_of(writes, in.is_meant, &dropped_write::at)) return;
     add("field.partly_removed", path.front(),
-        fmt::format("{} was removed while '{}' edited it, and is back with only the edited fields. "
-                    "A struct reads "
-                    "defaults for the others, so check it. If its fields belong together, mark it "
-                    "with .as_whole() or weft.Whole",
+        fmt::format("{} was removed while '{}' edited it, and is back with the fields of that "
+                    "edit. A struct reads defaults for any others, so check it. If its fields "
+                    "belong together, mark it with .as_whole() or weft.Whole",
                     shown(path_views(path)), writers_of(writes)));
 }
 

@@ -7,6 +7,8 @@
 #include <array>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,7 +34,7 @@ public:
     // Ends the change that began with `first`. Gives the writes into elements that are removed.
     [[nodiscard]] std::vector<dropped_write> end_change(const keyspace& state, dot first);
     // The same for a state that was joined with this one, and has changed these keys.
-    [[nodiscard]] std::vector<dropped_write> after_join(const keyspace& state,
+    [[nodiscard]] std::vector<dropped_write> after_join(const keyspace& old, const keyspace& state,
                                                         std::span<const std::string> keys,
                                                         const version_vector& ours,
                                                         const version_vector& theirs);
@@ -59,6 +61,10 @@ private:
     void note_erased(const keyspace& state, const operation& op, replica_id by);
     void search_name(const search& in, place& path);
     void search_object(const search& in, place& path, type_id type, const object& there);
+    void search_fragments(const search& in, place& path, const object* old, const object& map,
+                          const version_vector& theirs);
+    [[nodiscard]] bool has_place(const keyspace& state, std::span<const std::string_view> element);
+    [[nodiscard]] std::optional<dot> removal_of(std::span<const std::string_view> path) const;
     void check_array(std::span<const std::string_view> path, const object* there);
     void check_fragment(const search& in, place& path);
     [[nodiscard]] std::string writers_of(std::span<const dropped_write> writes) const;
@@ -70,6 +76,9 @@ private:
     std::map<place, cause> touched_; // by the change under way
     // The last removals of nested maps, by a hash of the path. A full generation replaces the older one.
     std::array<std::map<std::size_t, dot>, 2> removals_;
+    // The moved objects of the list that was looked at last, and the digest of its order.
+    std::set<std::string, std::less<>> moved_;
+    std::array<std::uint64_t, 2> moved_in_{};
     std::vector<loss> unreported_;
     std::size_t left_out_ = 0;
     instant next_;

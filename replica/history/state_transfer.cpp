@@ -337,6 +337,11 @@ bool state_transfer::stand_on_joined() {
         done.joined.image.header.vector().operations_beyond(history_.applied());
     if (!done.replaces_log) report_unhashed(done);
     const version_vector before = history_.applied();
+    // The edit of a removed element changes what is stored, and not what is shown.
+    std::vector<dropped_write> hidden;
+    if (const auto& changed = done.joined.touched ? done.joined.touched : done.joined.changed)
+        hidden = arbiter_.losses().after_join(history_.objects(), done.joined.image.objects,
+                                              *changed, before, done.joined.dropped.their_seen);
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();
@@ -346,11 +351,6 @@ bool state_transfer::stand_on_joined() {
         "the state of '" + done.peer + "' was joined with this one: " + std::to_string(operations) +
             " operations, " + std::to_string(keys) + " keys" +
             (done.is_difference ? fmt::format(", by a difference of {} bytes", done.staged) : ""));
-    // The edit of a removed element changes what is stored, and not what is shown.
-    std::vector<dropped_write> hidden;
-    if (const auto& changed = done.joined.touched ? done.joined.touched : done.joined.changed)
-        hidden =
-            arbiter_.losses().after_join(state, *changed, before, done.joined.dropped.their_seen);
     subscribers_.add_state(done.peer, std::move(done.joined.changed));
     arbiter_.rebuild(state, history_.tail().end(), step_.wall_ms, done.joined.touched);
     const dropped_by_join& dropped = done.joined.dropped;

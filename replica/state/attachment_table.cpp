@@ -349,7 +349,10 @@ std::optional<std::string> lost_reference(const value& lost, std::span<const val
         find_references_in(one,
                            [&](std::string_view hash, std::string_view) { named.insert(hash); });
     find_references_in(lost, [&](std::string_view hash, std::string_view text) {
-        if (!out && !named.contains(hash)) out = text.substr(0, text.find('"'));
+        constexpr std::size_t text_bytes_max = 4'000;
+        if (!named.insert(hash).second || (out && out->ends_with(" and more"))) return;
+        if (out && out->size() > text_bytes_max) return (void)out->append(" and more");
+        (out ? out->append(", ") : out.emplace()).append(text.substr(0, text.find('"')));
     });
     return out;
 }
@@ -357,8 +360,8 @@ std::optional<std::string> lost_reference(const value& lost, std::span<const val
 std::string why_reference_lost(std::span<const std::string_view> path,
                                const std::string& reference) {
     return shown(path) + " is one register, and a concurrent write has left out " + reference +
-           ". Add it again if it is needed. To keep the files of all writers, mark the field with "
-           ".as_list() or weft.List";
+           ". Unless that was meant, add it again. To keep the files of all writers, mark the "
+           "field with .as_list() or weft.List";
 }
 
 } // namespace weft

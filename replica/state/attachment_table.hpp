@@ -122,7 +122,7 @@ struct attachment_news {
     [[nodiscard]] bool empty() const { return !all && hashes.empty(); }
 };
 
-// The first reference in the JSON array `lost` whose file none of the `kept` values names.
+// The references in the JSON array `lost` whose files none of the `kept` values names, as a text.
 [[nodiscard]] std::optional<std::string> lost_reference(const value& lost,
                                                         std::span<const value> kept);
 // The event for that, and its text.

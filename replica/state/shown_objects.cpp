@@ -101,19 +101,14 @@ list_content content_of_list(const state_view& now, std::span<const std::string_
 }
 
 bool is_in_shown_elements(const state_view& now, std::span<const std::string_view> path) {
-    return is_in_shown_elements(now.objects, now.conflicts, path);
-}
-
-bool is_in_shown_elements(const keyspace& state, const conflict_index& rules,
-                          std::span<const std::string_view> path) {
     for (std::size_t depth = 1; depth < path.size(); ++depth) {
         std::string_view name = path[depth];
         if (!is_object_name(name)) continue;
-        const object* list = state.find(path.first(depth), {type_kind::list});
-        const sequence& items = sequence_items_in(list);
+        const sequence& items =
+            sequence_items_in(now.objects.find(path.first(depth), {type_kind::list}));
         bool is_shown = items.is_shown(item_in_object_name(name));
         if (!is_shown && items.has_moved_objects()) {
-            content_of_list(*state.around(path.first(depth)), *list, path.first(depth), &rules)
+            content_of_list(now, path.first(depth))
                 .for_each(0, [&](item_id, std::string_view, const value* element) {
                     is_shown = element != nullptr && element->as_object() == name;
                     return !is_shown;

@@ -69,8 +69,5 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
 // element is stored, and nobody reads it.
 [[nodiscard]] bool is_in_shown_elements(const state_view& now,
                                         std::span<const std::string_view> path);
-// The same without a view.
-[[nodiscard]] bool is_in_shown_elements(const keyspace& state, const conflict_index& rules,
-                                        std::span<const std::string_view> path);
 
 } // namespace weft

@@ -286,14 +286,15 @@ private:
         if (now.type) {
             if (*now.type != type_id{} && now.type->kind != type_kind::map)
                 return refuse_twin(now, {});
-            if (!now.has_siblings && now.content != value() && is_stored_as_json(after)) return;
+            if (!now.content && before == nullptr && is_stored_as_json(after)) return;
             keep(all_.read([&](const state_view& state) {
                 map = stored_json(state, object_path::parts(field), {type_kind::map});
             }));
         }
-        if (before != nullptr) check_seen(*before, true);
         auto packed = pack_member(after, now.content.value_or(map));
         if (!packed) return keep(fail(packed.error()));
+        if (now.content == packed->content && !now.has_siblings) return;
+        if (before != nullptr) check_seen(*before, true);
         apply(now.name, {}, action::write, packed->content);
         if (map != value()) apply(now.name, {type_kind::map}, action::remove);
     }

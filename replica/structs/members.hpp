@@ -381,11 +381,17 @@ void by_value(std::function<Result(Struct)>);
 // The same for the call operator of a generic lambda.
 template <class Struct, class Result, class Lambda>
 void by_value(Result (Lambda::*)(Struct) const);
+// And of a mutable one.
+template <class Struct, class Result, class Lambda>
+void by_value(Result (Lambda::*)(Struct));
 // A function that takes a Struct by value, so that its caller never sees its changes.
 template <class Change, class Struct>
 concept takes_copy = requires(Change change) {
     struct_codec::by_value<Struct>(std::function{std::move(change)});
-} || requires { struct_codec::by_value<Struct>(&Change::template operator()<Struct>); };
+} || requires(Change change, Struct& content) {
+    change.template operator()<Struct>(content); // fails for auto&&, before its body sees an rvalue
+    struct_codec::by_value<Struct>(&Change::template operator()<Struct>);
+};
 
 // Reads the struct at `path`, and calls `write` with it, in one transaction.
 template <class Struct, class Write>

@@ -2,6 +2,7 @@
 
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/text_difference.hpp"
+#include "crdt/sequence/words.hpp"
 
 #include <algorithm>
 #include <map>
@@ -175,7 +176,16 @@ std::optional<std::string> merge_texts(std::string_view base, std::string_view o
         out += inserted;
         reached = std::max(reached, end);
     }
-    return out += base.substr(reached);
+    out += base.substr(reached);
+    // Edits that meet without a space would make a word that nobody wrote.
+    std::set<std::string_view> written;
+    for (std::string_view side : {theirs, ours}) {
+        for (std::string_view token : text_tokens(side)) written.insert(token);
+    }
+    for (std::string_view token : text_tokens(out)) {
+        if (!written.contains(token)) return std::nullopt;
+    }
+    return out;
 }
 
 std::vector<value> merge_elements(const value& base, const member_tree& ours, const value& stored) {

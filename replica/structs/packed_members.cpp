@@ -12,22 +12,32 @@ namespace {
 
 std::string packed_text(const member_tree& part, const value& stored);
 
-// An element gets the unknown fields of the stored element that has its key, or else all its content.
+// The fields of the JSON object `element` that tell a record like this from others: its key, or all it knows.
+std::map<std::string, value> identity_in(const value& element, const member_tree& record) {
+    const bool has_key = std::ranges::any_of(record.parts, &member_tree::is_key);
+    std::map<std::string, value> out;
+    if (auto fields = fields_of_json(as_json_object(element)))
+        out.insert(fields->begin(), fields->end());
+    std::erase_if(out, [&](const auto& field) {
+        auto member = std::ranges::find(record.parts, field.first, &member_tree::name);
+        return member == record.parts.end() || (has_key && !member->is_key);
+    });
+    return out;
+}
+
+// A record gets the unknown fields of the stored element that has its identity.
 std::string packed_elements(const member_tree& all, const value& stored) {
+    std::multimap<std::map<std::string, value>, value> old;
+    if (!all.parts.empty() && all.parts.front().what == member_tree::form::record) {
+        for (const value& one : elements_of_json(stored).value_or(std::vector<value>()))
+            old.emplace(identity_in(one, all.parts.front()), one);
+    }
     std::vector<std::string> texts;
-    const bool has_records =
-        !all.parts.empty() && all.parts.front().what == member_tree::form::record;
-    std::vector<value> old =
-        elements_of_json(has_records ? stored : value()).value_or(std::vector<value>());
     for (const member_tree& one : all.parts) {
-        member_tree identity = one;
-        if (std::ranges::any_of(one.parts, &member_tree::is_key))
-            std::erase_if(identity.parts, [](const member_tree& part) { return !part.is_key; });
-        auto same = std::ranges::find_if(old, [&](const value& element) {
-            return packed_text(identity, element) == packed_text({.what = one.what}, element);
-        });
-        texts.push_back(packed_text(one, same == old.end() ? value() : *same));
-        if (same != old.end()) old.erase(same);
+        std::string& text = texts.emplace_back(packed_text(one, {}));
+        if (old.empty()) continue;
+        if (auto same = old.extract(identity_in(value::of_json(text).value_or(value()), one)))
+            text = packed_text(one, same.mapped());
     }
     if (all.what == member_tree::form::set) std::ranges::sort(texts);
     std::string out;

@@ -30,8 +30,13 @@ bool reads_as(const member_tree& part, const value& stored) {
 }
 
 bool is_stored_map(const stored_fields& map, const member_tree& whole, bool as_read) {
-    if (whole.what != member_tree::form::record && map.names().size() > whole.parts.size())
-        return false;
+    if (whole.what != member_tree::form::record) {
+        std::set<std::string_view> names;
+        for (const member_tree& one : whole.parts) names.insert(one.name);
+        for (std::string_view name : map.names()) {
+            if (!names.contains(name)) return false;
+        }
+    }
     return std::ranges::all_of(
         whole.parts, [&](const member_tree& one) { return is_stored(map, one, as_read); });
 }

@@ -59,3 +59,11 @@ def test_a_list_changes_an_old_array_only_if_that_is_empty(r):
 def test_a_mark_on_another_type_is_refused(r, mark):
     with pytest.raises(TypeError, match="Wrong.n: weft"):
         r.collection(make_dataclass("Wrong", [("n", Annotated[int, mark])]), "w:")
+
+
+def test_a_whole_dict_is_replaced_by_one_with_empty_entries(r):
+    kind = make_dataclass("Groups", [("all", Annotated[dict[str, set[str]], weft.Whole])])
+    groups = r.collection(kind, "g:")
+    groups["g:1"] = kind({"a": {"x"}, "b": set()})
+    groups["g:1"] = kind({"b": set(), "c": set()})
+    assert "a" not in groups["g:1"].all

@@ -93,7 +93,11 @@ BOOST_AUTO_TEST_CASE(assigned_texts_merge_by_words_and_sentences) {
          "Pressure 22 15 bar"},
         {"12 bar", "15 bar", "22 bar", "15 22 bar", "22 15 bar"},
         {"It is 1.5.", "It is 1.7.", "It is -2.5.", "It is 1.7 -2.5.", "It is -2.5 1.7."},
-        {"12\nbar", "15\nbar", "22\nbar", "15\n22\nbar", "22\n15\nbar"},
+        {"Pay $12.", "Pay $15.", "Pay $22.", "Pay $15 $22.", "Pay $22 $15."},
+        {"10 20 30", "11 20 30", "10 15 20 30", "11  15 20 30"},
+        {"10 20 30", "20 30", "10 15 20 30", " 15 20 30"},
+        {"milk\neggs", "oil\neggs", "milk 2l\neggs", "oil 2l\neggs"},
+        {"Pump is not safe", "Pump is safe", "Valve was not safe", "Valve was  safe"},
         {"die Tür", "die Türen", "die Hoftür", "die Türen Hoftür", "die Hoftür Türen"},
         {"Not yet seen.", "Roof wet, bad.", "Cellar dry.", "Roof wet, bad.Cellar dry.",
          "Cellar dry.Roof wet, bad."},
@@ -101,7 +105,7 @@ BOOST_AUTO_TEST_CASE(assigned_texts_merge_by_words_and_sentences) {
          "Hi. The roof is wet. The hall is dry.", "Hi. The hall is dry. The roof is wet."},
         {"a red car here", "a blue car here", "a red bus here", "a blue bus here"},
         {"a red car", "a red old car", "a blue car", "a blue old car"},
-        {"a red car", "a red old car", "a red bus", "a red old bus"},
+        {"a red car", "a red old car", "a red bus", "a red old  bus"},
         {"a red car here", "a car here", "a red bus here", "a bus here"},
         {"今日は晴れです。", "明日は晴れです。", "今日は雨です。", "明日は雨です。"},
     };
@@ -154,6 +158,7 @@ BOOST_AUTO_TEST_CASE(a_form_is_outdated_only_if_the_same_words_differ) {
         (save_form(first, {"Pressure bar"}, {"Pressure 22 bar"}).error().code == errc::outdated));
     must(save_form(first, {"Pressure 15 bar"}, {"Pressure 15 bar today"}));
     BOOST_TEST(stored().notes == "Pressure 15 bar today");
+    BOOST_TEST(!save_form<marked>({"Count: "}, {"Count: 5"}, {"Count: 7"}).has_value());
     must(save_form(first, {"Load 12 bar"}, {"Pressure 15 bar"}));
     BOOST_TEST(stored().notes == "Load 15 bar");
 }

@@ -166,10 +166,13 @@ BOOST_AUTO_TEST_CASE(the_edit_of_a_removed_element_is_audited_if_it_comes_in_a_s
     world.run_ms(2'000);
     map_handle element = must(b->list("all").insert_object(0, type_kind::map)).map();
     must(element.put("id", 1));
+    must(b->map("job").map("seal").put(seal{"Ada", "boss"}));
     world.expect_equal();
     world.cut("a", "b");
     must(a->list("all").erase(0));
     must(element.put("remark", "leak"));
+    must(a->map("job").map("seal").put("role", "clerk"));
+    must(b->map("job").remove_field("seal"));
     for (int each = 0; each < 200; ++each) {
         must(b->map("filler").put("x", std::string(500, static_cast<char>('a' + each % 26))));
         world.run_ms(200);
@@ -180,6 +183,7 @@ BOOST_AUTO_TEST_CASE(the_edit_of_a_removed_element_is_audited_if_it_comes_in_a_s
     BOOST_REQUIRE(sim::reported(a, "transfer.done"));
     BOOST_TEST((dropped_at(world, a) == std::set<std::string>{R"(remark="leak" by b)"}));
     BOOST_TEST(sim::reported(a, "element.edit_dropped"));
+    BOOST_TEST(sim::reported(a, "field.partly_removed"));
 }
 
 BOOST_AUTO_TEST_CASE(agreement_settles_equal_values_and_leaves_others_to_a_person) {
