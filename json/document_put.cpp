@@ -12,8 +12,8 @@ namespace {
 
 struct field_before_put {
     std::optional<type_id> type;
-    value content; // null for a map
-    bool is_contested = false;
+    value content;      // null for a map
+    bool waits = false; // for a person to settle its conflict
 };
 
 result<field_before_put> look_before_put(const untyped_handle& field) {
@@ -23,7 +23,8 @@ result<field_before_put> look_before_put(const untyped_handle& field) {
         if (types.empty()) return;
         const type_id type = out.type.emplace(types.front());
         if (type.kind != type_kind::map) out.content = stored_json(now, path, type);
-        out.is_contested = type == type_id{} && now.objects.find(path, type)->writes()->size() > 1;
+        const auto open = now.conflicts.conflict_at(now.objects, path, type);
+        out.waits = open && open->waits();
     });
     return was_read ? result<field_before_put>(out) : fail(was_read.error());
 }
@@ -51,7 +52,6 @@ result<void> document_put::take_from(const untyped_handle& map, boost::json::obj
 }
 
 result<bool> document_put::take(const untyped_handle& field, boost::json::value& given) {
-    if (!given.is_object() && !verbatim_text(given)) return false;
     auto old = look_before_put(field);
     if (!old) return fail(old.error());
     const type_kind held = old->type.value_or(type_id{}).kind;
@@ -64,19 +64,23 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
     if (given.is_object()) {
         const auto content = single_value_for(given, *old);
         if (!content) return take_from(field, given.get_object()).map([] { return false; });
-        if (*content != old->content || old->is_contested)
+        if (*content != old->content || old->waits)
             assign(*content, json_as::neighbours, is_set(held) || held == type_kind::list);
         return true;
     }
-    const value array = value_of(given).value_or(value());
-    const std::vector<value> elements = elements_of_json(array).value_or(std::vector<value>());
+    const value wanted = value_of(given).value_or(value::absent());
+    // Written again, a stale new name of a renamed field would win over the former name.
+    if (old->type == type_id{} && wanted == old->content && !old->waits &&
+        !(makes_maps_ && wanted.as_json()))
+        return true;
+    const std::vector<value> elements = elements_of_json(wanted).value_or(std::vector<value>());
     if (elements.empty()) return false;
     if (makes_maps_ &&
         std::ranges::all_of(elements, [](const value& one) { return bracket_of(one) == '{'; })) {
-        assign(array, json_as::maps, old->type && (is_register(held) || held == type_kind::map));
+        assign(wanted, json_as::maps, old->type && (is_register(held) || held == type_kind::map));
         return true;
     }
-    if (held == type_kind::mv_register) return array == old->content; // it reads as an array
+    if (held == type_kind::mv_register) return wanted == old->content; // it reads as an array
     if (!is_set(held)) return false;
     std::vector<value> stored = elements_of_json(old->content).value_or(std::vector<value>());
     std::ranges::sort(stored);

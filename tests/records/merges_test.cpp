@@ -252,6 +252,10 @@ BOOST_AUTO_TEST_CASE(what_http_gives_can_be_put_back) {
     must(map.mv_register("choice").set("one"));
     must(a->untyped("s").field("days").add(std::array{value::of_time_ms(9)}));
     must(map.counter("n").increment(3));
+    sync();
+    later();
+    for (sim::host* one : {&a, &b}) must((*one)->map("s").put("by", one->name()));
+    sync();
     const version_vector written = must(a->freeze()).applied();
     put_json(shown_at(a, "s"));
     BOOST_TEST((must(a->freeze()).applied() == written));
