@@ -47,8 +47,8 @@ error not_known_yet(const std::string& place) {
 
 bool holds_nothing(const member_tree& part) {
     return part.is_absent ||
-           (part.what != member_tree::form::value && part.what != member_tree::form::list &&
-            std::ranges::all_of(part.parts, holds_nothing));
+           (!part.is_whole && part.what != member_tree::form::value &&
+            part.what != member_tree::form::list && std::ranges::all_of(part.parts, holds_nothing));
 }
 
 enum class record_step : std::uint8_t { nothing, create, update };
