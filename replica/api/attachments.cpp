@@ -338,18 +338,21 @@ struct attachment_reader::state {
     std::shared_ptr<const attachment_entry> entry;
     std::uint64_t offset = 0;
     std::shared_ptr<sha256_hasher> hasher = {}; // if the whole file is to be checked
+    std::size_t piece_bytes = SIZE_MAX;
+    std::size_t checked_index = SIZE_MAX; // of the part that was read last
+
+    [[nodiscard]] std::size_t index() const { return offset / limits::attachment_part_bytes; }
 
     result<bytes> take(result<bytes> part) {
         if (!part) return part;
-        std::size_t skipped = offset % limits::attachment_part_bytes;
-        if (hasher && offset + part->size() == entry->size &&
+        if (hasher && index() != checked_index && index() + 1 == entry->parts.size() &&
             to_hex(std::exchange(hasher, std::make_shared<sha256_hasher>())->finish()) !=
                 entry->sha256) {
             return fail(errc::bad_message,
                         "the parts that a device has listed for attachment " + entry->sha256 +
                             " do not have that hash. Attach the file again at a member");
         }
-        part->erase(part->begin(), part->begin() + static_cast<std::ptrdiff_t>(skipped));
+        checked_index = index();
         offset += part->size();
         return part;
     }
@@ -369,15 +372,24 @@ result<attachment_reader> attachment_reader::open(const replica& area, const att
     return attachment_reader(std::move(shared));
 }
 
+void attachment_reader::set_piece_bytes(std::size_t size) {
+    state_->piece_bytes = std::max<std::size_t>(size, 1);
+}
+
 void attachment_reader::next(std::int64_t timeout_ms, std::function<void(result<bytes>)> done) {
     post_to_keeper(
         *state_->area, std::move(done),
         [self = state_, timeout_ms](attachment_keeper& keeper, const auto& answer) {
             if (self->offset >= self->entry->size) return answer(bytes());
             keeper.read(
-                {self->area->area_name(), self->entry,
-                 static_cast<std::size_t>(self->offset / limits::attachment_part_bytes),
-                 self->area->engine().now().after_ms(timeout_ms), self->hasher,
+                {self->area->area_name(),
+                 self->entry,
+                 self->index(),
+                 {static_cast<std::uint32_t>(self->offset % limits::attachment_part_bytes),
+                  self->piece_bytes},
+                 self->index() == self->checked_index,
+                 self->area->engine().now().after_ms(timeout_ms),
+                 self->hasher,
                  [self, answer](result<bytes> part) { answer(self->take(std::move(part))); }});
         });
 }

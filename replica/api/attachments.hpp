@@ -81,6 +81,8 @@ public:
     // Reading begins at `offset`. not_found if the area does not list the attachment.
     [[nodiscard]] static result<attachment_reader> open(const replica& area, const attachment& what,
                                                         std::uint64_t offset = 0);
+    // Makes `next` give at most so many bytes at a time, to save memory. Each part is still checked whole.
+    void set_piece_bytes(std::size_t size);
     // The next bytes, at most 4 MiB. Empty at the end.
     //
     //   not_here_yet   they have not come within `timeout_ms`; says why. The call may be repeated

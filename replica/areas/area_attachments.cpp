@@ -101,7 +101,7 @@ bool engine_port::has_part(const part_id& part) const {
 }
 
 void engine_port::read_part(const part_id& part, std::function<void(result<bytes>)> done) {
-    driver_.ties().all->attachments().store().read(part, nullptr, std::move(done));
+    driver_.ties().all->attachments().store().read(part, {}, nullptr, std::move(done));
 }
 
 void engine_port::store_part(const part_id& part, bytes data,

@@ -344,10 +344,12 @@ void attachment_keeper::read(reading what) {
         return what.done(fail(errc::not_held, "area '" + what.area + "' is released"));
     const part_id part = what.entry->part(what.area, what.index);
     if (store_.has(part)) {
-        return store_.read(part, what.hasher, [this, what, part](result<bytes> data) {
+        auto then = [this, what, part](result<bytes> data) {
             bool is_lost = !data && !is_stopped_ && !store_.has(part);
             is_lost ? read(what) : what.done(std::move(data));
-        });
+        };
+        return what.is_checked ? store_.read_more(part, what.slice, then)
+                               : store_.read(part, what.slice, what.hasher, then);
     }
     follow_member();
     if (!fetcher_.wants(what.area, what.entry->sha256)) {

@@ -68,6 +68,8 @@ public:
         std::string area;
         std::shared_ptr<const attachment_entry> entry;
         std::size_t index = 0;
+        part_slice slice;
+        bool is_checked = false; // an earlier reading has checked this part
         instant until;
         std::shared_ptr<sha256_hasher> hasher;
         part_store::answer<bytes> done;

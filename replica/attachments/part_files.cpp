@@ -17,6 +17,7 @@ constexpr std::size_t part_name_digits = 32;
 constexpr std::size_t part_stem_size = area_name_digits + 1 + part_name_digits;
 constexpr std::string_view part_suffix = ".weft";
 constexpr std::string_view damaged_part_suffix = ".damaged.weft";
+constexpr std::size_t part_read_bytes = 128U << 10U;
 constexpr std::string_view draft_mark = ".new-";
 
 bytes header_of_part(const part_id& part) {
@@ -39,17 +40,51 @@ std::string name_of_draft(const disk& names, const part_id& part, draft_tag tag)
            to_hex(static_cast<std::uint64_t>(tag)) + std::string(part_suffix);
 }
 
+// Visits `size` bytes from `from` on, or up to the end of the file. Buffers of a whole part would stay with the
+// allocator of each thread that has had one.
+result<void> for_each_piece(file& of, std::uint64_t from, std::size_t size,
+                            const std::function<result<void>(std::size_t at, byte_view)>& visit) {
+    result<bytes> piece;
+    for (std::size_t at = 0; at < size; at += piece->size()) {
+        piece = of.read_into(std::move(*piece), from + at, std::min(part_read_bytes, size - at));
+        if (!piece) return fail(piece.error());
+        if (piece->empty()) break;
+        if (auto done = visit(at, *piece); !done) return done;
+    }
+    return {};
+}
+
 // Nothing unless the file holds exactly that part.
 result<std::optional<bytes>> read_if_intact(disk& folder, const std::string& name,
-                                            const part_id& part) {
+                                            const part_id& part, part_slice wanted,
+                                            sha256_hasher* into) {
     const bytes header = header_of_part(part);
     auto opened = folder.open(name);
     auto stored = opened ? (*opened)->read(0, header.size()) : fail(opened.error());
-    auto data = stored ? (*opened)->read(header.size(), std::size_t{part.size} + 1) : stored;
-    if (!data) return fail(data.error());
-    if (*stored != header || data->size() != part.size || sha256_of(*data) != part.hash)
+    if (!stored) return fail(stored.error());
+    bytes out;
+    out.reserve(std::min<std::size_t>(wanted.size_max, part.size - wanted.offset));
+    sha256_hasher own;
+    std::size_t size = 0;
+    auto check = [&](std::size_t at, byte_view piece) {
+        own.add(piece);
+        size += piece.size();
+        if (at < wanted.offset) piece = piece.subspan(std::min(wanted.offset - at, piece.size()));
+        piece = piece.first(std::min(piece.size(), wanted.size_max - out.size()));
+        out.insert(out.end(), piece.begin(), piece.end());
+        return result<void>();
+    };
+    auto done = for_each_piece(**opened, header.size(), std::size_t{part.size} + 1, check);
+    if (done && (*stored != header || size != part.size || own.finish() != part.hash))
         return std::nullopt;
-    return std::move(*data);
+    if (done && into != nullptr) {
+        done = for_each_piece(**opened, header.size(), size, [into](std::size_t, byte_view piece) {
+            into->add(piece);
+            return result<void>();
+        });
+    }
+    if (!done) return fail(done.error());
+    return out;
 }
 
 error damage_of_part(const disk& folder, const std::string& name) {
@@ -86,7 +121,7 @@ result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag, s
 }
 
 result<void> check_draft(disk& folder, const part_id& part, draft_tag tag) {
-    auto data = read_if_intact(folder, name_of_draft(folder, part, tag), part);
+    auto data = read_if_intact(folder, name_of_draft(folder, part, tag), part, {0, 0}, nullptr);
     if (!data) return fail(data.error());
     if (!*data) return fail(errc::bad_message, "a part does not have the hash that its area lists");
     return {};
@@ -117,9 +152,10 @@ result<bytes> read_part_slice(disk& folder, const part_id& part, std::uint32_t o
 }
 
 // The damaged file may be the only copy, and most of it may be good. So it is not removed.
-result<bytes> read_whole_part(disk& folder, const part_id& part) {
+result<bytes> read_checked_part(disk& folder, const part_id& part, part_slice wanted,
+                                sha256_hasher* into) {
     const std::string name = name_of_part(folder, part);
-    auto data = read_if_intact(folder, name, part);
+    auto data = read_if_intact(folder, name, part, wanted, into);
     if (!data) return fail(data.error());
     if (*data) return std::move(**data);
     (void)folder.rename(name, stem_of_part(folder, part) + std::string(damaged_part_suffix));

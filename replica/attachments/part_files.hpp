@@ -19,6 +19,12 @@ inline constexpr std::string_view attachments_folder = "attachments";
 // Tells drafts of one part apart.
 enum class draft_tag : std::uint64_t {};
 
+// Some bytes of a part; by default all.
+struct part_slice {
+    std::uint32_t offset = 0;
+    std::size_t size_max = SIZE_MAX;
+};
+
 // What the names of all files of that area begin with.
 [[nodiscard]] std::string prefix_of_parts(const disk& names, const std::string& area);
 [[nodiscard]] std::string name_of_part(const disk& names, const part_id& part);
@@ -38,8 +44,10 @@ void remove_drafts(disk& folder, std::span<const part_id> parts, draft_tag tag);
 // Some bytes of a part, unchecked. log_damaged if the file is too short.
 [[nodiscard]] result<bytes> read_part_slice(disk& folder, const part_id& part, std::uint32_t offset,
                                             std::size_t size);
-// All of a part. log_damaged if it does not have its hash; the file is then put aside.
-[[nodiscard]] result<bytes> read_whole_part(disk& folder, const part_id& part);
+// Checks a whole part, and gives the slice. log_damaged if the part does not have its hash; the file is then
+// put aside. Otherwise the whole part is added to `into`, unless that is null.
+[[nodiscard]] result<bytes> read_checked_part(disk& folder, const part_id& part, part_slice wanted,
+                                              sha256_hasher* into);
 // Removes the parts of that area whose names `goes` accepts, also those that were put aside, unless they were
 // written at `before_ms` or later. Gives their names.
 [[nodiscard]] result<std::vector<std::string>>

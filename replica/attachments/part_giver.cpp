@@ -67,16 +67,11 @@ void part_giver::read_next(part_link_id id) {
     peer.is_reading = true;
     const request next = peer.waiting.front();
     auto then = [this, id, next](result<bytes> data) { on_read(id, next, std::move(data)); };
-    if (next.checks) return store_.read(next.part, nullptr, then);
-    std::size_t size = std::min<std::size_t>(
-        next.part.size - next.offset,
-        std::clamp(links_.at(id).piece_bytes(), slice_bytes_min, slice_bytes_max) -
-            slice_overhead_bytes);
-    store_.run<bytes>(
-        [next, size](disk& folder) {
-            return read_part_slice(folder, next.part, next.offset, size);
-        },
-        then);
+    const part_slice wanted{
+        next.offset, std::clamp(links_.at(id).piece_bytes(), slice_bytes_min, slice_bytes_max) -
+                         slice_overhead_bytes};
+    next.checks ? store_.read(next.part, wanted, nullptr, then)
+                : store_.read_more(next.part, wanted, then);
 }
 
 void part_giver::on_read(part_link_id id, const request& asked, result<bytes> data) {
@@ -86,14 +81,11 @@ void part_giver::on_read(part_link_id id, const request& asked, result<bytes> da
     peer.is_reading = false;
     if (peer.waiting.empty() || peer.waiting.front().number != asked.number) return read_next(id);
     request& first = peer.waiting.front();
-    if (!data && !asked.checks) {
-        first.checks = true; // the store then finds out what is wrong with the file
-    } else if (!data) {
+    if (!data) {
         peer.waiting.pop_front();
         refuse(id, asked.part);
-    } else if (asked.checks) {
-        first.checks = false;
     } else {
+        first.checks = false;
         first.offset += static_cast<std::uint32_t>(data->size());
         if (first.offset == asked.part.size) peer.waiting.pop_front();
         ++peer.queued_slices;

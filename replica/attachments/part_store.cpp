@@ -125,12 +125,19 @@ void part_store::discard(std::vector<part_id> drafts, draft_tag tag) {
         [](const std::optional<error>&) {});
 }
 
-void part_store::read(const part_id& part, std::shared_ptr<sha256_hasher> into,
+void part_store::read_more(const part_id& part, part_slice wanted, answer<bytes> done) {
+    const std::size_t size = std::min<std::size_t>(wanted.size_max, part.size - wanted.offset);
+    run<bytes>([=](disk& folder) { return read_part_slice(folder, part, wanted.offset, size); },
+               [this, part, wanted, done = std::move(done)](result<bytes> data) {
+                   // The check finds out what is wrong with the file.
+                   data ? done(std::move(data)) : read(part, wanted, nullptr, done);
+               });
+}
+
+void part_store::read(const part_id& part, part_slice wanted, std::shared_ptr<sha256_hasher> into,
                       answer<bytes> done) {
-    auto job = [part, into = std::move(into)](disk& folder) {
-        auto data = read_whole_part(folder, part);
-        if (data && into) into->add(*data);
-        return data;
+    auto job = [part, wanted, into = std::move(into)](disk& folder) {
+        return read_checked_part(folder, part, wanted, into.get());
     };
     run<bytes>(std::move(job), [this, part, done = std::move(done)](result<bytes> data) {
         bool is_lost = !data && (data.error().code == errc::log_damaged ||

@@ -57,8 +57,11 @@ public:
     // With `checks`, drafts that do not have their hashes are bad_message. After an error they are removed.
     void publish(std::vector<part_id> parts, draft_tag tag, bool checks, answer<void> done);
     void discard(std::vector<part_id> drafts, draft_tag tag);
-    // A whole part, checked. It is also added to `into`, if that is given.
-    void read(const part_id& part, std::shared_ptr<sha256_hasher> into, answer<bytes> done);
+    // As read_checked_part.
+    void read(const part_id& part, part_slice wanted, std::shared_ptr<sha256_hasher> into,
+              answer<bytes> done);
+    // The same for a part that the caller has just had checked.
+    void read_more(const part_id& part, part_slice wanted, answer<bytes> done);
     void erase(const std::string& area, answer<void> done);
     // Erases these parts of one area. They count as absent at once.
     void erase_these(const std::set<part_id>& parts, answer<void> done);

@@ -17,7 +17,8 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-constexpr std::size_t attachments_listed_max = 1'000; // in one answer
+constexpr std::size_t attachments_listed_max = 1'000;     // in one answer
+constexpr std::size_t download_piece_bytes = 128U << 10U; // all that a slow client holds
 constexpr std::int64_t attachment_wait_ms = 30'000;
 constexpr std::int64_t attachment_check_ms = 1'000; // between two looks at whether bytes still come
 
@@ -266,6 +267,7 @@ void answer_download(const replica& area, const http_request& request,
     auto kept = weak_replica(area).lock();
     auto reader = kept ? attachment_reader::open(area, *what, range.first) : fail(kept.error());
     if (!reader) return reply(refusal(reader.error()));
+    reader->set_piece_bytes(download_piece_bytes);
     auto rest = std::make_shared<download>(*kept, what->sha256, *reader);
     rest->left = head.length = range.end - range.first;
     rest->bytes_here = status->bytes_here;
