@@ -47,6 +47,8 @@ public:
     [[nodiscard]] virtual std::uint64_t wall_ms() = 0; // Unix milliseconds; may jump
     // How long the calling thread has computed so far. Always 0 where that is not known.
     [[nodiscard]] virtual std::int64_t processor_ns() { return 0; }
+    // The time since the machine started, which all its processes read alike. -1 where that is not known.
+    [[nodiscard]] virtual std::int64_t since_boot_ms() { return -1; }
 };
 
 // Random numbers. clock/system_time.hpp has the operating system's.

@@ -32,6 +32,8 @@ std::uint64_t system_time::wall_ms() {
 
 std::int64_t system_time::processor_ns() { return read_ns(CLOCK_THREAD_CPUTIME_ID); }
 
+std::int64_t system_time::since_boot_ms() { return read_ns(CLOCK_BOOTTIME) / 1'000'000; }
+
 std::uint64_t system_random::draw() {
     std::uint64_t number = 0;
     WEFT_CHECK(getentropy(&number, sizeof number) == 0);

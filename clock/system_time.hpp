@@ -8,6 +8,7 @@ public:
     [[nodiscard]] instant now() override;
     [[nodiscard]] std::uint64_t wall_ms() override;
     [[nodiscard]] std::int64_t processor_ns() override;
+    [[nodiscard]] std::int64_t since_boot_ms() override;
 };
 
 class system_random final : public random_source { // the operating system's generator; any thread

@@ -224,6 +224,7 @@ health_finding conflicts_of(const replica_status& status) {
 }
 
 // A device that waits for a reason of its own is no warning, or one stolen tablet could raise an alarm.
+// A quota that runs out is one, because only an operator can raise it in time.
 health_finding devices_of(const device_totals& devices) {
     health_finding out{"devices",
                        health_level::pass,
@@ -242,6 +243,9 @@ health_finding devices_of(const device_totals& devices) {
     } else if (devices.waiting > 0 && !devices.why_all_wait.empty()) {
         out.level = health_level::warn;
         out.text = "the changes of all devices wait: " + devices.why_all_wait;
+    } else if (!devices.nearly_full.empty()) {
+        out.level = health_level::warn;
+        out.text = devices.nearly_full;
     }
     return out;
 }
@@ -253,9 +257,11 @@ health_finding waits_of(const own_device_status& own) {
                        "no member makes it wait",
                        static_cast<double>(own.waits.size()),
                        "waits"};
+    if (own.waits.empty() && own.nearly_full.empty()) return out;
+    out.level = health_level::warn;
+    out.text = own.nearly_full;
     if (own.waits.empty()) return out;
     const device_wait& first = own.waits.front();
-    out.level = health_level::warn;
     out.text = (first.area.empty() ? "" : "area '" + first.area + "' waits: ") + first.why.detail;
     return out;
 }

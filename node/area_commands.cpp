@@ -105,7 +105,8 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
     auto [move, args] = new_command<area_move_command>(
         area, chosen, "move", "move keys out of the common area, or out of --area, into another");
     std::string examples = "Example:\n  weft area move --prefix site:42: --to site:42 --dry-run\n"
-                           "  weft area move --prefix site:42: --to site:42 --strip-prefix";
+                           "  weft area move --prefix site:42: --to site:42 --strip-prefix\n"
+                           "  weft area move --key job:7 --area tech:1 --to tech:2";
     area.footer(examples + "\n  weft area remove site:42");
     move.footer(examples +
                 "\n\nRun it at one member that holds both areas. A summary comes first. After an "
@@ -114,6 +115,14 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
     auto* prefix =
         move.add_option("--prefix", args.prefix, "the keys with this prefix")->type_name("P");
     auto* all = move.add_flag("--all")->description("all keys")->excludes(prefix);
+    auto* keys = move.add_option("--key", args.keys, "this key; may be repeated")
+                     ->type_name("KEY")
+                     ->expected(1)
+                     ->take_all()
+                     ->excludes(prefix, all)
+                     ->check([](const std::string& key) {
+                         return key.empty() ? "a key cannot be empty" : "";
+                     });
     move.add_option("--to", args.to, "the area that gets them; '' is the common one")
         ->type_name("AREA")
         ->required()
@@ -121,12 +130,15 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
     move.add_flag("--strip-prefix", args.strip_prefix,
                   "the keys lose the prefix; by default they stay as they are")
         ->needs(prefix);
+    move.add_flag("--force", args.force,
+                  "wait for no device; late edits that cannot stay go to the audit trail");
     move.add_flag("--dry-run", args.dry_run, "say what would move, and move nothing");
     yes_option(move, args.yes);
     ack_options(move, args.from.ack, args.from.timeout_s);
     move.add_flag("--json", args.json, "one JSON object: what moved, and what was left");
-    move.parse_complete_callback([prefix, all] {
-        if (prefix->count() + all->count() == 0) throw CLI::RequiredError("--prefix P, or --all,");
+    move.parse_complete_callback([prefix, all, keys] {
+        if (prefix->count() + all->count() + keys->count() == 0)
+            throw CLI::RequiredError("--key KEY, --prefix P, or --all,");
         if (prefix->count() > 0 && prefix->as<std::string>().empty())
             throw CLI::ValidationError("--prefix is empty; --all takes all keys");
     });

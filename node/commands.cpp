@@ -60,7 +60,8 @@ json::value scalar_from_text(const std::string& text) {
 
 result<void> check_directory(const std::string& dir) {
     if (dir.find("://") == dir.npos) return {};
-    return fail(errc::invalid_argument, "--dir " + dir + " is a URL; expected a directory");
+    return fail(errc::invalid_argument,
+                "--dir " + word_for_shell(dir) + " is a URL; expected a directory");
 }
 
 std::string cluster_name_or_default(const std::string& name, const std::string& dir,

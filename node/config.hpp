@@ -442,6 +442,7 @@ struct device_command {
     std::vector<std::string> remove;
     std::vector<std::string> addresses;
     std::optional<std::uint64_t> max_area_bytes;
+    std::optional<std::uint64_t> max_attachment_bytes;
     std::optional<std::uint64_t> max_areas;
     std::optional<std::uint64_t> max_ids;
     std::optional<std::uint64_t> max_bytes_per_s;
@@ -526,7 +527,9 @@ struct areas_command {
 struct area_move_command {
     write_options from; // without a key
     std::string prefix;
+    std::vector<std::string> keys; // instead of a prefix
     std::string to;
+    bool force = false;
     bool strip_prefix = false;
     bool dry_run = false;
     bool yes = false; // print no summary, and ask for no confirmation

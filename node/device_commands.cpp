@@ -19,7 +19,12 @@ void add_settings_options(CLI::App& to, device_command& into) {
         ->type_name("TIME")
         ->transform(seconds(hundred_years_s));
     to.add_option("--max-area-bytes", into.max_area_bytes,
-                  "it adds nothing to a larger area; 16MB by default")
+                  "it adds nothing to a larger area; 256MB by default")
+        ->type_name("SIZE")
+        ->transform(size_in_bytes());
+    to.add_option("--max-attachment-bytes", into.max_attachment_bytes,
+                  "the attachments of one area; 4GB by default. With 0, or if only "
+                  "--max-area-bytes is given, they count against that")
         ->type_name("SIZE")
         ->transform(size_in_bytes());
     to.add_option("--max-areas", into.max_areas, "the areas that it may hold; 100 by default")

@@ -25,11 +25,10 @@ class area_environment final : public time_source, public event_sink {
 public:
     area_environment(const env& member, area_opening& how)
         : files(std::move(how.files)), time_(member.time), events_(member.events), name_(how.name),
-          clock_behind_(*how.clock_behind) {}
+          member_(*how.member) {}
 
     instant now() override { return time_.now(); }
-    // Only the common area compares its clock with those of other members.
-    std::uint64_t wall_ms() override { return clock_behind_.corrected_ms(time_); }
+    std::uint64_t wall_ms() override { return member_.wall_ms_of_areas(time_); }
 
     // Areas open, link and take snapshots all the time: that is not worth telling.
     void on(const log_event& event) override {
@@ -48,7 +47,7 @@ private:
     time_source& time_;
     event_sink& events_;
     std::string name_;
-    const wall_correction& clock_behind_;
+    const member_view& member_;
 };
 
 // What all areas have of the member's options. The member's core links and votes.

@@ -114,7 +114,8 @@ public:
                 awaits,
                 awaits && links.peers.state_comes(),
                 data.history.now_ms(),
-                basics.options.area};
+                basics.options.area,
+                data.history.latest_now_ms()};
     }
     // For a reader that has passed the read gate, from any thread. The objects lack pending operations.
     [[nodiscard]] state_view view_inside() const {

@@ -71,6 +71,8 @@ public:
     instant now() override { return {all_.now().ns + boot_ns_}; }
     // The wall clock, in Unix milliseconds.
     std::uint64_t wall_ms() override;
+    // The time of the timeline.
+    std::int64_t since_boot_ms() override { return all_.now().ms_since({}); }
     // Sets by how much the wall clock is off. It jumps.
     void set_skew_ms(std::int64_t skew_ms) { skew_ms_ = skew_ms; }
     // The time of the timeline when this clock shows `local`.

@@ -4,6 +4,8 @@
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 
+#include <set>
+
 namespace weft {
 namespace json = boost::json;
 namespace {
@@ -21,8 +23,12 @@ move_tally move_keys(client& node, const area_move_command& args, bool dry_run) 
     move_tally out;
     progress_line progress = progress_line::for_terminal();
     std::string timeout_ms = ms_parameter(args.from.timeout_s);
+    std::set<std::string> named(args.keys.begin(), args.keys.end());
     for (std::string after;;) {
+        const std::string key = named.empty() ? "" : named.extract(named.begin()).value();
         std::string target = target_of({"move"}, {{"prefix", args.prefix},
+                                                  {"key", key},
+                                                  {"force", args.force ? "true" : ""},
                                                   {"to", args.to},
                                                   {"strip_prefix", args.strip_prefix ? "true" : ""},
                                                   {"dry_run", dry_run ? "true" : "false"},
@@ -30,9 +36,15 @@ move_tally move_keys(client& node, const area_move_command& args, bool dry_run) 
                                                   {"ack", args.from.ack},
                                                   {"timeout_ms", timeout_ms}});
         // The node requires these two parameters, and target_of leaves empty ones out.
-        if (args.prefix.empty()) target += "&prefix=";
+        if (args.prefix.empty() && key.empty()) target += "&prefix=";
         if (args.to.empty()) target += "&to=";
         auto batch = node.ask("POST", target);
+        if (!batch && batch.error().code == errc::not_found && args.keys.size() > 1) {
+            out.left.push_back(json::object{
+                {"key", key}, {"code", "not_found"}, {"detail", batch.error().detail}});
+            if (named.empty()) return out;
+            continue;
+        }
         if (!batch) {
             out.failed = batch.error();
             return out;
@@ -42,6 +54,7 @@ move_tally move_keys(client& node, const area_move_command& args, bool dry_run) 
         out.bytes += batch->at("bytes").to_number<std::uint64_t>();
         if (keys > 0) ++out.changes;
         for (json::value& one : batch->at("left").as_array()) out.left.push_back(std::move(one));
+        if (!named.empty()) continue;
         if (batch->at("next").is_null()) return out;
         after = batch->at("next").as_string();
         if (progress.due())

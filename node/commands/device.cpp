@@ -1,3 +1,4 @@
+#include "base/file_owner.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -31,7 +32,7 @@ std::vector<std::string> troubles_of(const json::value& device) {
     std::vector<std::string> out;
     if (!device.at("shut_out").is_null())
         out.push_back("shut out: " + plain(device.at("shut_out")) + ". 'weft device set " +
-                      plain(device.at("name")) + " --allow' lets it in again");
+                      word_for_shell(plain(device.at("name"))) + " --allow' lets it in again");
     for (const json::value& one : device.at("waits").as_array())
         out.push_back("area '" + plain(one.at("area")) + "' waits: " + plain(one.at("why")));
     return out;
@@ -64,6 +65,9 @@ void print_device(const json::value& one) {
                bytes_text(one.at("max_bytes_per_s").to_number<double>()) + " a second");
     print_line("added " + minute_text(one.at("made_ms")) + " at " + plain(one.at("made_at")) +
                (one.at("url").is_null() ? "" : "; linked last from " + plain(one.at("url"))));
+    const json::value* files = one.as_object().if_contains("max_attachment_bytes");
+    if (files != nullptr && *files != 0)
+        print_line("attachments: " + bytes_text(files->to_number<double>()) + " in each area");
 }
 
 json::object body_of(const device_command& args) {
@@ -81,6 +85,7 @@ json::object body_of(const device_command& args) {
     add_list("remove", args.remove);
     add_list("addresses", args.addresses);
     add_number("max_area_bytes", args.max_area_bytes);
+    add_number("max_attachment_bytes", args.max_attachment_bytes);
     add_number("max_areas", args.max_areas);
     add_number("max_ids", args.max_ids);
     add_number("max_bytes_per_s", args.max_bytes_per_s);
@@ -118,7 +123,7 @@ int add_device(client& node, const device_command& args) {
         print_line(summary);
         print_line("copy " + args.file +
                    " to the device, and start it there: weft serve --dir DIR --invitation " +
-                   std::filesystem::path(args.file).filename().string());
+                   word_for_shell(std::filesystem::path(args.file).filename().string()));
     }
     return done;
 }

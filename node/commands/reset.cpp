@@ -1,3 +1,4 @@
+#include "base/file_owner.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -40,7 +41,7 @@ void print_reset(const json::value& summary, const reset_command& args, bool is_
                "written again");
     if (std::uint64_t listed = count_at(summary, "listed"); listed > 0) {
         print_line("  " + counted(listed, "void change") + be + "listed: see 'weft void" +
-                   (args.area.empty() ? "" : " --area " + args.area) + "'");
+                   (args.area.empty() ? "" : " --area " + word_for_shell(args.area)) + "'");
     }
     if (std::uint64_t own = lost_own(summary); own > 0) {
         print_line(

@@ -32,7 +32,8 @@ int run(const secret_command& args) {
     }
     if (auto written = write_secret(args.file, secret); !written) return complain(written.error());
     print_line(args.file + ": give a copy to every member, and start it with --secret " +
-               args.file + " (or with --device-key, if it is for the listeners of devices)");
+               word_for_shell(args.file) +
+               " (or with --device-key, if it is for the listeners of devices)");
     return done;
 }
 

@@ -19,7 +19,7 @@ from ._attachments import IN_DOCUMENT, NO_REFERENCE, Attachment
 from ._collection import Collection
 from ._conflicts import Conflict, Sibling, conflict_from
 from ._devices import VoidChange
-from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words
+from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words, raise_error
 from ._objects import MISSING, Map, Scope
 from ._sql import Connection, Cursor, stored_form
 from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation
@@ -263,6 +263,13 @@ class Area(Keys, Map):
     def publish(self, topic: str, text: str) -> None:
         """Sends a message to the members that are linked now."""
         self.ask("POST", "messages", body={"topic": topic, "text": text})
+
+    def move(self, key: str, to: str, *, force: bool = False) -> None:
+        """Moves a key and its attachments into the area `to`, as `weft area move --key` does, or raises why it stays.
+
+        With `force` it waits for no device, and late edits that cannot stay readable go to the audit trail."""
+        for left in self.ask("POST", "move", key=key, to=to, force=force)["left"]:
+            raise_error(left["code"], f"{key!r} stays: {left['detail']}".replace("--force", "force=True").encode())
 
     def reset(self, source: str | None = None, *, write_again: bool = False, accept_loss: bool = False,
               accept_own_loss: bool = False, dry_run: bool = False) -> Answer:

@@ -13,7 +13,7 @@ from ._errors import InvalidArgument, in_pythons_words
 class Wait:
     """Why a member does not take a device's changes. `area` is empty if members refuse the device itself.
 
-    `refusal` then says why: "revoked", "paused", "expired", "shut_out", "unknown" or "other"."""
+    `refusal` then says why: "revoked", "paused", "expired", "shut_out", "unknown", "twice" or "other"."""
     area: str
     code: str
     why: str

@@ -56,7 +56,8 @@ class Replica(Area):
                    lifetime: float | timedelta | None = None, **quota: int) -> str:
         """Lets a device in, and gives its invitation, which is a secret (docs/devices.md).
 
-        `lifetime` is in seconds. `quota` takes max_area_bytes, max_areas, max_ids and max_bytes_per_s."""
+        `lifetime` is in seconds. `quota` takes max_area_bytes, max_attachment_bytes, max_areas, max_ids and
+        max_bytes_per_s."""
         body = device_body({"read": read, "write": write, "addresses": addresses}, lifetime, {"name": name, **quota})
         return str(self.ask("POST", "devices", body=body)["invitation"])
 

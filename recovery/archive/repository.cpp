@@ -1,5 +1,6 @@
 #include "recovery/archive/repository.hpp"
 
+#include "base/file_owner.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
@@ -160,7 +161,7 @@ tl::unexpected<error> repository::gone() const {
         store_->place() +
             ": the archive that this node had there is gone; perhaps a disk is not mounted. "
             "Nothing is written there until it is back. If it is gone for good, 'weft backup " +
-            store_->place() + " --new-archive' begins another one in its place");
+            word_for_shell(store_->place()) + " --new-archive' begins another one in its place");
 }
 
 // Members know each other by the id of their list. While one side has no list, by their replica ids. An id

@@ -29,6 +29,13 @@ std::unique_ptr<decoded_run> decoded_again(const shared_bytes& run) {
     return std::move(*decoded);
 }
 
+bool is_revocation(const operation& op) {
+    if (op.path.front() != access_key || op.path.size() < 3) return false;
+    return op.what == action::write
+               ? op.path[1] == revoked_devices_field
+               : op.path[1] == devices_field || op.path[1] == access_tokens_field;
+}
+
 void encode_aside_dot(byte_writer& out, dot at) {
     out.u64(static_cast<std::uint64_t>(at.replica));
     out.varint(at.counter);
@@ -88,8 +95,9 @@ bool matters(const operation& op, bool of_removed_member) {
     if (!is_reserved(key)) return op.what != action::forget;
     if (key == expiry_reports_key || key == starts_key || is_attachment_note(op)) return false;
     if (key == forks_key) return written_changes::is_at(op.path);
-    // What a removed member decided for the cluster does not count.
-    return !of_removed_member && key != holders_key && key != primary_key && key != archive_key;
+    // What a removed member has decided for the cluster does not count, unless it takes access away.
+    if (of_removed_member) return is_attaching(op) || is_revocation(op);
+    return key != holders_key && key != primary_key && key != archive_key;
 }
 
 void for_each_void_change(const set_aside& all,

@@ -1,8 +1,10 @@
 #include "replica/api/area_move.hpp"
 
+#include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/api/member_loop.hpp"
+#include "replica/api/moved_attachments.hpp"
 #include "replica/history/undo_plan.hpp"
-#include "replica/state/attachment_table.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
@@ -14,6 +16,7 @@ namespace {
 // A batch ends with the key that exceeds one of these limits, so that other writers get their turn.
 constexpr std::size_t moved_parts_at_once = 10'000;
 constexpr std::size_t moved_bytes_at_once = 1U << 20U;
+constexpr std::uint64_t moved_file_bytes_at_once = 64U << 20U;
 
 // Writes objects of one state anew in a transaction of another area.
 class object_copier {
@@ -179,21 +182,39 @@ bool may_lose_unseen_edits(const keyspace& state, std::string_view key) {
     return state.moment_of(key) != never_ms;
 }
 
-bool names_an_attachment(const keyspace& state, std::string_view key) {
-    std::set<std::string> hashes;
-    if (has_attachment_table(state)) add_referenced_hashes(state, key, hashes);
-    return std::ranges::any_of(hashes, [&](const std::string& one) {
-        return find_attachment_entry(state, one).has_value();
-    });
-}
-
-// The holders of both areas whose newest edits may not be here.
+// The holders and devices of both areas whose newest edits may not be here.
 struct unheard_holders {
     std::vector<std::string> of_old;
     std::vector<std::string> of_new;
 };
 
+// Members come first.
+result<std::vector<std::string>> unheard_in(replica& area, bool with_devices) {
+    auto out = area.holders_without_link();
+    std::shared_ptr<driver> member = area.engine().member();
+    // The transaction says why it cannot run inside of another one.
+    if (!out || !with_devices || !member || holds_an_area_lock(*member)) return out;
+    return on_loop_of<std::vector<std::string>>(*member, [&](area_set& all) {
+        for (const std::string& name : all.unheard_devices(area.area_name()))
+            out->push_back(std::string(device_name_prefix) + name);
+        return out;
+    });
+}
+
 error waits_for(const std::vector<std::string>& holders, const std::string& what) {
+    if (is_device_name(holders.front())) {
+        constexpr std::size_t named_max = 10;
+        std::string names;
+        for (const std::string& name :
+             std::span(holders).first(std::min(holders.size(), named_max)))
+            add_quoted(names, name);
+        if (holders.size() > named_max)
+            names += " and " + std::to_string(holders.size() - named_max) + " more";
+        return {errc::unreachable, what + ", and " + names +
+                                       " may have edited it: move it when those devices are linked "
+                                       "with this member and have caught up. With --force it moves "
+                                       "now, and their late edits go to the audit trail"};
+    }
     return {errc::unreachable, what + ", and '" + holders.front() +
                                    "' may have edited it: move it when all holders are linked with "
                                    "this member"};
@@ -202,15 +223,17 @@ error waits_for(const std::vector<std::string>& holders, const std::string& what
 // One try at a batch, inside its transaction.
 class batch_mover {
 public:
-    batch_mover(const area_move& what, const unheard_holders& unheard, std::size_t keys_max)
-        : what_(what), unheard_(unheard), keys_max_(keys_max) {}
+    batch_mover(const area_move& what, const unheard_holders& unheard, moved_attachments& files,
+                std::size_t keys_max)
+        : what_(what), unheard_(unheard), files_(files), keys_max_(keys_max) {}
 
     result<void> move(transaction& from, transaction& to) {
         for (std::string last = what_.after;;) {
             auto key = key_behind(from, last);
             if (!key) return {};
             bool full = looked_at == keys_max_ || parts_ >= moved_parts_at_once ||
-                        batch.bytes >= moved_bytes_at_once;
+                        batch.bytes >= moved_bytes_at_once ||
+                        file_bytes_ >= moved_file_bytes_at_once;
             if (full) {
                 batch.next = std::move(last);
                 return {};
@@ -244,10 +267,12 @@ private:
         std::optional<std::string> out;
         look(from, [&](const state_view& state) {
             const auto& all = state.objects.root().children();
-            std::string_view first = std::max<std::string_view>(what_.prefix, last);
+            std::string_view first =
+                std::max<std::string_view>(what_.key ? *what_.key : what_.prefix, last);
             for (auto at = all.lower_bound(child_ref{first, before_all_types});
                  at != all.end() && !out && at->key.name().starts_with(what_.prefix); ++at) {
                 std::string_view key = at->key.name();
+                if (what_.key && key != *what_.key) break;
                 if (is_shown(*at, {}, &state.conflicts) && !is_reserved(key) && key > last)
                     out = key;
             }
@@ -271,10 +296,7 @@ private:
                 out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
                 out = {errc::wrong_type, "a bounded counter cannot be removed"};
-            if (names_an_attachment(state.objects, key))
-                out = {errc::wrong_type,
-                       "it names an attachment, whose bytes belong to this area: "
-                       "attach the file in the other area, and write the rest there"};
+            if (auto named = files_.of_key(state.objects, key); !named) out = named.error();
         });
         if (out) return out;
         if (new_key(key).empty())
@@ -303,6 +325,11 @@ private:
             done = copier.copy_key(key, new_key(key));
             parts_ += copier.parts;
             batch.bytes += copier.bytes;
+            const auto named = files_.of_key(state.objects, key);
+            for (const attachment_entry& file : *named) {
+                file_bytes_ += file.size;
+                if (done) done = files_.list(file, key, std::string(new_key(key)));
+            }
         });
         // An edit that is not here yet stays in the old area.
         std::string_view path[] = {key};
@@ -318,6 +345,8 @@ private:
 
     const area_move& what_;
     const unheard_holders& unheard_;
+    moved_attachments& files_;
+    std::uint64_t file_bytes_ = 0;
     std::size_t keys_max_;
     std::size_t parts_ = 0; // that were written
 };
@@ -327,23 +356,36 @@ private:
 result<moved_batch> move_to_area(replica& from, const area_move& what) {
     if (what.to == from.area_name())
         return fail(errc::invalid_argument, "the keys are in that area already: name another");
+    if (what.key && (what.key->empty() || !what.key->starts_with(what.prefix)))
+        return fail(errc::invalid_argument,
+                    "the key to move is empty, or does not have the prefix");
     auto target = from.open_area(what.to);
     if (!target) return fail(target.error());
     for (const replica* area : {&from, target->get()}) {
         if (auto here = area->check_synced(); !here) return fail(here.error());
     }
-    auto of_old = from.holders_without_link();
-    auto of_new = (*target)->holders_without_link();
+    auto of_old = unheard_in(from, !what.force);
+    auto of_new = unheard_in(**target, !what.force);
     if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
     const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
+    moved_attachments files(from, **target, what.dry_run);
     for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
-        batch_mover mover(what, unheard, keys_max);
+        batch_mover mover(what, unheard, files, keys_max);
         bool rolled_back = false;
         auto done = from.transact(std::vector{what.to}, [&](transaction& t) -> result<void> {
             if (auto moved = mover.move(t, t.area(what.to)); !moved) return moved;
-            rolled_back = what.dry_run || mover.batch.keys == 0;
+            rolled_back = what.dry_run || mover.batch.keys == 0 || files.has_uncopied();
             return rolled_back ? fail(errc::aborted, "nothing is to be written") : result<void>();
         });
+        if (rolled_back && files.has_uncopied()) {
+            files.copy();
+            continue;
+        }
+        if (rolled_back && what.key && mover.looked_at == 0)
+            return fail(errc::not_found,
+                        "no key '" + *what.key + "' in " +
+                            (from.area_name().empty() ? "the common area"
+                                                      : "area '" + from.area_name() + "'"));
         if (done) mover.batch.change = *done;
         if (done || rolled_back) return std::move(mover.batch);
         errc why = done.error().code;
@@ -357,7 +399,7 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
         }
         mover.batch.bytes = 0;
         mover.batch.left.push_back({*mover.failed_at, done.error()});
-        mover.batch.next = mover.failed_at;
+        if (!what.key) mover.batch.next = mover.failed_at;
         return std::move(mover.batch);
     }
 }

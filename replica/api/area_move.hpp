@@ -6,17 +6,20 @@
 #include <string>
 #include <vector>
 
-// Moves objects from one area into another, for data that was written before it was divided into areas.
+// Moves objects from one area into another: to reassign a record, or to divide data into areas.
 namespace weft {
 
 // What move_to_area moves, and where to.
 struct area_move {
-    std::string prefix;        // keys with this prefix move; empty: all keys
+    std::string prefix = {};   // keys with this prefix move; empty: all keys
     std::string to;            // the area that gets them; empty for the common one
     bool strip_prefix = false; // the keys lose `prefix`; by default they stay as they are
     bool dry_run = false;      // the change is made and rolled back
     std::string after = {};    // `next` of the batch before
     std::size_t keys_max = 1'000;
+    std::optional<std::string> key = {}; // only this key moves; it must begin with `prefix`
+    // Keys move although a device may have edits that cannot stay readable. Those go to the audit trail.
+    bool force = false;
 };
 
 // A key that stays where it was, whole.
@@ -39,8 +42,9 @@ struct moved_batch {
 // move can be started again.
 //
 // Each object is written anew, with its type and the value that readers see here. Run a move at one member
-// only: two moves would count counters twice, and write texts and lists twice. If another member writes to a
-// key meanwhile, that write stays in `from`.
+// only: two moves would count counters twice, and write texts and lists twice. If another replica writes to a
+// key meanwhile, that write stays in `from`. The files that a key names are copied, and the call blocks for
+// that.
 //
 //   for (weft::area_move what{.prefix = "site:42:", .to = "site:42"};;) {
 //       auto batch = weft::move_to_area(r, what);
@@ -50,8 +54,9 @@ struct moved_batch {
 //
 //   left     bounded counters, which are never removed; keys that the other area has; keys with a conflict
 //            that waits for a person, or with several values in a register; keys larger than one change;
-//            keys that name an attachment
-//   errors   not_held, not_here_yet: of either area. Else as `transact`
+//            keys whose files are not here; keys with an expiry or with objects in a list, while a holder
+//            or a device may have edits that are not here
+//   errors   not_held, not_here_yet: of either area. not_found: of `key`. Else as `transact`
 [[nodiscard]] result<moved_batch> move_to_area(replica& from, const area_move& what);
 
 } // namespace weft

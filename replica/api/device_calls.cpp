@@ -164,7 +164,13 @@ result<commit> replica::change_device(std::string_view name,
         std::vector<catalogue_write> out;
         for (listed_device& one : *found) {
             const device_grants before = one.settings.grants;
+            device_quota& quota = one.settings.quota;
+            const device_quota old = quota;
             edit(one.settings);
+            // More room for the state must not take the attachments' own quota away.
+            if (!old.attachment_bytes && !quota.attachment_bytes &&
+                quota.area_bytes > old.area_bytes && old.attachment_bytes_or_default() > 0)
+                quota.attachment_bytes = old.attachment_bytes_or_default();
             auto settings = checked_settings(one.settings);
             if (!settings) return fail(settings.error());
             if (auto good = check_new_writes(c, before, settings->grants); !good)

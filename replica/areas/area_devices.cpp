@@ -13,6 +13,11 @@
 #include "replica/state/device_pause.hpp"
 
 namespace weft {
+namespace {
+
+constexpr std::string_view device_clock_file = "clock.weft";
+
+} // namespace
 
 result<void> area_set::start_devices(device_entrance entrance) {
     const replica_options& options = member_->options();
@@ -23,6 +28,9 @@ result<void> area_set::start_devices(device_entrance entrance) {
         devices_.waits = std::make_shared<wait_watch>(
             *member_, [this] { return status_of_device(*member_).waits; });
         read_restore_note();
+        view_.make_clock_of_device().start(
+            read_file(*store_->directory(""), device_clock_file).value_or(bytes()),
+            member_->files().facts().value_or(directory_facts()).boot, member_->environment().time);
         member_->ties().awaits = true; // so reads of the common area are refused
         return devices_.own->store(member_->files());
     }
@@ -40,7 +48,29 @@ void area_set::unsubscribe(subscription_id id) {
     if (devices_.waits) devices_.waits->unsubscribe(id);
 }
 
+area_usage area_set::usage_of(const std::string& name) {
+    std::unique_lock hold(mutex_);
+    const held_area* area = find(name);
+    if (area == nullptr) return {};
+    if (!area->open || area->open->closing) {
+        const area_summary& was = area->summary;
+        return {was.state_bytes - was.expired_bytes, was.expired_bytes,
+                was.attachments ? was.attachments->bytes : 0};
+    }
+    std::shared_ptr<driver> engine = area->open->engine;
+    hold.unlock();
+    return engine->with_core([](core& c) { return c.data.history.usage(); });
+}
+
 // ---- at a member
+
+std::vector<std::string> area_set::unheard_devices(const std::string& name) {
+    auto out = member_->with_core([&](core& c) { return view_.devices_writing(c, name); });
+    std::erase_if(out, [&](const std::string& one) {
+        return devices_.door && devices_.door->has_all_of(one, name);
+    });
+    return out;
+}
 
 // Moves the pause that a restore has left into the common area, so that it holds at members that join, too.
 result<void> area_set::take_pause() {
@@ -98,6 +128,19 @@ void area_set::shut_out(const std::string& device, const std::string& why) {
 
 // ---- on a device
 
+bool area_set::has_unsaved_clock() {
+    const device_clock* clock = view_.clock_of_device();
+    return clock != nullptr && clock->needs_saving(member_->environment().time);
+}
+
+// The store reports a failure to its listener.
+void area_set::save_clock() {
+    const bytes content = view_.clock_of_device()->save(member_->environment().time);
+    if (content.empty()) return;
+    (void)write_whole(*store_->directory(""), device_clock_file, content);
+    if (!finishing_) store_->sync_later([](const result<void>&) {});
+}
+
 own_device_status area_set::status_of_device(driver& common) {
     own_device_status out = devices_.own->status();
     const std::vector<device_wait> told = std::exchange(out.waits, {});
@@ -106,6 +149,9 @@ own_device_status area_set::status_of_device(driver& common) {
         return out;
     }
     for (const area_status& one : status(false)) {
+        if (out.nearly_full.empty() && out.settings.grants.may_write(one.name))
+            out.nearly_full =
+                why_nearly_full({member_name_, out.settings.quota}, one.name, usage_of(one.name));
         auto why = std::ranges::find(told, one.name, &device_wait::area);
         if (auto granted = check_write(one.name); !granted && one.only_here > 0) {
             out.waits.push_back({one.name, granted.error()});

@@ -191,8 +191,7 @@ void area_set::publish_circle(held_area& area) {
     std::shared_ptr<driver> engine = area.open->engine;
     engine->with_core([&](core& c) {
         c.area->area_holders.follow(circle_, expects_state(area));
-        if (devices_.own)
-            c.data.changes.follow_quota(devices_.own->status().settings.quota.area_bytes);
+        if (devices_.own) c.data.changes.follow_quota(devices_.own->status().settings.quota);
     });
     engine->happened(woken{});
 }

@@ -1,4 +1,5 @@
 // How a partial member gives an area up.
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
@@ -130,7 +131,7 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         return done(fail(errc::outdated, "area '" + name +
                                              "' has void changes that only this member has: retry "
                                              "or drop them first, with 'weft void --area " +
-                                             name + "'"));
+                                             word_for_shell(name) + "'"));
     }
     // Under the lock, so that no transaction is in progress.
     if (engine->with_core([&](core&) { return engine->ties().releasing.exchange(true); }))

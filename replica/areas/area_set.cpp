@@ -1,5 +1,6 @@
 #include "replica/areas/area_set.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
@@ -199,7 +200,7 @@ result<void> area_set::open_area(held_area& area) {
     area_store::doubts doubted = store_->doubted();
     how.copied = doubted.copies != area.summary.doubted.copies;
     how.cut = doubted.cuts != area.summary.doubted.cuts;
-    how.clock_behind = &view_.clock_behind();
+    how.member = &view_;
     auto engine = open_area_(std::move(how));
     if (!engine) {
         std::unique_lock hold(mutex_);
@@ -220,6 +221,12 @@ result<void> area_set::open_area(held_area& area) {
     open->used = now();
     (*engine)->with_core([&](core& c) {
         c.basics.clocks.follow_offset(view_.published_offset_ms());
+        if (const device_clock* clock = view_.clock_of_device()) {
+            c.basics.clocks.follow_doubt([clock, &time = member_->environment().time] {
+                auto [earliest_ms, latest_ms] = clock->bounds_ms(time);
+                return latest_ms - earliest_ms;
+            });
+        }
         open->last = glance_at(c);
         if (was_confirmed && !devices_.own) open->confirmed = c.applied();
     });
@@ -252,8 +259,8 @@ error area_set::not_held(const std::string& name) const {
     if (devices_.own) {
         if (auto granted = devices_.own->check_read(name); !granted) return granted.error();
         return {errc::not_held, "this device may read area '" + name +
-                                    "', and does not hold it yet: take it with 'weft hold " + name +
-                                    "'"};
+                                    "', and does not hold it yet: take it with 'weft hold " +
+                                    word_for_shell(name) + "'"};
     }
     constexpr std::size_t named_max = 5;
     std::vector<std::string> own;
@@ -267,7 +274,8 @@ error area_set::not_held(const std::string& name) const {
     return {errc::not_held,
             "'" + member_name_ + "' holds " +
                 (own.empty() ? "the common area alone" : quoted(own, held_.size())) + "; " + who +
-                " '" + name + "'. Ask there, or take it with 'weft hold " + name + "'"};
+                " '" + name + "'. Ask there, or take it with 'weft hold " + word_for_shell(name) +
+                "'"};
 }
 
 // A member that was partial or empty cannot tell which areas there are until another full member has given
@@ -362,6 +370,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
+        if (devices_.own && has_unsaved_clock()) tick_soon();
         if (changed) attachments_->on_member_changed();
         if (changed && devices_.door) devices_.door->on_member_changed();
         bool discovers = discovery_.is_active() || discovery_.has_news(glance);
@@ -388,7 +397,11 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         engine.ties().awaits = false;
         announce(*area, area_state::here);
         member_->run().post([weak = weak_from_this(), name = area->name] {
-            if (auto self = weak.lock()) self->strike_holders_of(name);
+            auto self = weak.lock();
+            if (!self || self->member_ == nullptr) return;
+            // Or a power cut would leave the area waiting for its state, perhaps offline.
+            if (self->partial_) self->store_->sync_later([](const result<void>&) {});
+            self->strike_holders_of(name);
         });
     }
     if (area->expected && !glance.awaits) {
@@ -465,6 +478,7 @@ void area_set::tick() {
     if (member_ != nullptr && now() >= pace_.next_expiry_check) check_expiries();
     if (member_ != nullptr && now() >= pace_.next_lag_report) report_lags();
     if (member_ != nullptr && now() >= pace_.next_storing) store_all_confirmations();
+    if (member_ != nullptr && has_unsaved_clock()) save_clock();
     if (member_ != nullptr) open_channels();
     if (member_ != nullptr) joints_.tick(now());
     if (member_ != nullptr) check_awaited_writes();
@@ -579,6 +593,7 @@ void area_set::before_close(driver& engine) {
     if (&engine == member_) {
         finishing_ = true;
         store_confirmations(engine);
+        if (devices_.own) save_clock();
         if (devices_.door) devices_.door->stop();
         for (const std::string& name : std::set(open_)) {
             if (auto one = engine_of(name)) (void)one->close();

@@ -1,6 +1,5 @@
 #pragma once
 #include "base/worker.hpp"
-#include "clock/wall_correction.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
 #include "replica/areas/area_subscribers.hpp"
@@ -47,8 +46,7 @@ struct area_opening {
     // The directory may be a copy, or the store's end was cut, since the area was last open.
     bool copied = false;
     bool cut = false;
-    // As in core_glance. It lives as long as `ties`.
-    const wall_correction* clock_behind = nullptr;
+    const member_view* member = nullptr; // it lives as long as `ties`
 };
 
 // When an area_set has to tick next, and why.
@@ -116,6 +114,8 @@ public:
     [[nodiscard]] pending_watch& watch_of_pending() const { return *pending_; }
     // At a member: that device is not served until an operator allows it.
     void shut_out(const std::string& device, const std::string& why);
+    // What counts against the quotas of devices there. It opens no area.
+    [[nodiscard]] area_usage usage_of(const std::string& name);
     [[nodiscard]] std::size_t held_count() const { return held_.size(); }
     [[nodiscard]] area_totals totals(bool reaches_only_partial = false);
     [[nodiscard]] std::vector<std::shared_ptr<driver>> open_engines();
@@ -161,6 +161,8 @@ public:
     // The one answer to "is all work uploaded?". Nothing while logs have yet to be read: call it again.
     [[nodiscard]] std::optional<pending_status> pending();
     void ask_for_confirmations();
+    // The devices that may write in that area, unless they are linked here and have given all their changes.
+    [[nodiscard]] std::vector<std::string> unheard_devices(const std::string& name);
 
     [[nodiscard]] attachment_keeper& attachments() const { return *attachments_; }
     // Of the areas that have any, the common one first. Opens none.
@@ -297,6 +299,8 @@ private:
     void on_terms(session_id from, const device_terms& terms);
     void forget_terms(const std::vector<session_id>& ended);
     void follow_settings();
+    [[nodiscard]] bool has_unsaved_clock();
+    void save_clock();
 
     // area_confirmations.cpp
     void read_confirmations(driver& engine, bool were_complete);
@@ -332,6 +336,7 @@ private:
 
     // area_expiry.cpp
     void check_expiries();
+    void follow_writing_devices(held_area& area);
     void end_expiry_waits(bool only_links);
 
     // area_exposure.cpp

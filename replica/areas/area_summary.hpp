@@ -39,6 +39,7 @@ struct area_summary {
     std::optional<area_pending> pending; // the same
     // The file does not have the rest. An area with expired objects is opened after a start.
     std::uint64_t expired_objects = 0;
+    std::uint64_t expired_bytes = 0;
     expiry_outlook expiry;
 
     bool operator==(const area_summary&) const = default;

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/result.hpp"
+#include "clock/device_clock.hpp"
 #include "replica/areas/pending_changes.hpp"
 #include "replica/history/expiry_reports.hpp"
 
@@ -39,6 +40,7 @@ struct core_glance {
     bool stopped = false;
     bool has_lag = false;           // a linked peer has not acknowledged all
     bool expires = false;           // some object has an expiry
+    bool has_moved = false;         // as in expiry_holds
     bool is_to_be_released = false; // somebody has removed the area
     bool wants_links = false;       // for presence, messages or a report of expiry
     // Of all.
@@ -55,8 +57,9 @@ struct core_glance {
     bool is_removed = false;
     bool hears_of_restore = false; // members refuse this device as a restored one would
     clock_standing clock;
-    std::int64_t clock_offset_ms = 0;  // clocks::offset_ms
-    std::uint64_t clock_behind_ms = 0; // of this machine, where most members say so
+    std::optional<members_time> time_of_members; // on a device
+    std::int64_t clock_offset_ms = 0;            // clocks::offset_ms
+    std::uint64_t clock_behind_ms = 0;           // of this machine, where most members say so
 
     bool operator==(const core_glance&) const = default;
 };

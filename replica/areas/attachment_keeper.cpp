@@ -1,5 +1,6 @@
 #include "replica/areas/attachment_keeper.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
@@ -412,14 +413,19 @@ bool attachment_keeper::is_shown(driver& engine, const std::string& sha256,
 
 // ---- releasing
 
-// A note may have outlived the disk of its member, or a file there.
+// A note may have outlived the disk of its member, or a file there. A device that cannot ask goes by the
+// notes, which area_set::why_not_confirmed has checked. But for its own files it waits for a link.
 std::optional<std::string> attachment_keeper::hand_over(driver& engine) {
     const std::string& area = engine.area();
     follow_member();
+    if (!areas_.may_read(area)) return std::nullopt;
+    const bool asks_for_all = !member_.options().is_device() || !links_.empty();
     part_roll_call fresh;
     std::size_t unnoted = 0;
     for (const attachment_entry& one : entries_of(engine)) {
-        if (!is_here(area, one)) continue;
+        if (!is_here(area, one) ||
+            (!asks_for_all && std::ranges::count(one.attached_by, member_.options().name) == 0))
+            continue;
         auto keeper = std::ranges::find_if(links_, [&](const auto& e) {
             return e.second.is_full && std::ranges::count(one.kept_by, e.second.name) > 0;
         });
@@ -438,7 +444,7 @@ std::optional<std::string> attachment_keeper::hand_over(driver& engine) {
     roll_calls_.erase(area);
     if (unnoted == 0) return "a full member has lost a part of an attachment, and fetches it again";
     return "no linked full member has all bytes of " + std::to_string(unnoted) +
-           " of its attachments yet; 'weft attachments --area " + area +
+           " of its attachments yet; 'weft attachments --area " + word_for_shell(area) +
            "' lists them. Give more time with --timeout. Members of 0.3.0 take no attachments";
 }
 

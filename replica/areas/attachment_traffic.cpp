@@ -33,10 +33,11 @@ void attachment_keeper::for_each_only_here(
             auto keeps = [&](const std::string& name) {
                 return is_other_keeper(name) && covers_note(confirmed, c.state(), one.sha256, name);
             };
-            // An own file that has lost a part here has to be attached again.
+            // An own file that has lost a part here has to be attached again. A device without a grant
+            // hears no more notes, so it answers only for its own files.
             if (std::ranges::none_of(one.kept_by, keeps) &&
                 (std::ranges::count(one.attached_by, member_.options().name) > 0 ||
-                 is_here(engine.area(), one)))
+                 (areas_.may_read(engine.area()) && is_here(engine.area(), one))))
                 visit(one);
             return true;
         });

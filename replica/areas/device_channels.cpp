@@ -23,7 +23,9 @@ device_channels::device_channels(area_set& areas, connections& links, loop& run,
                  .queued_bytes = [&links](session_id to) { return links.queued_bytes(to); },
                  .asked =
                      [this](session_id from, const area_standing& theirs) {
-                         is_refusing_ = !hold(from, theirs.area) || !open(from, theirs.area);
+                         const bool holds = hold(from, theirs.area);
+                         if (holds) accounts_.at(from)->ahead_in.insert(theirs.area);
+                         is_refusing_ = !holds || !open(from, theirs.area);
                      },
                  .closing =
                      [this](const std::string& area) {
@@ -39,6 +41,8 @@ void device_channels::add_link(session_id id, std::string url,
                                std::shared_ptr<device_account> account) {
     channels_->add_link(id, std::move(url));
     offers_.add_link(id, account->name, false);
+    account->has_offered = false;
+    account->ahead_in.clear();
     accounts_[id] = std::move(account);
 }
 
@@ -67,9 +71,13 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
         channels->take(from, *closes);
     } else if (const auto* offered = std::get_if<area_offer>(&frame)) {
         for (const auto& [area, hash] : offered->areas) {
-            if (hold(from, area) && areas_.state_hash_of(area) != hash) want(from, area);
+            if (!hold(from, area) || areas_.state_hash_of(area) == hash) continue;
+            if (!channels->has(from, area)) accounts_.at(from)->ahead_in.insert(area);
+            want(from, area);
         }
+        if (offered->ends != offers_end::more) accounts_.at(from)->has_offered = true;
     } else if (const auto* gone = std::get_if<area_withdrawal>(&frame)) {
+        accounts_.at(from)->ahead_in.erase(gone->area);
         withdraw(from, gone->area);
     } else {
         return fail(errc::forbidden, "it sent a frame about areas that a device may not send");

@@ -1,5 +1,6 @@
 #include "replica/areas/device_door.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/one_line.hpp"
 #include "base/sha256.hpp"
@@ -26,6 +27,11 @@ constexpr std::int64_t offence_pause_ms = 10'000; // for which the device is the
 constexpr std::int64_t frames_saved_ms = 5'000;   // as limits::device_frames_per_s says
 constexpr std::int64_t device_keep_alive_ms_max = 3'600'000;
 constexpr std::int64_t device_silence_ms = 3 * std::int64_t{limits::silence_ms_max};
+
+std::uint64_t agreed_ms_of(driver& member) {
+    return static_cast<std::uint64_t>(
+        member.unlocked_core().basics.clocks.median_ms(member.wall_ms()));
+}
 
 } // namespace
 
@@ -116,7 +122,7 @@ void device_door::forget(session_id id, const error& why) {
     device.link.reset();
     device.heard = gone.mapped().heard;
     count([&](device_totals& all) {
-        --all.linked;
+        if (--all.linked == 0) all.nearly_full.clear();
         all.waiting -= gone.mapped().told_waits.empty() ? 0 : 1;
     });
     member_.environment().events.on(
@@ -202,7 +208,7 @@ result<device_settings> device_door::find_settings(std::string_view name,
                 ", and serves no device until an operator has run 'weft devices resume'"));
         }
         const device_settings& settings = found->settings;
-        std::string set = "'weft device set " + found->name;
+        std::string set = "'weft device set " + word_for_shell(found->name);
         if (settings.until_ms != 0 && wall_ms >= settings.until_ms)
             return fail(notice_of(device_refusal::expired,
                                   ". At a member, " + set + " --for TIME' extends it"));
@@ -240,13 +246,24 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
         if (lives && older.nonce == hello.process_nonce && older.dialed != hello.url)
             return fail(errc::invalid_argument,
                         "the device is linked with this member at another address already");
-        if (lives && older.nonce != hello.process_nonce && older.keep_alive_ms == 0) {
+        const bool is_other = older.nonce != hello.process_nonce;
+        // A quiet link outlives a restart of its device unnoticed. But a process that has ended does not
+        // return.
+        if (is_other &&
+            ((lives && older.keep_alive_ms == 0) || device.replaced_nonce == hello.process_nonce)) {
             report(severity::warning, "device.twice", hello.name,
                    "a second process shows its token, and replaces the link of the first. Unless "
                    "the device was "
                    "restarted, its invitation was copied: give each device its own");
         }
-        close(*device.link, {errc::closed, "replaced by a newer link"}, false);
+        if (is_other) device.replaced_nonce = older.nonce;
+        close(*device.link,
+              is_other ? notice_of(device_refusal::twice,
+                                   ", and has taken the link. The two take turns, with growing "
+                                   "pauses. Stop one of them once 'weft pending' there shows "
+                                   "nothing, and give it an invitation of its own")
+                       : error{errc::closed, "replaced by a newer link"},
+              is_other);
     }
     if (device.account->settings.quota.bytes_per_s != settings->quota.bytes_per_s)
         device.account->written = {}; // its debt was at the old rate
@@ -292,6 +309,9 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));
     links_.send(id, interest_message{});
+    heartbeat_message time; // the device needs it before any area
+    time.clocks.wall_ms = agreed_ms_of(member_);
+    links_.send(id, time);
     send_terms(id);
 }
 
@@ -313,7 +333,7 @@ void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
     heartbeat_message beat;
     beat.ping = pong == 0 ? static_cast<std::uint64_t>(member_.now().ns) : 0;
     beat.pong = pong;
-    beat.clocks.wall_ms = member_.wall_ms();
+    beat.clocks.wall_ms = agreed_ms_of(member_);
     links_.send(id, beat);
 }
 
@@ -387,6 +407,23 @@ void device_door::look_at_member() {
     commons_->has_room_for_areas = areas_.held_count() < limits::areas_max / 4 * 3;
 }
 
+// The more areas the devices hold, the rarer the look.
+void device_door::look_at_quotas(instant now) {
+    std::string warning;
+    next_quota_look_ = now;
+    for (const auto& [id, one] : guests_) {
+        if (one.device == nullptr) continue;
+        const device_account& account = *one.device->account;
+        for (const std::string& area : channels_.held_on(id)) {
+            next_quota_look_ = next_quota_look_.after_ms(1);
+            if (warning.empty() && account.settings.grants.may_write(area))
+                warning = why_nearly_full({account.name, account.settings.quota}, area,
+                                          areas_.usage_of(area));
+        }
+    }
+    count([&](device_totals& all) { all.nearly_full = warning; });
+}
+
 void device_door::tick_soon() {
     if (is_stopped_ || std::exchange(is_posted_, true)) return;
     member_.run().post([weak = weak_from_this()] {
@@ -410,6 +447,7 @@ void device_door::tick() {
                 found->second.heard = now;
         }
         look_at_member();
+        if (now >= next_quota_look_) look_at_quotas(now);
         bool rereads = std::exchange(is_list_stale_, false);
         std::vector<session_id> all;
         for (const auto& [id, one] : guests_) all.push_back(id);
@@ -421,6 +459,13 @@ void device_door::tick() {
     if (is_stopped_) return;
     if (member_.options().checks_steps) links_.check_invariants();
     if (!guests_.empty()) timer_->set(std::min(next_watch_, channels_.due()));
+}
+
+bool device_door::has_all_of(const std::string& device, const std::string& area) const {
+    auto found = known_.find(std::string(device_name_prefix) + device);
+    if (found == known_.end() || !found->second.link) return false;
+    const device_account& account = *found->second.account;
+    return account.has_offered && !account.ahead_in.contains(area);
 }
 
 void device_door::describe(std::vector<device_status>& all) {

@@ -37,6 +37,8 @@ public:
     void on_area_changed(const std::string& area) { channels_.on_changed(area); }
     // Fills in what this member knows of these devices.
     void describe(std::vector<device_status>& all);
+    // Whether that device is linked, and has given all its changes of the area.
+    [[nodiscard]] bool has_all_of(const std::string& device, const std::string& area) const;
 
     // From any thread.
     [[nodiscard]] const std::vector<std::string>& listening() const { return totals_.listening; }
@@ -53,7 +55,8 @@ private:
         std::optional<session_id> link = {};
         std::string url = {};
         instant heard = {};
-        instant refused_until = {}; // after an offence
+        instant refused_until = {};       // after an offence
+        std::uint64_t replaced_nonce = 0; // of the process that has lost its link to another one
     };
     struct guest {
         std::string url;
@@ -83,6 +86,7 @@ private:
     void report(severity level, std::string what, const std::string& where,
                 const std::string& text);
     void look_at_member();
+    void look_at_quotas(instant now);
     template <class Change>
     void count(Change change) {
         std::lock_guard hold(totals_mutex_);
@@ -107,6 +111,7 @@ private:
     std::uint64_t restored_ms_ = 0; // as in device_terms
     std::unique_ptr<timer> timer_;
     instant next_watch_;
+    instant next_quota_look_;
     bool is_list_stale_ = false;
     bool is_posted_ = false;
     bool is_stopped_ = false;

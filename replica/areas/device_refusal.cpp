@@ -14,7 +14,7 @@ struct refusal_form {
     std::string_view first_words;
 };
 // In the order of the enumerators. Applications erase their data on `forbidden`, so a pause has another code.
-constexpr std::array<refusal_form, 7> refusal_forms{{
+constexpr std::array<refusal_form, 8> refusal_forms{{
     {"none", errc::forbidden, ""},
     {"revoked", errc::forbidden, "this device was revoked"},
     {"paused", errc::unauthenticated, "the member was restored from a backup"},
@@ -22,6 +22,7 @@ constexpr std::array<refusal_form, 7> refusal_forms{{
     {"shut_out", errc::forbidden, "this device is shut out"},
     {"unknown", errc::unauthenticated, "the invitation is not known here"},
     {"other", errc::forbidden, ""},
+    {"twice", errc::locked, "another copy of this device is running"},
 }};
 
 device_wait wait_for_refusal(const error& heard) {
@@ -53,7 +54,8 @@ std::optional<device_wait> refusal_by_members(const core& common) {
     }
     for (const peer_entry& p : common.links.peers) {
         if (!p.last_error ||
-            (p.last_error->code != errc::forbidden && p.last_error->code != errc::unauthenticated))
+            (p.last_error->code != errc::forbidden && p.last_error->code != errc::unauthenticated &&
+             p.last_error->code != errc::locked))
             continue;
         device_wait one = wait_for_refusal(*p.last_error);
         if (!out || one.refusal < out->refusal) out = std::move(one);

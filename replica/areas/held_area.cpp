@@ -42,6 +42,7 @@ core_glance glance_at(const core& decisions) {
         out.knows_levels = decisions.knows_levels();
         out.is_removed = decisions.links.membership.knows_removal();
         out.clock = decisions.links.expiry.clock();
+        if (is_device) out.time_of_members = decisions.basics.clocks.time_of_members();
         out.member_news = decisions.links.membership.news();
         out.clock_offset_ms = decisions.basics.clocks.offset_ms();
         out.clock_behind_ms = decisions.basics.clocks.behind_ms();
@@ -51,6 +52,7 @@ core_glance glance_at(const core& decisions) {
     out.caught_up = channels_caught_up(decisions);
     for (const auto& [id, s] : decisions.links.sessions) out.has_lag = out.has_lag || s.lag.probing;
     out.expires = decisions.data.history.objects().expiries().size() > 0;
+    out.has_moved = decisions.links.expiry.holds().has_moved();
     out.stopped = why_stopped(decisions).has_value();
     out.is_to_be_released = is_asked_to_release(decisions.data.history.objects(), decisions.name());
     out.wants_links = decisions.links.presence_channel.wants_links() ||
@@ -88,6 +90,7 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
         out.first_moment_ms =
             first ? static_cast<std::uint64_t>(first->moment_ms) : out.next_moment_ms;
         out.expired_objects = moments.hidden_objects();
+        out.expired_bytes = moments.hidden_bytes();
         if (first) out.expiry = decisions.links.expiry.outlook();
     }
     out.state_bytes = decisions.data.history.state_bytes();

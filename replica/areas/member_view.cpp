@@ -2,6 +2,7 @@
 
 #include "replica/areas/held_area.hpp"
 #include "replica/core.hpp"
+#include "replica/state/device_list.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -47,6 +48,7 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
 } // namespace
 
 bool member_view::on_step(const core_glance& glance, time_source& time) {
+    if (device_clock_ && glance.time_of_members) device_clock_->follow(*glance.time_of_members);
     core_glance before = std::exchange(last_, glance);
     before.awaited_writes = glance.awaited_writes;
     before.has_attachment_news = glance.has_attachment_news;
@@ -58,6 +60,32 @@ bool member_view::on_step(const core_glance& glance, time_source& time) {
                       time.now());
     is_stale_ = true;
     return true;
+}
+
+std::uint64_t member_view::wall_ms_of_areas(time_source& time) const {
+    return device_clock_ ? static_cast<std::uint64_t>(device_clock_->bounds_ms(time).first)
+                         : clock_behind_.corrected_ms(time);
+}
+
+std::vector<std::string> member_view::devices_writing(core& common, const std::string& area,
+                                                      std::size_t count_max) {
+    if (area.empty()) return {};
+    const bool is_settled = !common.data.history.reserved_changed();
+    if (std::exchange(writers_news_, common.links.membership.news()) != writers_news_ ||
+        !is_settled) {
+        writers_.clear();
+        for (const listed_device& one : devices_in(common.state(), {})) {
+            for (const std::string& grant : one.settings.grants.write)
+                writers_.emplace(grant, one.name);
+        }
+    }
+    std::set<std::string> out;
+    for (std::size_t size = 0; size <= area.size() + 1; ++size) {
+        auto [at, end] =
+            writers_.equal_range(size > area.size() ? area : area.substr(0, size) + "*");
+        for (; at != end && out.size() < count_max; ++at) out.insert(at->second);
+    }
+    return {out.begin(), out.end()};
 }
 
 void member_view::on_all_offered(const std::string& name) {
@@ -90,8 +118,9 @@ bool member_view::publish_awaits() {
     return std::exchange(published_awaits_, last_.awaits) != last_.awaits;
 }
 
-// The wall clock of an area is corrected already where this machine's is behind.
+// The wall clock of an area is corrected already where this machine's is behind, and on a device.
 bool member_view::publish_offset() {
+    if (device_clock_) return false;
     std::int64_t offset_ms =
         last_.clock_offset_ms - static_cast<std::int64_t>(last_.clock_behind_ms);
     return std::exchange(published_offset_ms_, offset_ms) != offset_ms;

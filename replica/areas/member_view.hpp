@@ -49,8 +49,17 @@ public:
         std::int64_t second = now.ms_since({}) / 1'000;
         return removal_warned_s_.exchange(second) != second;
     }
-    // From any thread: as in core_glance.
-    [[nodiscard]] const wall_correction& clock_behind() const { return clock_behind_; }
+    // From any thread: the wall clock of the areas. Only the common area compares clocks with other replicas.
+    [[nodiscard]] std::uint64_t wall_ms_of_areas(time_source& time) const;
+    // Null unless this replica is a device. It is made before any area opens.
+    [[nodiscard]] device_clock* clock_of_device() {
+        return device_clock_ ? &*device_clock_ : nullptr;
+    }
+    device_clock& make_clock_of_device() { return device_clock_.emplace(); }
+
+    // The devices that may write in that area, by name. Reads the locked core.
+    [[nodiscard]] std::vector<std::string> devices_writing(core& common, const std::string& area,
+                                                           std::size_t count_max = SIZE_MAX);
 
 private:
     core_glance last_;
@@ -64,7 +73,11 @@ private:
 
     std::atomic<bool> is_removed_{false};
     std::atomic<std::int64_t> removal_warned_s_{-1};
-    wall_correction clock_behind_;
+    wall_correction clock_behind_; // as in core_glance
+    std::optional<device_clock> device_clock_;
+    // The names of devices by their grants to write, and the membership::news of when they were read.
+    std::multimap<std::string, std::string> writers_;
+    std::optional<std::uint64_t> writers_news_;
 };
 
 } // namespace weft

@@ -1,5 +1,6 @@
 #include "replica/areas/own_device.hpp"
 
+#include "base/file_owner.hpp"
 #include "replica/areas/area_summary.hpp"
 
 #include <algorithm>
@@ -16,13 +17,14 @@ error own_device::forbidden(std::string_view area, std::string_view verb) const 
     if (area.empty()) {
         const device_grants& grants = invitation_.settings.grants;
         const std::vector<std::string>& some = grants.write.empty() ? grants.read : grants.write;
-        return {errc::forbidden, "a device does not hold the common area: name one of its areas" +
-                                     (some.empty() ? "" : ", such as --area " + some.front())};
+        return {errc::forbidden,
+                "a device does not hold the common area: name one of its areas" +
+                    (some.empty() ? "" : ", such as --area " + word_for_shell(some.front()))};
     }
     return {errc::forbidden, "the device '" + invitation_.name + "' may not " + std::string(verb) +
                                  " area '" + name + "'. At a member, 'weft device set " +
-                                 invitation_.name + " --add-" + std::string(verb) + " " + name +
-                                 "' allows it"};
+                                 word_for_shell(invitation_.name) + " --add-" + std::string(verb) +
+                                 " " + word_for_shell(name) + "' allows it"};
 }
 
 result<void> own_device::check_read(std::string_view area) const {

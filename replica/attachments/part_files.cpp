@@ -40,8 +40,8 @@ std::string name_of_draft(const disk& names, const part_id& part, draft_tag tag)
            to_hex(static_cast<std::uint64_t>(tag)) + std::string(part_suffix);
 }
 
-// Visits `size` bytes from `from` on, or up to the end of the file. Buffers of a whole part would stay with the
-// allocator of each thread that has had one.
+// Visits `size` bytes from `from` on, or up to the end of the file. Buffers of a whole part would stay with
+// the allocator of each thread that has had one.
 result<void> for_each_piece(file& of, std::uint64_t from, std::size_t size,
                             const std::function<result<void>(std::size_t at, byte_view)>& visit) {
     result<bytes> piece;
@@ -118,6 +118,12 @@ result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag, s
     if (written && offset + data.size() == part.size) written = (*opened)->sync();
     if (!written) (void)folder.remove(name);
     return written;
+}
+
+result<void> copy_to_draft(disk& folder, const part_id& part, const part_id& copy, draft_tag tag,
+                           sha256_hasher& into) {
+    auto data = read_checked_part(folder, part, {}, &into);
+    return data ? append_to_draft(folder, copy, tag, 0, *data) : fail(data.error());
 }
 
 result<void> check_draft(disk& folder, const part_id& part, draft_tag tag) {

@@ -34,6 +34,9 @@ struct part_slice {
 // The draft must have `offset` bytes of the part. With 0 it begins anew.
 [[nodiscard]] result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag,
                                            std::uint32_t offset, byte_view data);
+// Makes a draft of the same part for another area. The part is checked as by read_checked_part.
+[[nodiscard]] result<void> copy_to_draft(disk& folder, const part_id& part, const part_id& copy,
+                                         draft_tag tag, sha256_hasher& into);
 // bad_message if the draft does not have the part's hash.
 [[nodiscard]] result<void> check_draft(disk& folder, const part_id& part, draft_tag tag);
 // Gives whole drafts their own names, durably.

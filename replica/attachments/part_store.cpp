@@ -110,12 +110,40 @@ void part_store::publish(std::vector<part_id> parts, draft_tag tag, bool checks,
     run<void>(std::move(job), [this, parts = std::move(parts),
                                done = std::move(done)](const result<void>& published) {
         for (const part_id& part : parts) {
-            if (published && !is_stopped_ &&
-                names_.insert(name_of_part(environment_.files, part)).second)
-                listener_.stored(part);
+            if (published) note_stored(part);
         }
         done(published);
     });
+}
+
+void part_store::note_stored(const part_id& part) {
+    if (!is_stopped_ && names_.insert(name_of_part(environment_.files, part)).second)
+        listener_.stored(part);
+}
+
+void part_store::note_unread(const part_id& part, const error& why) {
+    const bool is_lost = why.code == errc::log_damaged || why.code == errc::not_found;
+    if (is_lost && names_.erase(name_of_part(environment_.files, part)) > 0)
+        listener_.lost(part, why);
+}
+
+void part_store::copy(const part_id& part, const std::string& to_area, draft_tag tag,
+                      std::shared_ptr<sha256_hasher> into, bool at_once, answer<void> done) {
+    if (auto room = check_room(part.size); !room) return done(room);
+    const part_id fresh{to_area, part.hash, part.size};
+    auto job = [part, fresh, tag, into = std::move(into)](disk& folder) {
+        auto drafted = copy_to_draft(folder, part, fresh, tag, *into);
+        return drafted ? publish_drafts(folder, {&fresh, 1}, tag) : drafted;
+    };
+    auto then = [this, part, fresh, done = std::move(done)](const result<void>& copied) {
+        copied ? note_stored(fresh) : note_unread(part, copied.error());
+        done(copied);
+    };
+    if (!at_once) return run<void>(job, then);
+    std::unique_lock hold(shared_->in_job);
+    const result<void> copied = job(*shared_->folder);
+    hold.unlock();
+    then(copied);
 }
 
 void part_store::discard(std::vector<part_id> drafts, draft_tag tag) {
@@ -140,10 +168,7 @@ void part_store::read(const part_id& part, part_slice wanted, std::shared_ptr<sh
         return read_checked_part(folder, part, wanted, into.get());
     };
     run<bytes>(std::move(job), [this, part, done = std::move(done)](result<bytes> data) {
-        bool is_lost = !data && (data.error().code == errc::log_damaged ||
-                                 data.error().code == errc::not_found);
-        if (is_lost && names_.erase(name_of_part(environment_.files, part)) > 0)
-            listener_.lost(part, data.error());
+        if (!data) note_unread(part, data.error());
         done(std::move(data));
     });
 }

@@ -56,6 +56,10 @@ public:
     }
     // With `checks`, drafts that do not have their hashes are bad_message. After an error they are removed.
     void publish(std::vector<part_id> parts, draft_tag tag, bool checks, answer<void> done);
+    // Copies a part into another area, and adds it to `into`. With `at_once` the loop does the work itself,
+    // and calls `done` before it returns: for a caller that is on the loop, and so cannot wait.
+    void copy(const part_id& part, const std::string& to_area, draft_tag tag,
+              std::shared_ptr<sha256_hasher> into, bool at_once, answer<void> done);
     void discard(std::vector<part_id> drafts, draft_tag tag);
     // As read_checked_part.
     void read(const part_id& part, part_slice wanted, std::shared_ptr<sha256_hasher> into,
@@ -78,6 +82,8 @@ private:
     void erase_if(const std::string& area, std::function<bool(const std::string&)> goes,
                   std::uint64_t before_ms, answer<void> done);
     void run_erased(std::function<void(disk&)> job, erased_answer done);
+    void note_stored(const part_id& part);
+    void note_unread(const part_id& part, const error& why);
     void answer_job(std::uint64_t number, const std::optional<error>& unrun);
 
     env environment_;

@@ -1,5 +1,6 @@
 #include "replica/cluster/member_registration.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 
@@ -158,7 +159,7 @@ void member_registration::replace_old_name(std::vector<catalogue_write>& writes)
             "the list of members still has '" + name +
                 "', the earlier name of this directory: if no member of that name "
                 "lives, 'weft member remove " +
-                name + "' takes it out");
+                word_for_shell(name) + "' takes it out");
         return;
     }
     plan_shape shape = membership_.listed().shape;

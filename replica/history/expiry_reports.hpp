@@ -40,8 +40,9 @@ struct clock_standing {
 struct expiry_outlook {
     std::string why; // for people, with the remedy; empty if nothing keeps them long
     std::int64_t check_at_ms =
-        0;                   // nothing is to be done before this, unless changes or members change
-    bool needs_link = false; // a new link may help
+        0;                    // nothing is to be done before this, unless changes or members change
+    bool needs_link = false;  // a new link may help
+    bool keeps_moved = false; // documents, because a device may write here
 
     bool operator==(const expiry_outlook&) const = default;
 };

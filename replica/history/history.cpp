@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/state/fork_notes.hpp"
+#include "replica/state/moved_documents.hpp"
 #include "replica/state/object_path.hpp"
 
 #include <algorithm>
@@ -168,6 +169,8 @@ result<void> history::apply_own(const operation& op) {
     note_sums(op);
     if (op.path.front() == attachments_key) [[unlikely]]
         reserved_.note(op);
+    if (state_.expiries().had_carried() && moved_document(state_, op.path.front()) != nullptr)
+        arbiter_.documents().note_moved(op.path.front());
     contested found = own_.apply(op, state_, applied_);
     own_.note_key(at, found);
     if (found.dropped) [[unlikely]]
@@ -389,6 +392,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     version_vector& seen = dependencies_.open(run.header.origin);
     formats_.hold(run.operations);
     keyspace::series left(state_, run.operations);
+    const bool is_of_device = is_device_name(from.who.member);
     for (const change_view& change : run.changes) {
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
         std::optional<object_changes> notified;
@@ -402,6 +406,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
                 rights_came_ = true;
             note_sums(op);
+            if (is_of_device || state_.expiries().had_carried()) [[unlikely]]
+                note_late(op, change, {seen, at}, from.who.member, replaying);
             contested where = left.take(at, change.stamp, seen, nullptr);
             if (notified && (op.what == action::insert || op.what == action::erase))
                 notified->show(entry, state_.shown());
@@ -425,29 +431,6 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         if (arbiter_.is_touched())
             arbiter_.settle(state_, tail_.end(), replaying ? change.stamp.ms() : step_.wall_ms);
     }
-}
-
-// The dropped writes were last seen just before the remove, or by the change that made them.
-void history::note_dropped(const operation& op, const change_view& change, dot at,
-                           const version_vector& seen, bool replaying) {
-    const bool is_remove = op.path.size() == 1; // of the document
-    version_vector moment = is_remove ? applied_ : seen;
-    if (std::uint64_t end = is_remove ? change.first : change.end; end > 1)
-        moment.advance(at.replica, end - 1);
-    removed_documents& documents = arbiter_.documents();
-    is_remove ? documents.note_remove(op.path.front(), moment)
-              : documents.note_write(op.path.front(), {}, moment);
-    if (replaying) return; // it would add entries about what an earlier release has applied
-    std::optional<sibling> remove;
-    if (is_remove) remove = {at, change.stamp, std::nullopt};
-    arbiter_.note_dropped(state_.dropped(), remove, moment, tail_.end());
-}
-
-void history::note_own_remove(std::string_view key) {
-    version_vector before = applied_;
-    if (dot first = own_.so_far().first; first.counter > 1)
-        before.advance(first.replica, first.counter - 1);
-    arbiter_.documents().note_remove(key, std::move(before));
 }
 
 // Reports a stamp that is too far ahead. False if one of that origin was reported less than a second ago.

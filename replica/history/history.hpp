@@ -11,6 +11,7 @@
 #include "replica/history/reserved_news.hpp"
 #include "replica/state/admission.hpp"
 #include "replica/state/keyspace.hpp"
+#include "replica/state/quotas.hpp"
 #include "replica/state/read_gate.hpp"
 #include "replica/state/state_image.hpp"
 #include "replica/step/clocks.hpp"
@@ -88,6 +89,9 @@ public:
         if (!state_.expiries().is_current(now_ms_)) hide_expired();
     }
     [[nodiscard]] std::int64_t now_ms() const { return now_ms_; } // as in state_view
+    [[nodiscard]] std::int64_t latest_now_ms() const {
+        return now_ms_ + clocks_.doubt_ms();
+    } // the same
 
     // An own change; local_changes says which operations it may have. Its stamp is `stamp_max` at most, which
     // must be later than all stamps of this replica id.
@@ -231,9 +235,11 @@ public:
     // The entries of attachments that may have changed since the last take_attachment_news.
     [[nodiscard]] bool has_attachment_news() const { return reserved_.has_attachments(); }
     [[nodiscard]] attachment_news take_attachment_news() { return reserved_.take_attachments(); }
-    // As attached_bytes_in, without what is pending.
-    [[nodiscard]] std::uint64_t attached_bytes() {
-        return own_.is_open() ? attached_bytes_in(state_) : reserved_.attached_bytes(state_);
+    // What counts against the quotas of devices, without what is pending.
+    [[nodiscard]] area_usage usage() {
+        const std::uint64_t expired_bytes = state_.expiries().hidden_bytes();
+        return {state_bytes() - expired_bytes, expired_bytes,
+                reserved_.attached_bytes(state_, own_.is_open())};
     }
     // Whether somebody may have sent rights to this replica since the last call.
     [[nodiscard]] bool take_rights_came() { return std::exchange(rights_came_, false); }
@@ -254,6 +260,8 @@ public:
 private:
     void note_dropped(const operation& op, const change_view& change, dot at,
                       const version_vector& seen, bool replaying);
+    void note_late(const operation& op, const change_view& change, const operation_seen& seen,
+                   const std::string& writer, bool replaying);
     void note_own_remove(std::string_view key);
     void note_for_followers(const operation& op, const contested& where);
     [[nodiscard]] std::vector<replica_id> ids_before(replica_id newest) const;

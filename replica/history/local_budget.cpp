@@ -35,8 +35,9 @@ result<void> local_changes::check_on_device(const operation& op) const {
     if (op.type.kind == type_kind::bounded_counter)
         return fail(errc::forbidden,
                     "a device cannot change a bounded counter: that needs a member");
-    if (device_.is_over_quota && needs_quota(op))
-        return fail(over_quota(begun_bytes_, device_.quota_bytes, "remove something"));
+    if (device_.quota && device_.is_over_quota && needs_quota(op))
+        return fail(over_quota({options_.name, *device_.quota}, device_.usage, history_.objects(),
+                               "remove something"));
     return {};
 }
 
@@ -47,9 +48,8 @@ result<void> local_changes::check_attaching_on_device(const operation& op) {
                                      "attachment: attach this file at a member");
     }
     std::uint64_t added = newly_attached_bytes(op, state);
-    if (added == 0 || allowed_bytes_ == UINT64_MAX) return {};
-    return check_attachment_quota(begun_bytes_ + history_.attached_bytes(), added,
-                                  device_.quota_bytes);
+    if (added == 0 || allowed_bytes_ == UINT64_MAX || !device_.quota) return {};
+    return check_attachment_quota({options_.name, *device_.quota}, history_.usage(), added);
 }
 
 error local_changes::note_refusal(std::uint64_t held_bytes) {

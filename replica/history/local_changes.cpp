@@ -159,9 +159,13 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     }
     if (marking_id_ != replica_id{}) [[unlikely]]
         unmarked_id_ = std::exchange(marking_id_, {});
+    if (device_.quota) [[unlikely]] {
+        history_.see_time(wall_ms);
+        device_.usage = history_.usage();
+        device_.is_over_quota = !fits_state({options_.name, *device_.quota}, device_.usage);
+    }
     history_.begin_change(wall_ms, stamp_max);
     // A member judges a run by the state before it. So a removal that makes room goes in a run of its own.
-    device_.is_over_quota = begun_bytes_ > device_.quota_bytes;
     if (device_.is_over_quota) history_.end_run_with_change();
     return {};
 }
@@ -188,7 +192,8 @@ result<void> local_changes::apply(operation&& op) {
     if (op.type.kind == type_kind::expiry) [[unlikely]] {
         if (op.amount != 0) { // a lifetime in place of a moment
             std::int64_t at_ms = 0;
-            if (__builtin_add_overflow(history_.now_ms(), std::exchange(op.amount, 0), &at_ms))
+            if (__builtin_add_overflow(history_.latest_now_ms(), std::exchange(op.amount, 0),
+                                       &at_ms))
                 at_ms = never_ms;
             op.argument = value::of_time_ms(at_ms);
         }

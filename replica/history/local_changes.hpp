@@ -49,7 +49,7 @@ public:
         device_.is_over_quota = false;
     }
     // On a device: it adds nothing to a larger state, and writes nothing while its log is full.
-    void follow_quota(std::uint64_t area_bytes) { device_.quota_bytes = area_bytes; }
+    void follow_quota(const device_quota& quota) { device_.quota = quota; }
     void note_log(bool is_full) { device_.is_log_full = is_full; }
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
@@ -156,8 +156,9 @@ private:
     field_write last_field_;
     struct {
         bool is_one = false;
-        std::uint64_t quota_bytes = UINT64_MAX;
-        bool is_over_quota = false; // when the open change began
+        std::optional<device_quota> quota = {};
+        area_usage usage = {};      // when the open change began
+        bool is_over_quota = false; // the same
         bool is_log_full = false;
     } device_;
     byte_writer increment_; // of a register, while it is applied

@@ -4,6 +4,7 @@
 #include "base/file_owner.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/state/attachment_table.hpp"
+#include "replica/state/moved_documents.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -20,6 +21,7 @@ constexpr std::size_t removals_kept_min = 1'000;
 constexpr std::size_t losses_reported_max = 10; // at once
 constexpr std::int64_t losses_report_ms = 5'000;
 constexpr const char* element_edit_event = "element.edit_dropped";
+constexpr const char* late_edit_event = "document.edited_after_move";
 
 std::size_t removal_hash(std::span<const std::string_view> path) {
     std::size_t out = 0;
@@ -53,6 +55,14 @@ void merge_losses::note(const keyspace& state, const operation& op, const contes
         if (auto removal = removal_of(above); removal && !seen.covers(*removal))
             touched_.emplace(owned_path(above), cause::written_after_removal);
     }
+}
+
+void merge_losses::note_edit_after_move(std::string_view key, const std::string& writer) {
+    add(late_edit_event, key,
+        fmt::format("the document '{}' was moved to another area, or its creation was reverted, "
+                    "while {} edited it. What the edit wrote stays in this area: copy it into the "
+                    "record, and delete it here",
+                    key, writer.empty() ? "somebody" : "'" + writer + "'"));
 }
 
 std::optional<dot> merge_losses::removal_of(std::span<const std::string_view> path) const {
@@ -127,6 +137,9 @@ std::vector<dropped_write> merge_losses::after_join(const keyspace& old, const k
     const search in{state, is_new, out, true};
     for (const std::string& key : keys) {
         place path{key};
+        if (is_emptied_by_move(old, key) && moved_document(state, key) != nullptr &&
+            !is_emptied_by_move(state, key))
+            note_edit_after_move(key, {});
         // A new member does not report the losses of all times.
         if (is_reserved(key) || first_live(old.root(), key) == nullptr) continue;
         search_name(in, path);
@@ -241,8 +254,9 @@ void merge_losses::report(const std::string& area, bool is_last) {
     if (unreported_.empty() || (step_.now < next_ && !is_last)) return;
     next_ = step_.now.after_ms(losses_report_ms);
     for (loss& one : unreported_) {
-        if (one.event == element_edit_event)
-            one.text += fmt::format(". To see what was written, run: weft audit --key {}{}",
+        if (one.event == element_edit_event || one.event == late_edit_event)
+            one.text += fmt::format(". To see what was written, run: weft {} {}{}",
+                                    one.event == late_edit_event ? "get" : "audit --key",
                                     word_for_shell(one.key),
                                     area.empty() ? "" : " --area " + word_for_shell(area));
         if (&one == &unreported_.back() && left_out_ > 0)

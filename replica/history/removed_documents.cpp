@@ -28,15 +28,16 @@ removed_documents::document& removed_documents::entry(std::string_view key) {
 
 void removed_documents::note_remove(std::string_view key, version_vector before) {
     document& one = entry(key);
-    one.moment = std::move(before);
-    one.has_remove = true;
+    one.has_remove = !std::exchange(one.is_moved, false);
+    one.moment = one.has_remove ? before : version_vector();
+    one.fragment = one.has_remove ? std::nullopt : std::optional(std::move(before));
     if (!unreported_.contains(key)) one.writers.clear();
 }
 
 void removed_documents::note_write(std::string_view key, const std::string& writer,
                                    const version_vector& moment) {
     document& one = entry(key);
-    one.moment.join(moment);
+    if (moment != one.fragment) one.moment.join(moment);
     if (!writer.empty()) one.writers.insert(writer);
     if (!one.writers.empty()) unreported_.emplace(key);
 }
@@ -52,6 +53,12 @@ void removed_documents::report(step_context& step, const std::string& area, bool
     for (const std::string& key : unreported_) {
         if (++count > documents_reported_max) break;
         const document& one = all_.at(key);
+        if (one.moment.empty()) {
+            warn(fmt::format("the document '{}' was moved away while '{}' edited it, and the edit "
+                             "is gone. To see what was written, run: weft audit --key {}{}",
+                             key, fmt::join(one.writers, "', '"), word_for_shell(key), in_area));
+            continue;
+        }
         warn(fmt::format(
             "the document '{}' was removed while '{}' edited it, and the edit is gone with it. The "
             "audit trail has what was written. To bring the document back {}, run: weft revert "

@@ -16,6 +16,8 @@ class removed_documents {
 public:
     // `before` is the state just before the remove. It replaces what was known of that key.
     void note_remove(std::string_view key, version_vector before);
+    // The document was moved away, so the state before its next remove has only a fragment of it.
+    void note_moved(std::string_view key) { entry(key).is_moved = true; }
     // `moment` is a state that had the write. An empty `writer` only makes the moment later.
     void note_write(std::string_view key, const std::string& writer, const version_vector& moment);
 
@@ -27,6 +29,8 @@ private:
     struct document {
         version_vector moment;
         bool has_remove = false; // the moment has all that the remove has seen
+        bool is_moved = false;
+        std::optional<version_vector> fragment = {}; // the state before the remove of a moved one
         std::set<std::string> writers = {};
         std::uint64_t used = 0;
     };

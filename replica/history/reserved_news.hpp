@@ -2,6 +2,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/state/attachment_table.hpp"
 
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -18,13 +19,13 @@ public:
             has_settings_ = has_settings_ || op.path.front() != expiry_reports_key;
             return;
         }
-        attached_bytes_.reset();
-        if (op.path.size() == 1) attachments_ = {true};
+        if (op.path.size() == 1) attachments_ = uncounted_ = {true};
+        if (!uncounted_.all) uncounted_.hashes.emplace(op.path[1]);
         if (!attachments_.all) attachments_.hashes.emplace(op.path[1]);
     }
     void note_other_state(const keyspace& before, const keyspace& next) {
         has_settings_ = true;
-        attached_bytes_.reset();
+        uncounted_ = {true};
         if (has_attachment_table(before) || has_attachment_table(next)) attachments_ = {true};
     }
 
@@ -32,16 +33,32 @@ public:
     bool take_settings() { return std::exchange(has_settings_, false); }
     [[nodiscard]] bool has_attachments() const { return !attachments_.empty(); }
     [[nodiscard]] attachment_news take_attachments() { return std::exchange(attachments_, {}); }
-    // As attached_bytes_in. No change may be open in `state`, because a roll-back is not noted.
-    [[nodiscard]] std::uint64_t attached_bytes(const keyspace& state) {
-        if (!attached_bytes_) attached_bytes_ = attached_bytes_in(state);
-        return *attached_bytes_;
+    // The sum of the sizes of all attachments. A roll-back is not noted, so while a change is open, its
+    // entries are counted again by the next call.
+    [[nodiscard]] std::uint64_t attached_bytes(const keyspace& state, bool is_change_open) {
+        auto count = [this](const attachment_entry& one) {
+            attached_bytes_ += sizes_[one.sha256] = one.size;
+            return true;
+        };
+        if (uncounted_.all) {
+            sizes_.clear();
+            attached_bytes_ = 0;
+            for_each_attachment_entry(state, "", count);
+        }
+        for (const std::string& sha256 : uncounted_.hashes) {
+            if (auto old = sizes_.extract(sha256)) attached_bytes_ -= old.mapped();
+            if (auto entry = find_attachment_entry(state, sha256)) count(*entry);
+        }
+        if (!is_change_open) uncounted_ = {};
+        return attached_bytes_;
     }
 
 private:
     bool has_settings_ = true;
     attachment_news attachments_{true}; // so a replay collects nothing
-    std::optional<std::uint64_t> attached_bytes_;
+    attachment_news uncounted_{true};   // in the next two
+    std::map<std::string, std::uint64_t> sizes_;
+    std::uint64_t attached_bytes_ = 0;
 };
 
 } // namespace weft

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace weft {
@@ -60,6 +61,10 @@ struct device_account {
     std::string held_up = {};     // how it has held the member up; the door then shuts it out
     std::map<std::string, error> waits = {}; // by area
     std::optional<error> offence = {}; // a session found it, and the door closes the link for it
+    // Of its present link: whether it has named all its areas, and those where it may have more than the
+    // member.
+    bool has_offered = false;
+    std::set<std::string> ahead_in = {};
 
     // Whether a request that costs much may be served now: see limits::device_requests_per_s.
     [[nodiscard]] bool may_ask(instant now) {

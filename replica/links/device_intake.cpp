@@ -1,6 +1,7 @@
 #include "replica/links/device_intake.hpp"
 
 #include "base/check.hpp"
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/one_line.hpp"
 
@@ -27,8 +28,8 @@ constexpr std::size_t duplicates_compared_max = 256;
 } // namespace
 
 std::string remedy_for_lost_changes(const std::string& area) {
-    return "If the cluster has lost that in a restore, run 'weft reset --area " + area +
-           " --write-again' on the device";
+    return "If the cluster has lost that in a restore, run 'weft reset --area " +
+           word_for_shell(area) + " --write-again' on the device";
 }
 
 // ---- what comes
@@ -211,8 +212,8 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
     if (!account.settings.grants.may_write(options_.area)) {
         return error{errc::forbidden,
                      "the device may not write this area. At a member, 'weft device set " +
-                         account.name.substr(device_name_prefix.size()) + " --add-write " +
-                         options_.area + "' allows it"};
+                         word_for_shell(account.name.substr(device_name_prefix.size())) +
+                         " --add-write " + word_for_shell(options_.area) + "' allows it"};
     }
     if (account.commons->why_all_wait) return account.commons->why_all_wait;
     if (durability_.disk_full()) return error{errc::disk_full, "the member's disk is full"};
@@ -220,13 +221,14 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
         return error{errc::over_limit,
                      "the member has too many areas to begin another one for a device"};
     // Some removals leave marks, so they are bounded, too.
-    if (std::uint64_t size = history_.state_bytes();
-        (demand.adds ? size : size / 2) > quota.area_bytes)
-        return over_quota(size, quota.area_bytes,
+    const quota_share allowed{account.name, quota, quota_share::at_member * (demand.adds ? 1 : 2)};
+    const area_usage used = history_.usage();
+    if (!fits_state(allowed, used))
+        return over_quota(allowed, used, history_.objects(),
                           "remove something at a member: removals on the device wait, too");
     if (demand.attached_bytes > 0) {
-        auto fits = check_attachment_quota(history_.state_bytes() + history_.attached_bytes(),
-                                           demand.attached_bytes, quota.area_bytes);
+        auto fits = check_attachment_quota({account.name, quota, quota_share::at_member}, used,
+                                           demand.attached_bytes);
         if (!fits) return fits.error();
     }
     if (const memory_budget* all = options_.memory.get();

@@ -162,6 +162,7 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     s.greeting.reads = hello.formats.front().level;
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
+    await_backlog(s);
     s.sending.cursor = s.greeting.our_end =
         history_.tail().end(); // its Interest will rewind the cursor
     if (s.has(feature_metered))
@@ -185,6 +186,11 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     return {};
 }
 
+void device_sessions::await_backlog(const session& s) {
+    if (s.device->settings.grants.may_write(options_.area))
+        expiry_.holds().await_backlog(s.name, s.their_applied, step_.now, history_.now_ms());
+}
+
 // Only a device that may write can hurry the member's disk.
 void device_sessions::on_ack(session& s, const ack_message& ack) {
     if (ack.taken_bytes > s.flow.acked_bytes) s.flow.moved = step_.now;
@@ -205,6 +211,7 @@ void device_sessions::take_runs() {
 // An empty vector is stated only by a ping.
 void device_sessions::on_heartbeat(session& s, const heartbeat_message& beat) {
     s.their_applied.join(beat.applied);
+    await_backlog(s);
     if (beat.ping == 0) return;
     heartbeats_.send(s, beat.ping);
     if (history_.applied().empty() ||
@@ -358,6 +365,11 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     sender_.pump(s);
     giver_.serve(s);
     note_what_is_lacked(s);
+    if (history_.applied().covers(s.their_applied) && !intake_.has_work_for(s.id) && !s.forked) {
+        s.device->ahead_in.erase(options_.area);
+    } else {
+        s.device->ahead_in.insert(options_.area);
+    }
     if (acknowledges || step_.now < s.acks.at_once_until ||
         s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
         if (auto ack = s.make_ack(history_.applied(), durability_.durable(), false))

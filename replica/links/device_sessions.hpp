@@ -72,6 +72,7 @@ private:
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
     [[nodiscard]] bool knows_all_holders(const session& asker);
     void note_what_is_lacked(session& s);
+    void await_backlog(const session& s);
     void look_at(session& s, bool acknowledges);
     [[nodiscard]] bool is_busy(const session& s) const;
     void drop(session_id id);

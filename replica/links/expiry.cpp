@@ -141,11 +141,14 @@ void expiry::report() {
     holder_report wanted = before;
     wanted.before_jump_ms = holders_.size() == 1 && jump_ && all.hides_any() ? known_ms_ : 0;
     bool is_ahead = before.upto_ms > clocks_.median_ms(step_.wall_ms) + jump_ms_min;
-    if (all.hides_any() && holders_.size() > 1 &&
+    const auto first = all.first_hidden(holds_.kept_upto());
+    if (first && holders_.size() > 1 &&
         (all.last_hidden_ms() > before.upto_ms || !before.hidden.covers(all.hidden_dots()))) {
-        wanted.upto_ms = std::max(before.upto_ms, all.last_hidden_ms());
+        wanted.upto_ms = all.last_hidden_ms();
         wanted.hidden = all.hidden_dots();
-    } else if (is_ahead && clock_.is_confirmed && !all.hides_any()) {
+        holds_.narrow(wanted);
+        wanted.upto_ms = std::max(wanted.upto_ms, before.upto_ms);
+    } else if (is_ahead && clock_.is_confirmed && !first) {
         wanted = {}; // all clocks were wrong, and what the promise was about is gone
     }
     clocks_.promise(before.upto_ms);
@@ -169,9 +172,9 @@ void expiry::report() {
 
 // `awaited` gets the holders that have not reported the key that expired first. Members before format level 5
 // make no reports. They agree to what expired an hour ago, if all their changes are here.
-expiry::permit expiry::find_permit(std::vector<std::string>& awaited) const {
+expiry::permit expiry::find_permit(const expiry_index::due_key& first,
+                                   std::vector<std::string>& awaited) const {
     const keyspace& state = history_.objects();
-    const expiry_index::due_key first = *state.expiries().first_hidden();
     std::vector<dot> first_dots = dots_of(state.moments_of(first.key.name()));
     std::vector<std::string> older = formats_.unable_to_read(moments_level);
     permit out{std::min(trusted_ms_, state.expiries().last_hidden_ms()),
@@ -213,7 +216,7 @@ void expiry::plan_removal(permit allowed) {
     }
     if (!next_permit_ || step_.now < next_permit_->first || pass_) return;
     last_permit_ = std::exchange(next_permit_, std::nullopt)->second;
-    pass_ = {last_permit_, std::nullopt};
+    pass_ = {last_permit_, holds_.kept_upto()};
 }
 
 bool expiry::is_set_since_jump(std::string_view key) const {
@@ -233,6 +236,7 @@ void expiry::remove_some() {
         is_over = !next || next->moment_ms > std::max(without_jump_ms, allowed.since_jump_ms);
         if (is_over) break;
         pass_->after = next;
+        if (holds_.holds(*next)) continue;
         std::string_view key = next->key.name();
         auto is_hidden_by_all = [&](const auto& one) { return allowed.hidden.covers(one.at); };
         if (next->moment_ms > without_jump_ms && jump_ && next->moment_ms < jump_->to_ms) {
@@ -276,7 +280,7 @@ void expiry::remove_some() {
 // In the open change of a write that needs memory.
 bool expiry::free_one() {
     const expiry_index& all = history_.objects().expiries();
-    auto first = all.first_hidden();
+    auto first = all.first_hidden(holds_.kept_upto());
     bool is_doubted = first && first->moment_ms > trusted_ms_;
     // A cache that was stopped for a while would else refuse writes for an hour, with no key in it.
     if (is_doubted && (clock_.has_jumped || holders_.size() != 1)) {
@@ -308,8 +312,7 @@ void expiry::free_for_refused_writes() {
 
 // ---- steps
 
-void expiry::update_outlook(const std::vector<std::string>& awaited) {
-    std::int64_t first_ms = history_.objects().expiries().first_hidden()->moment_ms;
+void expiry::update_outlook(std::int64_t first_ms, const std::vector<std::string>& awaited) {
     std::int64_t now_ms = history_.now_ms();
     auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
     std::int64_t overdue_ms = first_ms + static_cast<std::int64_t>(wait_ms);
@@ -337,16 +340,19 @@ void expiry::update_outlook(const std::vector<std::string>& awaited) {
 
 void expiry::poll() {
     outlook_ = {};
-    if (initial_sync_.awaits() || options_.is_device())
-        return; // a device only hides; members remove
+    if (options_.is_device()) outlook_.check_at_ms = never_ms; // it only hides; members remove
+    if (initial_sync_.awaits() || options_.is_device()) return;
     find_holders();
     bool may_write = has_what_peers_have() && membership_.knows_members() && !holders_.empty();
     if (may_write) report();
-    if (!history_.objects().expiries().hides_any()) return next_permit_.reset();
+    const auto first = history_.objects().expiries().first_hidden(holds_.kept_upto());
+    outlook_.keeps_moved = holds_.kept_upto().has_value();
+    if (!first && outlook_.keeps_moved) outlook_.check_at_ms = never_ms;
+    if (!first) return next_permit_.reset();
     std::vector<std::string> awaited;
-    permit allowed = find_permit(awaited);
+    permit allowed = find_permit(*first, awaited);
     if (may_write) plan_removal(std::move(allowed));
-    update_outlook(awaited);
+    update_outlook(first->moment_ms, awaited);
     if (!may_write) outlook_.needs_link = true;
 }
 
@@ -357,6 +363,7 @@ void expiry::tick() {
     find_trusted_time();
     if (polls) {
         next_poll_ = step_.now.after_ms(limits::expiry_poll_ms);
+        if (holds_.update(step_.now)) last_permit_ = {};
         if (history_.objects().may_hold_expiries()) poll();
     }
     if (pass_) remove_some();

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/history/expiry_reports.hpp"
 #include "replica/history/local_changes.hpp"
+#include "replica/links/expiry_holds.hpp"
 #include "replica/links/sessions.hpp"
 
 #include <optional>
@@ -47,7 +48,12 @@ public:
     void tick();
     [[nodiscard]] instant due() const;
     [[nodiscard]] const expiry_outlook& outlook() const { return outlook_; }
-    [[nodiscard]] bool is_removing() const { return pass_ || next_permit_ || unconsented_ > 0; }
+    [[nodiscard]] bool is_removing() const {
+        return pass_ || next_permit_ || unconsented_ > 0 ||
+               (holds_.has_backlog() && history_.objects().expiries().size() > 0);
+    }
+    [[nodiscard]] expiry_holds& holds() { return holds_; }
+    [[nodiscard]] const expiry_holds& holds() const { return holds_; }
 
 private:
     // Which hidden keys may be removed.
@@ -74,14 +80,15 @@ private:
     void find_holders();
     void poll();
     void report();
-    [[nodiscard]] permit find_permit(std::vector<std::string>& awaited) const;
+    [[nodiscard]] permit find_permit(const expiry_index::due_key& first,
+                                     std::vector<std::string>& awaited) const;
     [[nodiscard]] bool may_decide_without(const std::vector<std::string>& awaited) const;
     void plan_removal(permit allowed);
     void remove_some();
     [[nodiscard]] bool free_one();
     void free_for_refused_writes();
     [[nodiscard]] bool is_set_since_jump(std::string_view key) const;
-    void update_outlook(const std::vector<std::string>& awaited);
+    void update_outlook(std::int64_t first_ms, const std::vector<std::string>& awaited);
     [[nodiscard]] bool has_what_peers_have() const;
 
     const replica_options& options_;
@@ -95,6 +102,7 @@ private:
     const peers& peers_;
     const sessions& sessions_;
 
+    expiry_holds holds_{history_.objects(), history_.applied(), !options_.is_common()};
     clock_standing clock_;
     std::int64_t known_ms_ = 0;   // the last time that was trusted in full
     std::int64_t trusted_ms_ = 0; // it is at least this late

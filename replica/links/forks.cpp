@@ -1,5 +1,6 @@
 #include "replica/links/forks.hpp"
 
+#include "base/file_owner.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/types/devices.hpp"
 
@@ -16,7 +17,7 @@ error with_device_named(error why, const std::string& writer) {
     why.detail += ". The device '" + name +
                   "' wrote both. Unless its directory was put back or copied, it "
                   "lies: first run 'weft device revoke " +
-                  name + "'";
+                  word_for_shell(name) + "'";
     return why;
 }
 

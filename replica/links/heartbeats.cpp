@@ -119,6 +119,8 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     }
     clocks_.observe(beat.clocks.newest);
     old_members_.hear(beat.formats);
+    if (options_.is_common() && options_.is_device())
+        clocks_.hear_time(s.name, beat.clocks.wall_ms, std::max(s.opened, s.beats.answered));
     if (options_.is_common() && (beat.ping != 0 || s.is_quiet())) clocks_.hear(s.name, beat.clocks);
     if (beat.ping == 0 && !s.is_quiet()) return;
     s.interest.has_more = s.interest.has_more || !history_.applied().covers(s.their_applied);

@@ -35,11 +35,12 @@ struct peer_idle {
 
 // How the peer is dialed. Owned by `peers`.
 struct peer_dialing {
-    bool dials = false;         // this side dials the peer
-    bool connecting = false;    // from dial to Hello
-    bool misleads = false;      // its URL led to another member when it was dialed last
-    std::uint32_t failures = 0; // to link with it, since the last open session
-    std::uint32_t refusals = 0; // sessions in a row that it closed soon, and said why
+    bool dials = false;             // this side dials the peer
+    bool connecting = false;        // from dial to Hello
+    bool misleads = false;          // its URL led to another member when it was dialed last
+    std::uint32_t failures = 0;     // to link with it, since the last open session
+    std::uint32_t refusals = 0;     // sessions in a row that it closed soon, and said why
+    std::uint32_t replacements = 0; // on a device: links in a row that another copy of it has taken
     // Since the last open session: logins that a proxy or a program was refused, and programs that ended.
     std::uint32_t refused_logins = 0;
     std::uint32_t ended_programs = 0;

@@ -166,6 +166,8 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     std::uint64_t least = seldom ? 2 * limits::backoff_ms_max : limits::backoff_ms_min;
     std::uint64_t delay =
         std::max(least + random_.below(ceiling), pause_after_logins_ms(entry.dialing));
+    if (entry.dialing.replacements > 0) // from 4 s to about 4 minutes
+        delay += std::uint64_t{2'000} << std::min(entry.dialing.replacements, 7U);
     entry.dialing.next_dial = step_.now.after_ms(static_cast<std::int64_t>(delay));
 }
 

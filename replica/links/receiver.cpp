@@ -1,5 +1,6 @@
 #include "replica/links/receiver.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 
@@ -126,7 +127,8 @@ void receiver::on_brought(const brought_runs& brought) {
         if (from.cluster.starts_with(own + "/")) {
             std::string area = from.cluster.substr(own.size() + 1);
             return refuse(errc::wrong_cluster, "the bundle is of area '" + area +
-                                                   "': apply it there, with --area " + area);
+                                                   "': apply it there, with --area " +
+                                                   word_for_shell(area));
         }
         if (from.cluster == own)
             return refuse(errc::wrong_cluster,

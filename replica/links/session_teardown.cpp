@@ -72,6 +72,8 @@ void session_teardown::forget(session_id id, const error& why) {
             if (step_.now.ms_since(gone.opened) >= limits::silence_ms_max)
                 entry->dialing.refusals = 0;
             bool stood = step_.now.ms_since(gone.opened) >= forgiven_ms;
+            if (stood || why.code != errc::locked) entry->dialing.replacements = 0;
+            if (why.code == errc::locked) ++entry->dialing.replacements;
             entry->plan.losses = stood ? 1 : entry->plan.losses + 1;
             bool joined = !entry->configured && !entry->counted_as.empty();
             if (joined) membership_.mark(stale::count);

@@ -1,5 +1,6 @@
 #include "replica/runtime/mender.hpp"
 
+#include "base/file_owner.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/afresh/given_up.hpp"
 #include "replica/core.hpp"
@@ -17,7 +18,7 @@ constexpr std::int64_t retry_answer_ms = 20'000;
 constexpr std::int64_t void_count_ms = 10'000; // their origin may write listed changes again
 
 std::string area_option_of(const driver& engine) {
-    return engine.is_common() ? "" : " --area " + engine.area();
+    return engine.is_common() ? "" : " --area " + word_for_shell(engine.area());
 }
 
 // Applies the valid runs that are not here yet, and keeps those whose causes are missing.
@@ -139,8 +140,9 @@ void mender::leave_to_operator(core& c, session& s, const std::string& why, bool
     if (has_left) c.data.ids.end_withholding();
     std::string text = "this replica and '" + s.name +
                        "' have two histories, and it cannot start afresh by itself: " + why +
-                       ". Remedy: 'weft reset --from " + s.name + area_option_of(engine_) +
-                       "' here, or 'weft reset --from " + c.name() + area_option_of(engine_) +
+                       ". Remedy: 'weft reset --from " + word_for_shell(s.name) +
+                       area_option_of(engine_) + "' here, or 'weft reset --from " +
+                       word_for_shell(c.name()) + area_option_of(engine_) +
                        "' there if this history is to stay";
     c.links.sessions.block(s, {errc::dot_reused, text});
     c.basics.step.report(severity::error, "reset.needed", std::move(text));

@@ -253,25 +253,6 @@ run_demand demand_of(const decoded_run& run, const keyspace& state) {
     return out;
 }
 
-error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes, std::string_view removal) {
-    return {errc::over_budget,
-            "the area holds " + std::to_string(state_bytes) +
-                " bytes, and this device's quota is " + std::to_string(quota_bytes) +
-                ". At a member, 'weft device set' with --max-area-bytes allows more. Or " +
-                std::string(removal)};
-}
-
-result<void> check_attachment_quota(std::uint64_t held_bytes, std::uint64_t added_bytes,
-                                    std::uint64_t quota_bytes) {
-    if (held_bytes + added_bytes <= quota_bytes) return {};
-    return fail(errc::over_budget,
-                "the area holds " + std::to_string(held_bytes) +
-                    " bytes with its attachments, so " + std::to_string(added_bytes) +
-                    " more would be over this device's quota of " + std::to_string(quota_bytes) +
-                    ". At a member, 'weft device set' with --max-area-bytes allows more. The files "
-                    "of deleted keys count until 'weft attachments collect' frees them");
-}
-
 result<void> remove_count::add(const operation& op) {
     type_kind kind = op.type.kind;
     if (op.what != action::remove || !(is_container(kind) || is_set(kind) || is_sequence(kind)))

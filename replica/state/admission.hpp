@@ -69,16 +69,6 @@ struct run_demand {
     std::uint64_t attached_bytes = 0; // of the attachments that it adds to `state`
 };
 [[nodiscard]] run_demand demand_of(const decoded_run& run, const keyspace& state);
-// over_budget, with the remedy, for a device that is to add to a state of that size. `removal` is the remedy
-// that makes room.
-[[nodiscard]] error over_quota(std::uint64_t state_bytes, std::uint64_t quota_bytes,
-                               std::string_view removal);
-
-// over_budget, with the remedy, unless a device may attach `added_bytes` to an area whose state and
-// attachments have `held_bytes`.
-[[nodiscard]] result<void> check_attachment_quota(std::uint64_t held_bytes,
-                                                  std::uint64_t added_bytes,
-                                                  std::uint64_t quota_bytes);
 
 // Counts the removes of a run or a change against limits::device_removes_max.
 class remove_count {

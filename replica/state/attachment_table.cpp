@@ -209,17 +209,6 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
 
 bool has_attachment_table(const keyspace& state) { return attachment_table_in(state) != nullptr; }
 
-std::uint64_t attached_bytes_in(const keyspace& state) {
-    const map_store* table = attachment_table_in(state);
-    if (table == nullptr) return 0;
-    std::uint64_t out = 0;
-    for (const child_entry& one : table->children()) {
-        auto parts = current_parts(one.key.type().kind == type_kind::map ? &one.value : nullptr);
-        if (parts) out += std::min(byte_reader(*parts).varint(), limits::attachment_bytes_max);
-    }
-    return out;
-}
-
 std::vector<catalogue_write> writes_of_attaching(const attachment_entry& entry,
                                                  const std::string& member,
                                                  const std::string& key) {
@@ -283,6 +272,11 @@ bool covers_note(const version_vector& seen, const keyspace& state, std::string_
 
 bool is_attachment_note(const operation& op) {
     return op.path.size() == 4 && op.path[0] == attachments_key && op.path[2] == kept_by_field;
+}
+
+bool is_attaching(const operation& op) {
+    return writes_parts(op) || (op.what == action::write && op.path.size() == 4 &&
+                                op.path[0] == attachments_key && !is_attachment_note(op));
 }
 
 bool is_attaching_of_device(const operation& op, std::string_view device, const keyspace& state) {

@@ -67,8 +67,6 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
                                const std::function<bool(attachment_entry)>& visit,
                                collected_entries which = collected_entries::left_out);
 [[nodiscard]] bool has_attachment_table(const keyspace& state);
-// The sum of all sizes. It costs as much as the table is large.
-[[nodiscard]] std::uint64_t attached_bytes_in(const keyspace& state);
 
 // Writes the parts of `entry`, and adds `member` and `key` to what the table says of it. `member` is empty
 // if the writer may lack the bytes.
@@ -94,6 +92,8 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
 [[nodiscard]] std::vector<catalogue_write> writes_of_forgetting(const keyspace& state,
                                                                 const std::string& sha256);
 
+// Whether `op` is one of writes_of_attaching.
+[[nodiscard]] bool is_attaching(const operation& op);
 // Whether `op` adds to the table as that device may: it changes no entry, and writes no note.
 [[nodiscard]] bool is_attaching_of_device(const operation& op, std::string_view device,
                                           const keyspace& state);

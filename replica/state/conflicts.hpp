@@ -182,6 +182,8 @@ struct state_view {
     // transaction began. A read under the replica's lock sets it if the state may hold expiries.
     std::int64_t now_ms = 0;
     std::string_view area = {}; // its name, in a transaction
+    // The time from which new lifetimes count. Later than `now_ms` on a device that is unsure of the time.
+    std::int64_t latest_now_ms = 0;
 };
 
 } // namespace weft

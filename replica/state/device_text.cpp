@@ -25,6 +25,15 @@ constexpr std::array<std::pair<std::string_view, std::uint64_t device_quota::*>,
      {"ids", &device_quota::ids},
      {"bytes-per-s", &device_quota::bytes_per_s}}};
 
+// What missing lines mean.
+constexpr device_quota unstated_quota{.area_bytes = 16'000'000};
+
+// Leaves the field unset if that means the same, so settings are read as they were given.
+void set_attachment_bytes(device_quota& of, std::uint64_t size) {
+    of.attachment_bytes.reset();
+    if (of.attachment_bytes_or_default() != size) of.attachment_bytes = size;
+}
+
 void add_word_line(std::string& text, std::string_view word, std::string_view content) {
     text.append(word).append(" ").append(content).append("\n");
 }
@@ -101,6 +110,7 @@ result<std::string> plain_device_name(std::string_view given) {
 
 result<device_settings> checked_settings(device_settings given) {
     sort_grants(given.grants);
+    set_attachment_bytes(given.quota, given.quota.attachment_bytes_or_default());
     std::vector<std::string> all = readable_by(given.grants);
     for (const std::string& entry : all) {
         if (auto good = check_grant(entry); !good) return fail(good.error());
@@ -139,6 +149,9 @@ device_settings common_settings(const device_settings& one, const device_setting
     sort_grants(out.grants);
     for (const auto& [word, field] : quota_words)
         out.quota.*field = std::min(one.quota.*field, other.quota.*field);
+    auto [less, more] = std::minmax(
+        {one.quota.attachment_bytes_or_default(), other.quota.attachment_bytes_or_default()});
+    set_attachment_bytes(out.quota, less == 0 && more < out.quota.area_bytes ? more : less);
     out.until_ms = one.until_ms == 0 || other.until_ms == 0
                        ? std::max(one.until_ms, other.until_ms)
                        : std::min(one.until_ms, other.until_ms);
@@ -164,22 +177,28 @@ std::string text_of_settings(const device_settings& settings) {
     for (const std::string& entry : settings.grants.read) add_word_line(out, "read", entry);
     for (const std::string& entry : settings.grants.write) add_word_line(out, "write", entry);
     for (const auto& [word, field] : quota_words) {
-        if (settings.quota.*field != device_quota().*field)
+        if (settings.quota.*field != unstated_quota.*field)
             add_word_line(out, word, std::to_string(settings.quota.*field));
     }
+    if (std::uint64_t size = settings.quota.attachment_bytes_or_default(); size > 0)
+        add_word_line(out, "attachment-bytes", std::to_string(size));
     if (settings.until_ms != 0) add_word_line(out, "until", std::to_string(settings.until_ms));
     if (!settings.shut_out.empty()) add_word_line(out, "shut-out", settings.shut_out);
     return out;
 }
 
 device_settings read_settings(std::string_view text) {
-    device_settings out{{values_in_lines(text, "read"), values_in_lines(text, "write")}};
+    device_settings out{{values_in_lines(text, "read"), values_in_lines(text, "write")},
+                        unstated_quota};
     for (auto* list : {&out.grants.read, &out.grants.write})
         std::erase_if(*list, [](const std::string& entry) { return !check_grant(entry); });
     for (const auto& [word, field] : quota_words) {
         read_number_line(text, word, out.quota.*field);
         out.quota.*field = std::max<std::uint64_t>(out.quota.*field, 1);
     }
+    std::uint64_t attachment_bytes = 0;
+    read_number_line(text, "attachment-bytes", attachment_bytes);
+    set_attachment_bytes(out.quota, attachment_bytes);
     read_number_line(text, "until", out.until_ms);
     out.shut_out = first_value(text, "shut-out");
     return out;

@@ -45,6 +45,16 @@ expiry_index::place find_moments(const map_store& root, std::string_view key) {
     return {};
 }
 
+std::uint64_t state_bytes_of_key(const map_store& root, std::string_view key) {
+    std::uint64_t out = 0;
+    for (auto at = first_of_key(root, key); is_of_key(at, key); ++at) {
+        const path_hash path = path_hash{}.child(key, at->key.type());
+        out += path.entry_bytes + weigh(path, at->value).state_bytes +
+               (at.timer() ? timer_state_bytes : 0);
+    }
+    return out;
+}
+
 state_digest digest_of_moment(const path_hash& path, const expiry_store::entry& one) {
     return weigh(path, expiry_store{{one.at, one.payload}}).digest;
 }
@@ -149,6 +159,7 @@ void expiry_index::put_entry(map_store& root, object_weight& weight, std::string
 
 bool expiry_index::change(map_store& root, object_weight& weight, std::string_view key,
                           const std::function<void(expiry_store&)>& change) {
+    const std::uint64_t before_bytes = weight.state_bytes;
     expiry_store in_entry;
     expiry_store moments;
     if (place at = find_moments(root, key); at != place() && at.timer()) {
@@ -181,6 +192,9 @@ bool expiry_index::change(map_store& root, object_weight& weight, std::string_vi
     put_entry(root, weight, key, in_entry, std::move(moments));
     bool is_hidden = moment_ms <= hidden_upto_ms_;
     if (is_hidden) hide(root, key, true);
+    if (was_hidden) hidden_bytes_ += weight.state_bytes - before_bytes;
+    if (was_hidden && !is_hidden) hidden_bytes_ -= state_bytes_of_key(root, key);
+    if (is_hidden && !was_hidden) hidden_bytes_ += state_bytes_of_key(root, key);
     if (!is_hidden) next_ms_ = std::min(next_ms_, moment_ms);
     if (size() == 0) next_ms_ = never_ms;
     return was_hidden != is_hidden;
@@ -229,6 +243,8 @@ void expiry_index::hide_upto(map_store& root, object_weight& weight, std::int64_
     for (auto at = std::as_const(order_).lower_bound(due_at(after_ms + 1));
          at != order_.end() && at->key.moment_ms <= upto_ms; ++at) {
         hide(root, at->key.key.name(), hides);
+        const std::uint64_t size = state_bytes_of_key(root, at->key.key.name());
+        hidden_bytes_ = hides ? hidden_bytes_ + size : hidden_bytes_ - size;
         if (flipped) flipped(at->key.key.name(), hides);
     }
     hidden_upto_ms_ = now_ms;
@@ -256,6 +272,7 @@ void expiry_index::check_invariants(const map_store& root) const {
     std::size_t timers = 0;
     std::size_t ordered = 0;
     std::size_t only_carried = 0;
+    std::uint64_t hidden_bytes = 0;
     for (place at = root.children().begin(); at != place(); ++at) {
         std::string_view key = at->key.name();
         if (map_timer timer = at.timer()) {
@@ -267,10 +284,12 @@ void expiry_index::check_invariants(const map_store& root) const {
         if (at->key.type() != expiry_type) continue;
         const auto& moments = at->value.as<expiry_store>();
         ordered += moments.moment_ms() == never_ms ? 0 : 1;
+        if (moments.moment_ms() <= hidden_upto_ms_) hidden_bytes += state_bytes_of_key(root, key);
         if (!moments.is_only_carried()) continue;
         ++only_carried;
         WEFT_CHECK(moments.is_outlived == outlives(root, key, moments));
     }
+    WEFT_CHECK(hidden_bytes == hidden_bytes_);
     WEFT_CHECK(timers == timers_ && ordered == order_.size() && only_carried == only_carried_);
 }
 

@@ -83,6 +83,8 @@ public:
     [[nodiscard]] bool hides_any() const { return hidden_keys_ > 0; }
     // The hidden objects that would otherwise be live.
     [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_; }
+    // What the hidden keys add to the memory of the state.
+    [[nodiscard]] std::uint64_t hidden_bytes() const { return hidden_bytes_; }
     // Keys whose moment is at or before this are hidden. Unix milliseconds.
     [[nodiscard]] std::int64_t hidden_upto_ms() const { return hidden_upto_ms_; }
     // Covers the dots of the moments of all hidden keys.
@@ -124,6 +126,7 @@ private:
     std::size_t only_carried_ = 0;
     std::size_t hidden_keys_ = 0;
     std::size_t hidden_objects_ = 0;
+    std::uint64_t hidden_bytes_ = 0;
     bool was_used_ = false;
     bool had_carried_ = false;
 };

@@ -100,7 +100,27 @@ void clocks::hear(const std::string& member, const clock_report& heard) {
     step_.report(severity::warning, fault, text);
 }
 
+// A heartbeat may have waited for hours, in the socket of a sleeping device. So it only bounds the time.
+void clocks::hear_time(const std::string& member, std::uint64_t its_ms, instant after) {
+    if (its_ms == 0 || its_ms > hlc{UINT64_MAX}.ms() || after > step_.now) return;
+    const std::int64_t least_ms = static_cast<std::int64_t>(its_ms) - step_.now.ms_since({});
+    const std::int64_t own_ms = static_cast<std::int64_t>(step_.wall_ms) - step_.now.ms_since({});
+    std::int64_t& known_ms = times_ms_.try_emplace(member, own_ms).first->second;
+    const std::int64_t nearest_ms =
+        std::clamp(known_ms, least_ms, least_ms + step_.now.ms_since(after));
+    if (std::abs(nearest_ms - known_ms) >= device_clock::tolerance_ms) known_ms = nearest_ms;
+}
+
+std::optional<members_time> clocks::time_of_members() const {
+    std::optional<members_time> out;
+    for (const auto& [member, ms] : times_ms_)
+        out = out ? members_time{std::min(out->earliest_ms, ms), std::max(out->latest_ms, ms)}
+                  : members_time{ms, ms};
+    return out;
+}
+
 void clocks::forget(const std::string& member) {
+    times_ms_.erase(member);
     members_.forget(member);
     follow_median();
     note_correction();

@@ -1,4 +1,5 @@
 #pragma once
+#include "clock/device_clock.hpp"
 #include "clock/hlc.hpp"
 #include "clock/member_clocks.hpp"
 #include "clock/wall_correction.hpp"
@@ -8,6 +9,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
+#include <map>
+#include <optional>
 #include <string>
 
 namespace weft {
@@ -53,6 +57,15 @@ public:
     void hear(const std::string& member, const clock_report& heard);
     void forget(const std::string& member);
 
+    // On a device: that member has read the time `its_ms` at some moment since `after`.
+    void hear_time(const std::string& member, std::uint64_t its_ms, instant after);
+    // What the linked members have said. Nothing while none is linked.
+    [[nodiscard]] std::optional<members_time> time_of_members() const;
+    // In an area of a device: how much later than `shared_ms` it may be. Lifetimes count from that later
+    // time.
+    void follow_doubt(std::function<std::int64_t()> doubt_ms) { doubt_ms_ = std::move(doubt_ms); }
+    [[nodiscard]] std::int64_t doubt_ms() const { return doubt_ms_ ? doubt_ms_() : 0; }
+
     // The median of the clocks that this member sees. From any thread, like the next.
     [[nodiscard]] std::int64_t median_ms(std::uint64_t wall_ms) const {
         return static_cast<std::int64_t>(wall_ms) + offset_ms();
@@ -86,6 +99,8 @@ private:
 
     hybrid_clock own_;
     member_clocks members_;
+    std::map<std::string, std::int64_t> times_ms_; // on a device, by member; as in members_time
+    std::function<std::int64_t()> doubt_ms_;
     std::atomic<std::int64_t> offset_ms_{0};
     wall_correction correction_; // `offset_ms_`, or else what is added for stamps
     std::atomic<std::int64_t> promised_ms_{0};

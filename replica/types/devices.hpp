@@ -32,11 +32,19 @@ struct device_grants {
 
 // How much one device may ask of a member.
 struct device_quota {
-    std::uint64_t area_bytes = 16'000'000; // it adds nothing to an area whose state is larger
-    std::uint64_t areas = 100;             // that it holds
-    std::uint64_t ids = 1'000;             // replica ids under which it writes in one area
-    std::uint64_t bytes_per_s = 1'000'000; // of its changes, at one member
+    std::uint64_t area_bytes = 256'000'000; // it adds nothing to an area whose state is larger
+    std::uint64_t areas = 100;              // that it holds
+    std::uint64_t ids = 1'000;              // replica ids under which it writes in one area
+    std::uint64_t bytes_per_s = 1'000'000;  // of its changes, at one member
+    // Of the attachments of one area. With 0 they count against `area_bytes`, together with the state. If
+    // this is not set, it is 4 GB beside the default of `area_bytes`, and 0 beside any other value.
+    std::optional<std::uint64_t> attachment_bytes = {};
 
+    // `attachment_bytes`, or what holds if that is not set.
+    [[nodiscard]] std::uint64_t attachment_bytes_or_default() const {
+        return attachment_bytes.value_or(area_bytes == device_quota().area_bytes ? 4'000'000'000
+                                                                                 : 0);
+    }
     bool operator==(const device_quota&) const = default;
 };
 
@@ -61,6 +69,7 @@ enum class device_refusal : std::uint8_t {
     shut_out, // it has held a member up
     unknown,  // the member does not know the invitation, perhaps because of a restore
     other,    // such as a proxy that refuses the login
+    twice,    // another copy of the device has taken its link
 };
 // The name of the enumerator.
 [[nodiscard]] std::string_view to_string(device_refusal why);
@@ -109,12 +118,15 @@ struct device_totals {
     std::uint64_t offences = 0; // links that it has closed for what a device sent, since its start
     bool paused = false; // after a restore: it serves no device before replica::resume_devices
     std::string why_all_wait = {}; // with their changes, such as a full disk here
+    std::string nearly_full =
+        {}; // names a linked device that has used 80 % of a quota, and the remedy
 };
 
 // What a device says of itself.
 struct own_device_status {
     device_settings settings; // as a member told them last
     std::vector<device_wait> waits = {};
+    std::string nearly_full = {}; // names an area that has used 80 % of a quota, and the remedy
 };
 
 } // namespace weft

@@ -119,18 +119,22 @@ void api::remove_area(const http_request& request, const reply_function& reply) 
 void api::move(const http_request& request, const reply_function& reply) {
     auto wanted = awaited_by(request);
     if (!wanted) return reply(refusal(wanted.error()));
-    if (!request.find_parameter("prefix") || !request.find_parameter("to")) {
+    if ((!request.find_parameter("prefix") && !request.find_parameter("key")) ||
+        !request.find_parameter("to")) {
         return reply(refusal({errc::invalid_argument,
                               "prefix and to are needed: which keys move, and into which area. "
-                              "Empty ones mean all keys, and the common area"}));
+                              "Empty ones mean all keys, and the common area. key=KEY in place of "
+                              "prefix moves one key"}));
     }
     area_move what{std::string(request.parameter("prefix")), std::string(request.parameter("to"))};
+    if (auto key = request.find_parameter("key")) what.key = *key;
     what.after = request.parameter("after");
     auto limit = number(request, "limit", what.keys_max);
     if (!limit) return reply(refusal(limit.error()));
     what.keys_max = std::min(*limit, what.keys_max);
     for (auto [name, into] :
-         {std::pair("strip_prefix", &what.strip_prefix), std::pair("dry_run", &what.dry_run)}) {
+         {std::pair("strip_prefix", &what.strip_prefix), std::pair("dry_run", &what.dry_run),
+          std::pair("force", &what.force)}) {
         auto parameter = flag(request, name);
         if (!parameter) return reply(refusal(parameter.error()));
         *into = *parameter;

@@ -18,6 +18,7 @@ struct device_edit {
     device_grants added;
     std::vector<std::string> removed;
     std::optional<std::uint64_t> area_bytes;
+    std::optional<std::uint64_t> attachment_bytes;
     std::optional<std::uint64_t> areas;
     std::optional<std::uint64_t> ids;
     std::optional<std::uint64_t> bytes_per_s;
@@ -43,8 +44,13 @@ struct device_edit {
             });
         to.grants.read.insert(to.grants.read.end(), added.read.begin(), added.read.end());
         to.grants.write.insert(to.grants.write.end(), added.write.begin(), added.write.end());
+        const bool stays_joint =
+            area_bytes && (!name.empty() || to.quota.attachment_bytes_or_default() == 0);
         to.quota = {area_bytes.value_or(to.quota.area_bytes), areas.value_or(to.quota.areas),
-                    ids.value_or(to.quota.ids), bytes_per_s.value_or(to.quota.bytes_per_s)};
+                    ids.value_or(to.quota.ids), bytes_per_s.value_or(to.quota.bytes_per_s),
+                    to.quota.attachment_bytes};
+        if (attachment_bytes || stays_joint)
+            to.quota.attachment_bytes = attachment_bytes.value_or(0);
         if (for_ms) to.until_ms = *for_ms == 0 ? 0 : wall_ms + *for_ms;
         if (allow) to.shut_out.clear();
     }
@@ -73,6 +79,7 @@ result<device_edit> read_device_edit(std::string_view body, bool adds) {
         {"read", all_grants("read", out.grants.read)},
         {"write", all_grants("write", out.grants.write)},
         {"max_area_bytes", large_count("max_area_bytes", out.area_bytes)},
+        {"max_attachment_bytes", large_count("max_attachment_bytes", out.attachment_bytes)},
         {"max_areas", large_count("max_areas", out.areas)},
         {"max_ids", large_count("max_ids", out.ids)},
         {"max_bytes_per_s", large_count("max_bytes_per_s", out.bytes_per_s)},

@@ -184,7 +184,7 @@ std::string_view redis_call::pattern(std::size_t at) const {
 std::int64_t redis_call::moment(std::size_t at, std::int64_t unit_ms, bool from_now) const {
     std::int64_t ms = 0;
     if (__builtin_mul_overflow(integer(at), unit_ms, &ms) ||
-        __builtin_add_overflow(ms, from_now ? db().now_ms() : 0, &ms))
+        __builtin_add_overflow(ms, from_now ? db().latest_now_ms() : 0, &ms))
         refuse_time();
     return std::min(ms, never_ms - 1);
 }

@@ -53,6 +53,7 @@ public:
     [[nodiscard]] const state_view& state() { return state_ ? *state_ : read_state(); }
     [[nodiscard]] const map_store& root() { return state().objects.root(); }
     [[nodiscard]] std::int64_t now_ms() { return state().now_ms; }
+    [[nodiscard]] std::int64_t latest_now_ms() { return state().latest_now_ms; }
     [[nodiscard]] std::size_t size(); // of users' objects
 
     // The object of a key, of any type; null if there is none.

@@ -111,8 +111,6 @@ class Commands(AttachmentCase):
         a.do("attach", "note:1", "photo", self.file("photo.jpg", 1000))
         for words in (("export",), ("bundle", self.place / "bundle")):
             self.assertIn("lacks the bytes of 1 attachment", a.weft(*words).err)
-        self.assertIn("names an attachment", (lambda moved: moved.out + moved.err)(
-            a.weft("area move", "--prefix", "note:", "--to", "notes")))
         b.do("apply", self.place / "bundle")
         self.refused(b.weft("attachment get", "note:1", "photo", "-o", self.place / "copy", "--timeout", "0.1"),
                      DATA, "not_here_yet", "0 of 1000 bytes", "'a'")

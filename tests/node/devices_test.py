@@ -51,6 +51,66 @@ class DeviceCase(Case):
         return json.loads(self.hub.do("devices", name, "--json"))
 
 
+class Life(DeviceCase):
+    def test_quotas_for_state_and_attachments(self):
+        def quotas(verb, name, *options):
+            self.hub.do(f"device {verb}", name, *options)
+            return [self.listed(name)[field] // 10**6 for field in ("max_area_bytes", "max_attachment_bytes")]
+        self.assertEqual(quotas("add", "a"), [256, 4000])
+        self.assertEqual(quotas("set", "a", "--max-area-bytes", "1000000000"), [1000, 4000])
+        self.assertEqual(quotas("set", "a", "--max-attachment-bytes", "0"), [1000, 0])
+        self.assertEqual(quotas("add", "b", "--max-area-bytes", "256000000"), [256, 0])
+        self.assertEqual(quotas("set", "b", "--max-attachment-bytes", "9MB"), [256, 9])
+        self.assertEqual(quotas("add", "c"), [256, 4000])
+        self.assertEqual(quotas("set", "c", "--max-area-bytes", "1MB"), [1, 0])
+
+    def test_advice_quotes_names_and_health_warns_of_a_quota(self):
+        self.hub.do("set", "k", "x" * 9_000, "--area", "a")
+        tab = self.device("R&D", "--write", "a", "--read", "p;q", "--max-area-bytes", "10kB")
+        self.assertIn("weft device set 'R&D' --add-write 'p;q'", tab.weft("set", "k", "1", "--area", "p;q").err)
+        for node in (tab, self.hub):
+            eventually("it warns", lambda: "device set 'R&D' --max-area-bytes" in node.weft("health").out)
+
+    def test_the_remedy_for_a_moved_record_brings_all_of_it_back(self):
+        for key in ("job:1", "job:2"):
+            self.hub.ops({"op": "put", "key": key, "type": "remove_wins_map", "value": {"title": "Pump"}},
+                         query="?area=a")
+        tab = self.device("tab", "--write", "a")
+        self.reads(tab, "a", "job:2", {"title": "Pump"})
+        tab.do("link pause", "hub")
+        eventually("it has no link", lambda: not self.listed("tab")["linked"])
+        tab.do("put", "job:1", "report", "done", "--area", "a")
+        self.hub.do("area move", "--key", "job:1", "--key", "job:2", "--area", "a", "--to", "b")
+        self.hub.do("device set", "tab", "--remove", "a")
+        eventually("nothing is kept", lambda: json.loads(
+            self.hub.do("status", "--area", "a", "--json"))["expired_objects"] == 0)
+        self.hub.do("device set", "tab", "--add-write", "a")
+        tab.do("link resume", "hub")
+        eventually("it is reported", lambda: "weft revert job:1" in self.hub.events())
+        moment = re.search(r"--deleted --to '(.*?)'", self.hub.events())[1]
+        self.hub.do("revert", "job:1", "--area", "a", "--deleted", "--to", moment, "--yes")
+        self.assertEqual(self.hub.value("job:1", "--area", "a"), {"title": "Pump", "report": "done"})
+
+    def test_a_rejoin_keeps_files_and_revocations_and_no_other_decision(self):
+        branch = self.member("branch", "--join", self.hub.url)
+        self.hub.do("token create", "laptop", "--role", "read")
+        self.invite("stolen")
+        eventually("it joins", lambda: "stolen" in branch.weft("devices").out and "branch" in self.hub.do("members"))
+        self.hub.stop()
+        branch.do("attach", "report", "photo", self.key, "--area", "site")
+        branch.do("device revoke", "stolen")
+        branch.do("token revoke", "laptop")
+        branch.do("device add", "friend")
+        branch.stop()
+        self.hub = self.member("hub")
+        self.hub.do("member remove", "branch")
+        self.member("branch", "--join", self.hub.url, "--rejoin")
+        eventually("the file has come", lambda: self.hub.weft(
+            "attachment get", "report", "photo", "--area", "site", "-o", self.place / "copy").returncode == 0)
+        eventually("both are revoked", lambda: "laptop" not in self.hub.do("token list"))
+        self.assertNotRegex(self.hub.do("devices"), "stolen|friend")
+
+
 class Readers(DeviceCase):
     def test_a_device_follows_its_area_and_nothing_else(self):
         self.hub.do("set", "milk", "1.2", "--area", "prices")
@@ -221,7 +281,7 @@ class Writers(DeviceCase):
         tab.do("link pause", "hub")
         eventually("it has no link", lambda: not self.listed("tab7")["linked"])
         tab.do("incr", "n", "--area", "tab:7")
-        self.hub.do("set", "large", "x" * 12_000, "--area", "tab:7")
+        self.hub.do("set", "large", "x" * 14_000, "--area", "tab:7")
         tab.do("link resume", "hub")
         eventually("the device says why", lambda: re.search("WAITS.*--max-area-bytes", tab.do("status")))
         self.assertIn("--max-area-bytes", self.hub.do("devices"))

@@ -48,3 +48,15 @@ def test_a_device_hears_of_a_wait_and_gives_up(hub):
         pytest.raises(weft.Forbidden, area.retry_void, change)
         assert area.drop_void(change) == 1
         device.wait(timeout=PATIENCE_S)  # it writes nothing, so it needs no grant
+
+
+def test_a_record_is_reassigned_with_its_photo(hub):
+    hub.add_device("tab", write="tech:1")
+    old, new = hub.area("tech:1"), hub.area("tech:2")
+    photo = old.attach("job", "photo", b"a pump")
+    old.expire("job", 3600)
+    with pytest.raises(weft.OperationalError, match="'device/tab'.*force=True"):
+        old.move("job", "tech:2")
+    old.move("job", "tech:2", force=True)
+    assert (new["job"]["photo"], new.read_attachment(photo)) == (photo, b"a pump")
+    pytest.raises(weft.NotFound, old.move, "job", "tech:2")

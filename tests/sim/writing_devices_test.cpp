@@ -164,7 +164,7 @@ BOOST_AUTO_TEST_CASE(changes_wait_for_room_in_the_quota) {
     s.run_ms(3'000);
     s.take_offline();
     s.add_in(s.tab, "a");
-    BOOST_REQUIRE(s.hub->area("a").lww_register("large").set(std::string(60'000, 'x')));
+    BOOST_REQUIRE(s.hub->area("a").lww_register("large").set(std::string(70'000, 'x')));
     s.run_ms(100);
     s.network().heal_all();
     s.expect_wait(errc::over_budget, "--max-area-bytes");

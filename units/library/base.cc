@@ -20,6 +20,7 @@
 #include "clock/causal_context.cpp"
 #include "clock/duration_text.cpp"
 #include "clock/hlc.cpp"
+#include "clock/device_clock.cpp"
 #include "clock/member_clocks.cpp"
 #include "clock/stability.cpp"
 #include "clock/system_time.cpp"

@@ -1,6 +1,7 @@
 #include "replica/api/access.cpp"
 #include "replica/api/area_calls.cpp"
 #include "replica/api/area_move.cpp"
+#include "replica/api/moved_attachments.cpp"
 #include "replica/api/attachment_collecting.cpp"
 #include "replica/api/attachments.cpp"
 #include "replica/api/bundle.cpp"

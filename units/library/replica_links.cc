@@ -10,6 +10,7 @@
 #include "replica/links/digests.cpp"
 #include "replica/links/duplicate_id_detection.cpp"
 #include "replica/links/expiry.cpp"
+#include "replica/links/expiry_holds.cpp"
 #include "replica/links/forks.cpp"
 #include "replica/links/handshake.cpp"
 #include "replica/links/handshake_quiet.cpp"

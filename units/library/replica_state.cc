@@ -9,6 +9,7 @@
 #include "replica/state/change_events.cpp"
 #include "replica/state/conflicts.cpp"
 #include "replica/state/device_list.cpp"
+#include "replica/state/quotas.cpp"
 #include "replica/state/device_pause.cpp"
 #include "replica/state/device_text.cpp"
 #include "replica/state/digest_ranges.cpp"
