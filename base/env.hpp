@@ -134,6 +134,8 @@ struct directory_facts {
 struct disk_space {
     std::uint64_t size = 0;
     std::uint64_t free = 0;
+    std::uint64_t inodes = 0; // how many files it can have; 0 if unknown or unlimited
+    std::uint64_t free_inodes = 0;
 };
 
 // One replica's directory. Names are plain file names in it.

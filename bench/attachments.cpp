@@ -1,6 +1,5 @@
-// Attachments: a large file beside `cp` and `sha256sum`, and the start of a replica with photos beside one
-// without. Each gives the medians of interleaved rounds.
-#include "bench/support/process.hpp"
+// Attachments: a large file beside `cp` and `sha256sum`, as medians of interleaved rounds.
+// bench/attachments.py measures many clients and many files.
 #include "bench/support/support.hpp"
 #include "recovery/attach.hpp"
 #include "tests/seeds.hpp"
@@ -65,51 +64,5 @@ void large_file(benchmark::State& state) {
     state.counters["rate_ratio"] = bench::quantile(ratios, 0.5);
 }
 BENCHMARK(large_file)->Iterations(3);
-
-// Both replicas have 50 notes. Each start is that of a new process.
-void start_with_photos(benchmark::State& state) {
-    constexpr std::size_t photos = 50;
-    bench::scratch place;
-    auto in_process = [&](const std::string& name, const std::function<void(replica&)>& work) {
-        bench::process alone([&](bench::channel line) {
-            auto began = bench::clock::now();
-            auto r = bench::open(place, name, bench::plain());
-            double start_s = bench::seconds_since(began);
-            work(*r);
-            double memory_bytes = bench::rss_bytes();
-            (void)r->close();
-            line.tell(start_s);
-            line.tell(memory_bytes);
-        });
-        double start_s = alone.line().hear_number();
-        return std::pair(start_s, alone.line().hear_number());
-    };
-    for (const std::string name : {"with", "without"}) {
-        in_process(name, [&](replica& r) {
-            random_generator random(seeds::bench);
-            for (std::size_t i = 0; i < photos; ++i) {
-                r.map(bench::key(i)).put("title", "a note").value();
-                if (name == "without") continue;
-                write_noise(place.path / "photo.jpg", bench::sized(3'000'000), random);
-                attach(r, {bench::key(i), "photo"}, place.path / "photo.jpg").value();
-            }
-        });
-    }
-    auto settle = [](replica& r) { attachments_by_area(r).value(); }; // the loop has read the table
-    std::vector<double> starts;
-    std::vector<double> time_ratios;
-    std::vector<double> memory_ratios;
-    for (auto _ : state) {
-        auto [with_s, with_bytes] = in_process("with", settle);
-        auto [without_s, without_bytes] = in_process("without", settle);
-        starts.push_back(without_s);
-        time_ratios.push_back(with_s / without_s);
-        memory_ratios.push_back(with_bytes / without_bytes);
-    }
-    state.counters["without_s"] = bench::quantile(starts, 0.5);
-    state.counters["time_ratio"] = bench::quantile(time_ratios, 0.5);
-    state.counters["memory_ratio"] = bench::quantile(memory_ratios, 0.5);
-}
-BENCHMARK(start_with_photos)->Iterations(31);
 
 } // namespace

@@ -9,6 +9,12 @@ void add_attachment_options(CLI::App& serve, replica_options& into) {
     serve.add_flag(
         "--attachments-on-demand", into.attachments_on_demand,
         "a partial member or a device fetches an attachment only when somebody reads it");
+    serve
+        .add_option("--attachment-cache-bytes", into.attachment_cache_bytes,
+                    "with --attachments-on-demand: beyond this, drop files that a full member "
+                    "keeps; no limit by default")
+        ->transform(size_in_bytes())
+        ->type_name("SIZE");
 }
 
 void describe_attachments(CLI::App& app, const chosen_command& chosen) {

@@ -146,6 +146,12 @@ result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_o
         (*store)->abandon();
         return fail(settled.error());
     }
+    if (options.attachment_cache_bytes > 0 && !options.attachments_on_demand) {
+        (*store)->abandon();
+        return fail(errc::invalid_argument,
+                    "--attachment-cache-bytes needs --attachments-on-demand, or dropped files "
+                    "would be fetched again");
+    }
     if (options.attachments_on_demand && !options.is_partial()) {
         (*store)->abandon();
         return fail(

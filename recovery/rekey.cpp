@@ -204,11 +204,8 @@ private:
         auto folder = stored_.folder(attachments_folder, false);
         if (!folder)
             return folder.error().code == errc::not_found ? result<void>() : fail(folder.error());
-        auto names = (*folder)->list();
+        auto names = files_without_key(**folder, key_name);
         if (!names) return fail(names.error());
-        std::erase_if(*names, [&](const std::string& name) {
-            return !is_replica_file(name) || key_in_name(name) == key_name;
-        });
         for (const std::string& name : *names) {
             if (auto used = use(**folder, name); !used) return used;
         }

@@ -51,6 +51,8 @@ inline constexpr std::uint64_t feature_is_new = 131'072; // bit 17: it may lack 
 inline constexpr std::uint64_t feature_state_comes =
     262'144; // bit 18: it awaits data that it knows of
 inline constexpr std::uint64_t feature_attachments = 524'288; // bit 19: parts of attachments
+// Bit 20: it queues limits::parts_asked_wide_max requests for parts, and knows `ask_archived`.
+inline constexpr std::uint64_t feature_many_parts = 1'048'576;
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;

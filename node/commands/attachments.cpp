@@ -50,6 +50,11 @@ int list_attachments_of(client& node, const attachments_command& args) {
     return done;
 }
 
+bool has_unarchived(const json::value& report) {
+    const json::value* count = report.as_object().if_contains("unarchived");
+    return count != nullptr && *count != 0;
+}
+
 void print_collected(const json::value& one, bool is_dry_run) {
     auto some = [&](const char* count, const char* size) {
         return counted(one.at(count).to_number<std::uint64_t>(), "attachment") + " (" +
@@ -64,6 +69,10 @@ void print_collected(const json::value& one, bool is_dry_run) {
                    " unused, but not for long enough; a run after " +
                    time_text(one.at("next_ms").to_number<std::uint64_t>()) +
                    (is_dry_run ? " could free the first" : " frees the first"));
+    if (has_unarchived(one))
+        print_line(area + ": " +
+                   counted(one.at("unarchived").to_number<std::uint64_t>(), "attachment") +
+                   " unused, but not in the archive yet; --unused 0 frees them all the same");
 }
 
 // An area that refuses does not stop the others.
@@ -87,7 +96,8 @@ int collect_in(client& node, const std::vector<std::string>& areas,
             if (status == no_node) break;
             continue;
         }
-        has_unused = has_unused || one->at("freed") != 0 || one->at("waiting") != 0;
+        has_unused =
+            has_unused || one->at("freed") != 0 || one->at("waiting") != 0 || has_unarchived(*one);
         args.json ? print_content(to_text(*one)) : print_collected(*one, args.dry_run);
     }
     if (!has_unused && !args.json && status == done)
@@ -110,6 +120,15 @@ int run(const attachments_command& args) {
         std::vector<std::string> areas;
         for (const json::value& one : all->at("areas").as_array())
             areas.push_back(plain(one.at("area")));
+        // A device frees files that no table lists.
+        auto status = node->ask("GET", target_of({"status"}));
+        if (status && !status->as_object()["device"].is_null()) {
+            auto held = node->ask("GET", target_of({"areas"}));
+            if (!held) return complain(held.error());
+            areas.clear();
+            for (const json::value& one : held->at("areas").as_array())
+                areas.push_back(plain(one.at("name")));
+        }
         return collect_in(*node, areas, args);
     }
     std::vector<std::vector<std::string>> table{

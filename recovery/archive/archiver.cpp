@@ -317,6 +317,7 @@ private:
         std::vector<std::string> areas;
         if (std::exchange(attachments_.of_repository, repository_->id()) != repository_->id()) {
             attachments_.copy.reset();
+            engine->forget_archived_attachments();
             areas = engine->areas_with_attachments();
         }
         if (!attachments_.copy) {
@@ -328,6 +329,7 @@ private:
             attachments_.work = engine->archive().make_worker(engine->run());
             attachments_.copy =
                 std::make_shared<attachment_copy>(engine, std::move(store), *attachments_.work);
+            attachments_.copy->is_of_archive = true;
         }
         for (const std::string& area : areas) attachments_.copy->add_all_of(area);
         attachments_.copy->add(std::move(whole));

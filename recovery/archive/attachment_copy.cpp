@@ -68,6 +68,7 @@ void attachment_copy::next() {
     };
     while (!entries_.empty()) {
         if (has_whole_attachment(there->second, entries_.front())) {
+            if (is_of_archive) member->note_archived(area_, entries_.front());
             entries_.pop_front();
         } else if (!is_here(entries_.front())) {
             leave_first_out();
@@ -134,7 +135,7 @@ void attachment_copy::fetch_first() {
         });
 }
 
-// Another member may have uploaded a part since the listing.
+// Another member may have uploaded a part since the listing. For a large part it pays to look.
 void attachment_copy::copy_first() {
     const attachment_entry& entry = entries_.front();
     std::set<std::string>& there = there_.at(area_);
@@ -153,14 +154,17 @@ void attachment_copy::copy_first() {
             });
     }
     const part_id part = entry.part(area_, static_cast<std::size_t>(lacked - entry.parts.begin()));
-    using found = std::vector<stored_object>;
-    on_store<found>([name = object_of_part(part.hash)](
-                        object_store&, object_store& area) { return area.list(name); },
-                    [this, &there, part](const found& all) {
-                        if (all.empty()) return copy_part(part);
-                        there.insert(object_of_part(part.hash));
-                        copy_first();
-                    });
+    constexpr std::uint32_t looked_for_bytes_min = 256U << 10U;
+    if (part.size < looked_for_bytes_min) return copy_part(part);
+    on_store<bool>(
+        [name = object_of_part(part.hash)](object_store&, object_store& area) {
+            return area.get(name, 0, 1).has_value();
+        },
+        [this, &there, part](bool is_there) {
+            if (!is_there) return copy_part(part);
+            there.insert(object_of_part(part.hash));
+            copy_first();
+        });
 }
 
 void attachment_copy::copy_part(const part_id& part) {

@@ -37,6 +37,8 @@ public:
     void run(std::function<void(result<void>)> done);
     [[nodiscard]] bool is_running() const { return done_ != nullptr; }
 
+    // Whether the member is told of each file that the repository has whole.
+    bool is_of_archive = false;
     // Is called with the size of each part that was uploaded.
     std::function<void(std::uint64_t size)> on_stored = [](std::uint64_t) {};
     // Names the attachments that neither this member nor the repository has whole. Empty if there are none.

@@ -25,7 +25,7 @@ public:
         if (!objects_) objects_ = attachment_objects(store_);
         if (!*objects_) return fail(objects_->error());
         result<void> good;
-        for_each_attachment_entry(state, "", [&](const attachment_entry& one) {
+        auto check_one = [&](const attachment_entry& one) {
             auto is_there = [&](const sha256_digest& part) {
                 return (*objects_)->contains(object_of_part(part));
             };
@@ -39,9 +39,13 @@ public:
                 if (progress) progress("parts of an attachment", i, one.parts.size());
                 good = check_part_of(one, one.part("", i));
             }
-            out.attachments += good ? 1 : 0;
+            out.attachments += good && !one.collected_ms ? 1 : 0;
             return good.has_value();
-        });
+        };
+        // A backup needs no collected file, but earlier moments of the archive do.
+        for_each_attachment_entry(state, "", check_one,
+                                  copier.empty() ? collected_entries::included
+                                                 : collected_entries::left_out);
         return good;
     }
 

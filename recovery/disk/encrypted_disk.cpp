@@ -5,6 +5,7 @@
 #include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/posix_disk.hpp"
+#include "replica/attachments/part_files.hpp"
 
 namespace weft {
 namespace {
@@ -75,9 +76,15 @@ result<std::unique_ptr<disk>> open_with_key(std::unique_ptr<disk> files, const e
                                             event_sink& events, random_source* seeded) {
     auto loaded = load_key(key);
     if (!loaded) return fail(loaded.error());
+    disk& stored = *files;
     auto out = std::make_unique<guarded_disk>(std::move(files), *loaded, seeded);
     auto found = out->check();
     if (!found) return fail(found.error());
+    if (auto folder =
+            key.given() ? stored.folder(attachments_folder, false).value_or(nullptr) : nullptr) {
+        if (auto names = files_without_key(*folder, out->key_name()); names && !names->empty())
+            found->leftovers.push_back(std::string(attachments_folder) + "/" + names->front());
+    }
     warn_of_leftovers(out->place(), *found, events);
     if (auto warning = exposed_secret(key.file())) events.on(*warning);
     return out;

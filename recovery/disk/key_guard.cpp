@@ -77,6 +77,15 @@ result<directory_keys> find_keys(disk& stored) {
     return out;
 }
 
+result<std::vector<std::string>> files_without_key(disk& folder, const std::string& key_name) {
+    auto names = folder.list();
+    if (!names) return names;
+    std::erase_if(*names, [&](const std::string& name) {
+        return !is_replica_file(name) || key_in_name(name) == key_name;
+    });
+    return names;
+}
+
 result<void> check_key(const std::string& place, const std::string& needed,
                        const encryption_key& key, const std::string& key_name,
                        std::string_view flag) {

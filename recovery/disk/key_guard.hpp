@@ -33,6 +33,9 @@ struct directory_keys {
 //
 //   log_damaged   they cannot decide
 [[nodiscard]] result<directory_keys> find_keys(disk& stored);
+// The files of a replica in one of its folders that do not have that key.
+[[nodiscard]] result<std::vector<std::string>> files_without_key(disk& folder,
+                                                                 const std::string& key_name);
 
 // wrong_key unless `key`, whose public name is `key_name`, opens a directory that has the key `needed`.
 // `flag` is the option by which the user gives it.

@@ -428,7 +428,7 @@ public:
         struct statvfs found{};
         if (::fstatvfs(directory_->number, &found) != 0) return {};
         return {std::uint64_t{found.f_blocks} * found.f_frsize,
-                std::uint64_t{found.f_bavail} * found.f_frsize};
+                std::uint64_t{found.f_bavail} * found.f_frsize, found.f_files, found.f_favail};
     }
 
     std::string place() const override { return started_in_.resolve_if_left(path_); }

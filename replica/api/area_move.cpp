@@ -4,6 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/moved_attachments.hpp"
+#include "replica/areas/device_door.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/state/shown_objects.hpp"
 
@@ -194,6 +195,18 @@ result<std::vector<std::string>> unheard_in(replica& area, bool with_devices) {
     std::shared_ptr<driver> member = area.engine().member();
     // The transaction says why it cannot run inside of another one.
     if (!out || !with_devices || !member || holds_an_area_lock(*member)) return out;
+    if (!member->run().in_loop_thread()) {
+        (void)waited_for<result<void>>([&](auto answer) {
+            member->post_while_open<void>(
+                std::move(answer), [&](const auto& self, const auto& done) {
+                    area_set& all = *self->ties().all;
+                    if (all.unheard_devices(area.area_name()).empty() || all.door() == nullptr)
+                        return done({});
+                    all.when([&all] { return !all.door()->awaits_answers(); },
+                             limits::silence_ms_max, [done](bool) { done({}); });
+                });
+        });
+    }
     return on_loop_of<std::vector<std::string>>(*member, [&](area_set& all) {
         for (const std::string& name : all.unheard_devices(area.area_name()))
             out->push_back(std::string(device_name_prefix) + name);
@@ -364,12 +377,12 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
     for (const replica* area : {&from, target->get()}) {
         if (auto here = area->check_synced(); !here) return fail(here.error());
     }
-    auto of_old = unheard_in(from, !what.force);
-    auto of_new = unheard_in(**target, !what.force);
-    if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
-    const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
     moved_attachments files(from, **target, what.dry_run);
     for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
+        auto of_old = unheard_in(from, !what.force); // for each try, because files take time
+        auto of_new = unheard_in(**target, !what.force);
+        if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
+        const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
         batch_mover mover(what, unheard, files, keys_max);
         bool rolled_back = false;
         auto done = from.transact(std::vector{what.to}, [&](transaction& t) -> result<void> {

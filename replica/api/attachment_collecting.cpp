@@ -14,8 +14,47 @@ constexpr std::uint64_t collected_entry_ms = std::uint64_t{30} * 86'400'000;
 constexpr std::uint64_t unlisted_part_ms_min = 3'600'000;
 constexpr std::size_t collected_at_once = 1'000; // writes in one change
 
-std::vector<catalogue_write> plan_collecting(const keyspace& state, std::uint64_t now_ms,
-                                             const collect_options& how, collect_report& report) {
+void add_waiting(collect_report& report, const collect_options& how, std::uint64_t since_ms,
+                 std::uint64_t size) {
+    std::uint64_t due_ms = since_ms + std::min(how.unused_ms, UINT64_MAX - since_ms);
+    report.next_ms = report.waiting++ == 0 ? due_ms : std::min(report.next_ms, due_ms);
+    report.waiting_bytes += size;
+}
+
+// Frees the bytes of changes that the device has dropped. Nothing says which parts made up a file, so each
+// counts as one. The loop cannot wait for the disk, and gets an empty report.
+result<collect_report> collect_on_device(driver& member, driver& engine,
+                                         const collect_options& how) {
+    const std::uint64_t now_ms = member.environment().time.wall_ms();
+    const std::uint64_t before_ms =
+        how.unused_ms == 0 ? UINT64_MAX : now_ms - std::min(now_ms, how.unused_ms);
+    using files = std::vector<found_part_file>;
+    auto erase = [&](const auto& self, const auto& done) {
+        self->ties().all->attachments().erase_unlisted(engine, how.dry_run ? 0 : before_ms, done);
+    };
+    collect_report out;
+    if (member.run().in_loop_thread()) {
+        erase(&member, [](const result<files>&) {});
+        return out;
+    }
+    auto found = waited_for<result<files>>(
+        [&](auto answer) { member.post_while_open<files>(std::move(answer), erase); });
+    if (!found) return fail(found.error());
+    for (const found_part_file& one : *found) {
+        if (one.written_ms >= before_ms) {
+            add_waiting(out, how, one.written_ms, one.size_bytes);
+        } else {
+            ++out.freed;
+            out.freed_bytes += one.size_bytes;
+        }
+    }
+    return out;
+}
+
+std::vector<catalogue_write>
+plan_collecting(const keyspace& state, std::uint64_t now_ms, const collect_options& how,
+                const std::function<bool(const attachment_entry&)>& awaits_archive,
+                collect_report& report) {
     const std::set<std::string> named = all_referenced_hashes(state);
     std::vector<catalogue_write> out;
     auto age_of = [now_ms](std::uint64_t ms) { return now_ms - std::min(now_ms, ms); };
@@ -27,15 +66,16 @@ std::vector<catalogue_write> plan_collecting(const keyspace& state, std::uint64_
         } else if (one.collected_ms) {
             if (age_of(*one.collected_ms) >= collected_entry_ms)
                 std::ranges::move(writes_of_forgetting(state, one.sha256), std::back_inserter(out));
+        } else if (age_of(since_ms) >= how.unused_ms && how.unused_ms > 0 && awaits_archive(one)) {
+            ++report.unarchived;
         } else if (age_of(since_ms) >= how.unused_ms) {
+            if (how.unused_ms == 0 && one.unused_ms) out.push_back(write_of_unused(one, {}));
             out.push_back(write_of_collected(one, now_ms));
             ++report.freed;
             report.freed_bytes += one.size;
         } else {
             if (!one.unused_ms) out.push_back(write_of_unused(one, now_ms));
-            std::uint64_t due_ms = since_ms + std::min(how.unused_ms, UINT64_MAX - since_ms);
-            report.next_ms = report.waiting++ == 0 ? due_ms : std::min(report.next_ms, due_ms);
-            report.waiting_bytes += one.size;
+            add_waiting(report, how, since_ms, one.size);
         }
         return true;
     };
@@ -66,8 +106,6 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     if (!kept) return fail(kept.error());
     driver& engine = (*kept)->engine();
     if (engine.closed()) return fail(engine.why_closed());
-    if (engine.options().is_device())
-        return fail(errc::forbidden, "a device cannot collect attachments: do that at a member");
     std::shared_ptr<driver> member = engine.member();
     if (!member || holds_an_area_lock(*member))
         return fail(errc::nested_transaction,
@@ -83,9 +121,18 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
         return fail(errc::outdated, "the area has void changes, which may name attachments: retry "
                                     "or drop them first, with 'weft void'");
 
+    if (engine.options().is_device()) return collect_on_device(*member, engine, how);
+
+    auto awaits_archive = [&](const attachment_entry& one) {
+        return !member->options().archive.url.empty() &&
+               on_loop_of<bool>(*member, [&](area_set& all) {
+                   return all.attachments().awaits_archive(area.area_name(), one);
+               }).value_or(true);
+    };
     const std::uint64_t now_ms = area.wall_ms();
     collect_report out;
-    const std::vector<catalogue_write> writes = plan_collecting(state, now_ms, how, out);
+    const std::vector<catalogue_write> writes =
+        plan_collecting(state, now_ms, how, awaits_archive, out);
     if (how.dry_run) return out;
     for (std::span<const catalogue_write> rest = writes; !rest.empty();) {
         auto some = rest.first(std::min(rest.size(), collected_at_once));
@@ -96,7 +143,8 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     }
     auto erased = on_loop_of<void>(*member, [&](area_set& all) {
         all.attachments().erase_unlisted(
-            engine, now_ms - std::min(now_ms, std::max(how.unused_ms, unlisted_part_ms_min)));
+            engine, now_ms - std::min(now_ms, std::max(how.unused_ms, unlisted_part_ms_min)),
+            [](const auto&) {});
         return result<void>();
     });
     if (!erased) return fail(erased.error());

@@ -66,6 +66,28 @@ result<untyped_handle> handle_of_place(const object_scope& in, const attachment_
     return out;
 }
 
+// `in` is the area, or its transaction.
+result<attachment> reference_at(const replica& area, const object_scope& in,
+                                const attachment_place& where) {
+    auto place = handle_of_place(in, where);
+    if (!place) return fail(place.error());
+    bool is_there = false;
+    std::optional<value> content;
+    auto read = place->inspect([&](const state_view& now, std::span<const std::string_view> path) {
+        for (type_id type : shown_types(now, path)) {
+            is_there = true;
+            if (!content && is_register(type.kind))
+                content = one_value_in(*now.objects.find(path, type), path, type, now.conflicts);
+        }
+    });
+    if (read && !is_there) read = area.check_synced();
+    if (!read) return fail(read.error());
+    if (!is_there) return fail(errc::not_found, "nothing is under " + place->place());
+    auto out = attachment::parse(content ? content->as_text().value_or("") : "");
+    if (!out) out.error().detail = place->place() + " holds no reference to an attachment";
+    return out;
+}
+
 result<void> check_document(const transaction& t, const std::string& key) {
     bool is_there = false;
     auto read = t.untyped(key).inspect(
@@ -162,6 +184,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     state& operator=(const state&) = delete;
     // NOLINTNEXTLINE(bugprone-exception-escape): of lack of memory only, and then it should end
     ~state() {
+        if (spooled > 0) drafts.insert(unfinished_part(area->area_name()));
         if (drafts.empty()) return;
         auto member = area->engine().member();
         if (!member) return;
@@ -176,6 +199,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     result<commit> write(const attachment_entry& of, bool only_tries) const {
         return area->transact([&](transaction& t) -> result<void> {
             auto done = write_entry(*area, writes_of_attaching(of, area->name(), where.key));
+            if (done && how.condition) done = how.condition(reference_at(*area, t, where));
             if (done && how.in_document) done = check_document(t, where.key);
             if (done && how.writes_reference)
                 done = write_reference(t, where, {of.sha256, of.size, how.media_type});
@@ -183,15 +207,26 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
         });
     }
 
-    // Stores whole parts as drafts, one after the other. On the loop.
-    void store(attachment_keeper& keeper, std::vector<shared_bytes> parts,
+    struct piece {
+        shared_bytes data;
+        bool ends_part = true;
+    };
+    // Takes what is unstored. Under the mutex.
+    piece cut(bool ends_part) {
+        cut_bytes = ends_part ? 0 : cut_bytes + unstored.size();
+        return {shared_bytes(std::exchange(unstored, {})), ends_part};
+    }
+
+    // Stores pieces in drafts, one after the other. On the loop.
+    void store(attachment_keeper& keeper, std::vector<piece> parts,
                const part_store::answer<void>& done) {
         if (failure) return done(fail(*failure));
         if (parts.empty()) return done({});
-        const shared_bytes data = parts.front();
+        const shared_bytes data = parts.front().data;
+        const bool ends_part = parts.front().ends_part;
         parts.erase(parts.begin());
         if (tag == draft_tag{}) tag = keeper.new_draft_tag();
-        std::uint64_t stored = entry.parts.size() * limits::attachment_part_bytes;
+        std::uint64_t stored = entry.parts.size() * limits::attachment_part_bytes + spooled;
         std::uint64_t to_come = how.size.value_or(0) - std::min(how.size.value_or(0), stored);
         if (auto room =
                 keeper.store().check_room(std::max<std::uint64_t>(data.view.size(), to_come));
@@ -199,19 +234,24 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
             failure = room.error();
             return done(room);
         }
-        auto job = [name = area->area_name(), data, of = tag](disk& folder) -> result<part_id> {
-            part_id part{name, sha256_of(data.view), static_cast<std::uint32_t>(data.view.size())};
-            if (auto written = append_to_draft(folder, part, of, 0, data.view); !written)
+        const std::uint32_t before = spooled;
+        spooled = ends_part ? 0 : before + static_cast<std::uint32_t>(data.view.size());
+        auto job = [name = area->area_name(), data, ends_part, before,
+                    of = tag](disk& folder) -> result<part_id> {
+            if (ends_part) return finish_draft(folder, name, of, before, data.view);
+            if (auto written =
+                    append_to_draft(folder, unfinished_part(name), of, before, data.view);
+                !written)
                 return fail(written.error());
-            return part;
+            return unfinished_part(name);
         };
         keeper.store().run<part_id>(job,
                                     [self = shared_from_this(), &keeper, parts = std::move(parts),
                                      done](const result<part_id>& part) {
-                                        if (part) {
+                                        if (part && part->size > 0) {
                                             self->entry.parts.push_back(part->hash);
                                             self->drafts.insert(*part);
-                                        } else {
+                                        } else if (!part) {
                                             self->failure = part.error();
                                         }
                                         self->store(keeper, parts, done);
@@ -220,11 +260,11 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
 
     // Stores the last part, and gives all parts their names.
     void seal(std::function<void(result<void>)> done) {
-        std::vector<shared_bytes> last;
+        std::vector<piece> last;
         {
             std::lock_guard hold(mutex);
             if (!std::exchange(is_sealed, true)) entry.sha256 = to_hex(hasher.finish());
-            if (!unstored.empty()) last.emplace_back(std::exchange(unstored, {}));
+            if (!unstored.empty() || cut_bytes > 0) last.push_back(cut(true));
         }
         post_to_keeper(
             *area, std::move(done),
@@ -256,11 +296,13 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     std::recursive_mutex mutex;
     sha256_hasher hasher;
     bytes unstored;
+    std::size_t cut_bytes = 0; // of the same part, before those
     bool is_sealed = false;
     attachment_entry entry;    // the loop adds the parts
     std::shared_ptr<void> pin; // from when the parts get their names until the change is made
     // Only the loop uses the rest.
     std::set<part_id> drafts;
+    std::uint32_t spooled = 0; // bytes in the draft of the unfinished part
     draft_tag tag{};
     std::optional<error> failure;
 };
@@ -296,17 +338,20 @@ void attachment_upload::append(byte_view data, std::function<void(result<void>)>
     std::lock_guard hold(self->mutex);
     result<void> takes = self->is_sealed ? fail(errc::closed, "this upload is finished")
                                          : check_attachment_size(self->entry.size += data.size());
-    std::vector<shared_bytes> whole;
+    constexpr std::size_t spooled_bytes_min = 8U << 10U;
+    std::vector<state::piece> whole;
     for (byte_view rest = data; takes && !rest.empty();) {
         bytes& part = self->unstored;
-        byte_view some =
-            rest.first(std::min(rest.size(), limits::attachment_part_bytes - part.size()));
-        if (self->entry.size > limits::attachment_part_bytes)
+        byte_view some = rest.first(
+            std::min(rest.size(), limits::attachment_part_bytes - self->cut_bytes - part.size()));
+        if (!self->how.saves_memory && self->entry.size > limits::attachment_part_bytes)
             part.reserve(limits::attachment_part_bytes);
         part.insert(part.end(), some.begin(), some.end());
         rest = rest.subspan(some.size());
-        if (part.size() == limits::attachment_part_bytes)
-            whole.emplace_back(std::exchange(part, {}));
+        const bool ends_part = self->cut_bytes + part.size() == limits::attachment_part_bytes;
+        if (ends_part || (self->how.saves_memory && part.size() >= spooled_bytes_min &&
+                          self->how.size != self->entry.size))
+            whole.push_back(self->cut(ends_part));
     }
     post_to_keeper(*self->area, std::move(done),
                    [self, takes, whole](attachment_keeper& keeper, const auto& answer) {
@@ -401,23 +446,7 @@ result<bytes> attachment_reader::next(std::int64_t timeout_ms) {
 // ---- references
 
 result<attachment> attachment_at(const replica& area, const attachment_place& where) {
-    auto place = handle_of_place(area, where);
-    if (!place) return fail(place.error());
-    bool is_there = false;
-    std::optional<value> content;
-    auto read = place->inspect([&](const state_view& now, std::span<const std::string_view> path) {
-        for (type_id type : shown_types(now, path)) {
-            is_there = true;
-            if (!content && is_register(type.kind))
-                content = one_value_in(*now.objects.find(path, type), path, type, now.conflicts);
-        }
-    });
-    if (read && !is_there) read = area.check_synced();
-    if (!read) return fail(read.error());
-    if (!is_there) return fail(errc::not_found, "nothing is under " + place->place());
-    auto out = attachment::parse(content ? content->as_text().value_or("") : "");
-    if (!out) out.error().detail = place->place() + " holds no reference to an attachment";
-    return out;
+    return reference_at(area, area, where);
 }
 
 result<attachment> attachment_under(const replica& area, std::string_view key,

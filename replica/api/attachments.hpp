@@ -47,6 +47,11 @@ struct upload_options {
     bool writes_reference = true;
     // not_found unless the key is a document that is there. Without this, a missing key becomes a plain map.
     bool in_document = false;
+    // An unfinished part waits on the disk, and not in up to 4 MiB of memory. For many slow uploads at once.
+    bool saves_memory = false;
+    // Gets what attachment_at gives for the place: at the beginning, and inside of the change that writes the
+    // reference. Its error ends the upload.
+    std::function<result<void>(const result<attachment>&)> condition = {};
 };
 
 // Stores one attachment, piece by piece. `finish` then writes its reference and its entry in one change. An
@@ -127,13 +132,16 @@ struct collect_report {
     std::uint64_t waiting = 0; // that no value names, but not for long enough yet
     std::uint64_t waiting_bytes = 0;
     std::uint64_t next_ms = 0; // Unix milliseconds from which a call frees the first of those
+    std::uint64_t unarchived =
+        0; // unused for long enough, but this member's archive has yet to copy them
 };
 
 // Frees the area's attachments that no value names, at all its holders. A call notes which are unused, and a
 // call `unused_ms` later frees those that still are. So call it regularly, at one member. It reads the whole
-// area, and blocks; writers go on.
+// area, and blocks; writers go on. On a device it frees only the bytes of changes that the device has
+// dropped.
 //
-//   forbidden   this is a device          outdated   the area has void changes, which may name attachments
+//   outdated   the area has void changes, which may name attachments
 [[nodiscard]] result<collect_report> collect_attachments(const replica& area,
                                                          const collect_options& how = {});
 

@@ -26,11 +26,11 @@ result<void> moved_attachments::list(const attachment_entry& file, const std::st
                                      const std::string& new_key) {
     if (!outcomes_.contains(file.sha256)) uncopied_.emplace(file.sha256, file);
     // The listed keys decide which access tokens reach the file, and a copied reference gives no such right.
-    const bool was_attached = file.keys.empty() || std::ranges::count(file.keys, key) > 0;
+    const bool was_attached = std::ranges::count(file.keys, key) > 0;
     core& open = to_.engine().unlocked_core();
     result<void> done;
     for (const catalogue_write& one :
-         writes_of_attaching(file, to_.name(), was_attached ? new_key : file.keys.front())) {
+         writes_of_attaching(file, to_.name(), was_attached ? new_key : "")) {
         if (done) done = open.data.changes.write_reserved(attachments_key, one);
     }
     return done;

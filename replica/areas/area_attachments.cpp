@@ -17,8 +17,10 @@ void area_set::start_attachments(std::function<std::unique_ptr<worker>(loop&)> m
         bool lacks = counted && counted->count > 0 &&
                      (counted->missing > 0 || !attachments_->store().has_folder());
         bool has_unsent = partial_ && counted && counted->only_here > 0;
-        if (area.summary.closed &&
-            (!counted || has_unsent || (lacks && !member_->options().attachments_on_demand)))
+        bool is_cached =
+            counted && counted->count > 0 && member_->options().attachment_cache_bytes > 0;
+        if (area.summary.closed && (!counted || is_cached || has_unsent ||
+                                    (lacks && !member_->options().attachments_on_demand)))
             attachments_->look_at(name);
     }
 }
@@ -48,7 +50,7 @@ std::vector<attachment_totals> area_set::attachments_by_area() {
         } else if (area.summary.attachments && area.summary.attachments->count > 0) {
             out.push_back(*area.summary.attachments);
             out.back().area = name;
-            out.back().wanted = member_->options().attachments_on_demand
+            out.back().wanted = member_->options().attachments_on_demand || devices_.own
                                     ? attachments_->wanted_in(name)
                                     : out.back().missing;
         }
@@ -86,6 +88,14 @@ std::vector<std::string> engine_port::areas_with_attachments() {
 
 attachment_entries engine_port::take_whole_attachments() {
     return driver_.ties().all->attachments().take_whole();
+}
+
+void engine_port::note_archived(const std::string& area, const attachment_entry& entry) {
+    driver_.ties().all->attachments().note_archived(area, entry);
+}
+
+void engine_port::forget_archived_attachments() {
+    driver_.ties().all->attachments().forget_archived();
 }
 
 std::vector<part_id> engine_port::stranded_parts() const {

@@ -387,6 +387,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (glance.operations != before.operations) {
         open.used = now();
         area->changed_ns.store(open.used.ns, std::memory_order_relaxed);
+        if (devices_.own) attachments_->on_area_changed(area->name);
         if (!open.linked || partial_) link(*area, false);
     }
     if (devices_.door && (glance.operations != before.operations || glance.awaits != before.awaits))

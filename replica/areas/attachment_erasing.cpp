@@ -20,15 +20,38 @@ std::set<part_id> listed_parts(const keyspace& state, const std::string& area) {
 
 } // namespace
 
+void attachment_keeper::note_archived(const std::string& area, const attachment_entry& entry) {
+    for (std::size_t i = 0; i < entry.parts.size(); ++i) archive_.parts.insert(entry.part(area, i));
+}
+
+bool attachment_keeper::awaits_archive(const std::string& area,
+                                       const attachment_entry& entry) const {
+    for (std::size_t i = 0; i < entry.parts.size() && !member_.options().archive.url.empty(); ++i) {
+        if (!archive_.parts.contains(entry.part(area, i))) return is_here(area, entry);
+    }
+    return false;
+}
+
 // A value here may name what the collector has found unused, because it was written concurrently. Such an
-// entry is revived. False if this has to be tried again later: a void change may name it, too.
+// entry is revived. False if this has to be tried again later: a void change may name it, too, or the archive
+// lacks it. An entry that was collected at once has no `unused_ms`, and does not wait for the archive.
 bool attachment_keeper::erase_collected(core& locked,
                                         const std::vector<attachment_entry>& collected,
                                         bool are_new, std::vector<catalogue_write>& revivals) {
     if (collected.empty()) return true;
     if (pins_.use_count() > 1 || locked.links.forks.void_changes() > 0) return false;
     const std::string& area = locked.basics.options.area;
-    const std::set<part_id> listed = listed_parts(locked.state(), area);
+    if (member_.now() < next_erasing_) return false;
+    std::set<part_id> listed = listed_parts(locked.state(), area);
+    // This reads the whole area, so the many changes of one large collection share a few turns.
+    next_erasing_ = member_.now().after_ms(std::ssize(listed) / 2'000 * 200);
+    bool is_done = true;
+    for (const attachment_entry& one : collected) {
+        if (!one.unused_ms || !awaits_archive(area, one)) continue;
+        is_done = false;
+        archive_.to_copy[area].insert_or_assign(one.sha256, one);
+        for (std::size_t i = 0; i < one.parts.size(); ++i) listed.insert(one.part(area, i));
+    }
     std::set<part_id> unused;
     for (const attachment_entry& one : collected) {
         for (std::size_t i = 0; i < one.parts.size(); ++i) {
@@ -36,7 +59,7 @@ bool attachment_keeper::erase_collected(core& locked,
                 unused.insert(part);
         }
     }
-    if (unused.empty() && !are_new) return true;
+    if (unused.empty() && !are_new) return is_done;
     const std::set<std::string> named = all_referenced_hashes(locked.state());
     for (const attachment_entry& one : collected) {
         if (!named.contains(one.sha256)) continue;
@@ -51,25 +74,29 @@ bool attachment_keeper::erase_collected(core& locked,
     }
     if (!unused.empty())
         store_.erase_these(unused, [this, area](const result<void>&) { read_again(area); });
-    return true;
+    return is_done;
 }
 
 // A reset keeps the parts of changes that it has made void.
-void attachment_keeper::erase_unlisted(driver& engine, std::uint64_t before_ms) {
-    engine.with_core([&](core& c) {
-        if (!store_.has_folder() || pins_.use_count() > 1 || c.links.forks.void_changes() > 0)
-            return;
-        std::set<part_id> kept;
+void attachment_keeper::erase_unlisted(driver& engine, std::uint64_t before_ms,
+                                       part_store::answer<std::vector<found_part_file>> done) {
+    if (!store_.has_folder() || pins_.use_count() > 1) return done({});
+    std::set<part_id> kept;
+    const bool has_void = engine.with_core([&](core& c) {
         auto keep = [&](const attachment_entry& one) {
             for (std::size_t i = 0; i < one.parts.size(); ++i)
                 kept.insert(one.part(engine.area(), i));
             return true;
         };
         for_each_attachment_entry(c.state(), "", keep, collected_entries::included);
-        store_.erase_others(
-            engine.area(), kept, before_ms,
-            [this, area = engine.area()](const result<void>&) { read_again(area); });
+        return c.links.forks.void_changes() > 0;
     });
+    if (has_void) return done({});
+    store_.erase_others(engine.area(), kept, before_ms,
+                        [this, area = engine.area(), done = std::move(done)](const auto& found) {
+                            if (found && !found->empty()) read_again(area);
+                            done(found);
+                        });
 }
 
 } // namespace weft

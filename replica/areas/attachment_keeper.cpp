@@ -46,7 +46,7 @@ result<void> write_notes(core& of, std::uint64_t wall_ms, std::span<const catalo
 
 attachment_keeper::attachment_keeper(area_set& areas, driver& member, worker_maker make_worker)
     : areas_(areas), member_(member),
-      store_(member.environment(), std::move(make_worker),
+      store_(member.environment(), !member.options().listen_devices.empty(), std::move(make_worker),
              {.stored = [this](const part_id& part) { on_stored(part); },
               .lost = [this](const part_id& part, const error& why) { on_lost(part, why); }}),
       fetcher_(member.environment(), store_, links_, member.options().is_device(),
@@ -61,6 +61,14 @@ void attachment_keeper::start() {
     giver_.emplace(store_, links_, [weak = weak_from_this()] {
         if (auto self = weak.lock()) self->tick_soon();
     });
+    if (std::uint64_t budget_bytes = member_.options().attachment_cache_bytes; budget_bytes > 0) {
+        auto dropped = [this](const attachment_cache::file_name& file) {
+            unread_[file.first].hashes.insert(file.second); // so the totals of a closed area follow
+            tick_soon();
+        };
+        cache_.emplace(member_.environment(), store_, links_, budget_bytes,
+                       attachment_cache::listener{dropped, [this] { tick_soon(); }});
+    }
     if (auto listed = store_.start(); !listed) {
         member_.environment().events.on({severity::error, "attachment.not_stored",
                                          "attachments cannot be read: " + listed.error().detail});
@@ -108,12 +116,13 @@ void attachment_keeper::remove_link(part_link_id id) {
 }
 
 void attachment_keeper::add_device(session_id id, const std::shared_ptr<device_account>& account,
-                                   std::function<paced_line*()> line) {
+                                   bool has_many_parts, std::function<paced_line*()> line) {
     if (is_stopped_) return;
     add_link(
         link_of_device(id),
         {.name = account->name,
          .is_device = true,
+         .has_many_parts = has_many_parts,
          // It is asked only for files whose entries were admitted, so they finish without a grant.
          .gives = [](const std::string&) { return true; },
          .takes =
@@ -128,7 +137,7 @@ void attachment_keeper::remove_device(session_id id) { remove_link(link_of_devic
 void attachment_keeper::on_member_changed() {
     is_member_stale_ = true;
     bool has_members = !links_.empty() && links_.begin()->first < part_link_id{first_device_link};
-    if (has_members || !fetcher_.empty() || !outgoing_.sizes.empty()) tick_soon();
+    if (has_members || cache_ || !fetcher_.empty() || !outgoing_.sizes.empty()) tick_soon();
 }
 
 void attachment_keeper::follow_member() {
@@ -136,8 +145,15 @@ void attachment_keeper::follow_member() {
     std::map<session_id, part_link> open;
     member_.with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
-            if (s.open && s.has(feature_attachments)) open[id] = {s.name, s.is_full()};
+            if (s.open && s.has(feature_attachments))
+                open[id] = {s.name, s.is_full(), false, s.has(feature_many_parts)};
         }
+        // Places of regular backups are listed there, too.
+        const object* places =
+            c.state().find(std::array{archive_key, places_field}, {type_kind::map});
+        archive_.is_elsewhere =
+            places != nullptr && places->as<map_store>().live_children() >
+                                     (member_.options().backups.every_ms > 0 ? 1U : 0U);
         members_ = {c.name()};
         for (std::string& name : c.basics.formats.counted()) {
             if (!c.links.membership.listed().is_gone(name)) members_.insert(std::move(name));
@@ -169,13 +185,21 @@ void attachment_keeper::on_frame(session_id from, const part_frame& frame) {
 }
 
 void attachment_keeper::on_frame_of_device(session_id from, const part_frame& frame) {
+    follow_member();
     take(link_of_device(from), frame);
 }
 
 void attachment_keeper::take(part_link_id from, const part_frame& frame) {
     if (!links_.contains(from)) return;
-    if (frame.what == part_frame::step::ask || frame.what == part_frame::step::ask_checked)
+    using step = part_frame::step;
+    if (frame.what == step::ask_archived &&
+        (member_.options().archive.url.empty() ? archive_.is_elsewhere
+                                               : !archive_.parts.contains(frame.part)))
+        return links_.at(from).send({step::lacking, frame.part}, {});
+    if (frame.what == step::ask || frame.what == step::ask_checked ||
+        frame.what == step::ask_archived)
         return giver_->take(from, frame);
+    if (cache_) cache_->take(from, frame);
     if (auto call = roll_calls_.find(frame.part.area); call != roll_calls_.end())
         call->second.take(from, frame);
     for (const auto& weak : proofs_) {
@@ -223,17 +247,27 @@ void attachment_keeper::look_at(const std::string& area) {
     tick_soon();
 }
 
+// The hashes of which anything is noted here.
+std::set<std::string> attachment_keeper::followed_in(const std::string& area) const {
+    std::set<std::string> out;
+    if (auto found = unnamed_.hashes.find(area); found != unnamed_.hashes.end())
+        out = found->second;
+    for (auto at = outgoing_.sizes.lower_bound({area, ""});
+         at != outgoing_.sizes.end() && at->first.first == area; ++at)
+        out.insert(at->first.second);
+    std::ranges::move(fetcher_.wanted_in(area), std::inserter(out, out.end()));
+    if (cache_) std::ranges::move(cache_->hashes_in(area), std::inserter(out, out.end()));
+    return out;
+}
+
 // An area that is opened has news of its whole table.
 void attachment_keeper::follow_table(const std::string& area, attachment_news news) {
-    auto unnoted_here = [&] {
-        std::set<std::string> out;
-        for (auto at = outgoing_.sizes.lower_bound({area, ""});
-             at != outgoing_.sizes.end() && at->first.first == area; ++at)
-            out.insert(at->first.second);
-        return out;
-    };
     if (!areas_.holds(area) || erased_.contains(area)) {
-        for (const std::string& sha256 : unnoted_here()) follow_notes({area, sha256}, nullptr);
+        for (const std::string& sha256 : followed_in(area)) {
+            follow_notes({area, sha256}, nullptr);
+            want_no_more(area, sha256);
+            if (cache_) cache_->forget({area, sha256});
+        }
         return;
     }
     auto engine = areas_.open_engine(area);
@@ -244,9 +278,7 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
         news.hashes.merge(more.hashes);
         const bool has_single_news = !news.hashes.empty();
         if (news.all || more.all) {
-            news.hashes.merge(unnoted_here());
-            for (std::string& sha256 : fetcher_.wanted_in(area))
-                news.hashes.insert(std::move(sha256));
+            news.hashes.merge(followed_in(area));
             auto add = [&](attachment_entry one) {
                 news.hashes.insert(news.hashes.end(), std::move(one.sha256));
                 return true;
@@ -255,24 +287,26 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
         }
         std::vector<catalogue_write> notes;
         std::vector<attachment_entry> collected;
+        std::vector<attachment_entry> missing;
         for (const std::string& sha256 : news.hashes) {
             auto entry = find_attachment_entry(c.state(), sha256, collected_entries::included);
             bool is_listed = entry && !entry->collected_ms;
             bool has_all = is_listed && is_here(area, *entry);
-            if (!is_listed || has_all) {
-                fetcher_.drop(area, sha256);
-            } else if (!options.attachments_on_demand || fetcher_.wants(area, sha256)) {
-                fetcher_.want(area, *entry);
-            }
+            is_listed && !has_all ? missing.push_back(*entry) : want_no_more(area, sha256);
+            if (cache_ && is_listed)
+                cache_->follow(area, *entry,
+                               std::ranges::count(entry->attached_by, options.name) > 0);
+            if (cache_ && !is_listed) cache_->forget({area, sha256});
             follow_notes({area, sha256}, has_all ? &*entry : nullptr);
             if (has_all && !options.archive.url.empty())
-                whole_[area].insert_or_assign(sha256, *entry);
+                archive_.to_copy[area].insert_or_assign(sha256, *entry);
             bool keeps = has_all && !options.is_partial();
             if (entry && !options.is_device() &&
                 keeps != (std::ranges::count(entry->kept_by, options.name) > 0))
                 notes.push_back(write_of_note(*entry, options.name, keeps));
             if (entry && !is_listed) collected.push_back(std::move(*entry));
         }
+        want_missing(c, missing);
         bool is_done = erase_collected(c, collected, has_single_news, notes);
         if (options.is_device() && !(*engine)->takes_writes()) notes.clear();
         if (!notes.empty())
@@ -311,7 +345,8 @@ attachment_status attachment_keeper::status_of(const std::string& area, attachme
     }
     const replica_options& options = member_.options();
     out.is_wanted =
-        !out.is_here && (!options.attachments_on_demand || fetcher_.wants(area, entry.sha256));
+        !out.is_here && ((!options.attachments_on_demand && !is_unnamed(area, entry.sha256)) ||
+                         fetcher_.wants(area, entry.sha256));
     std::erase_if(entry.kept_by, [this](const std::string& name) {
         return !member_.options().is_device() && !members_.contains(name);
     });
@@ -344,6 +379,7 @@ void attachment_keeper::read(reading what) {
     if (!areas_.holds(what.area) || erased_.contains(what.area))
         return what.done(fail(errc::not_held, "area '" + what.area + "' is released"));
     const part_id part = what.entry->part(what.area, what.index);
+    if (!what.is_checked || !store_.has(part)) want_for(what);
     if (store_.has(part)) {
         auto then = [this, what, part](result<bytes> data) {
             bool is_lost = !data && !is_stopped_ && !store_.has(part);
@@ -351,11 +387,6 @@ void attachment_keeper::read(reading what) {
         };
         return what.is_checked ? store_.read_more(part, what.slice, then)
                                : store_.read(part, what.slice, what.hasher, then);
-    }
-    follow_member();
-    if (!fetcher_.wants(what.area, what.entry->sha256)) {
-        fetcher_.want(what.area, *what.entry);
-        unread_[what.area].hashes.insert(what.entry->sha256); // the reader's entry may be old
     }
     fetcher_.hurry(part);
     readers_.push_back(std::move(what));
@@ -369,7 +400,7 @@ error attachment_keeper::not_here_yet(const reading& what) {
                                     member_.options().name + "', and " +
                                     fetcher_.why_missing(what.entry->part(what.area, what.index),
                                                          member_.options().name) +
-                                    archive_trouble_};
+                                    archive_.trouble};
 }
 
 // ---- proofs
@@ -490,7 +521,7 @@ void attachment_keeper::tick() {
     if (is_stopped_) return;
     follow_member();
     const instant now = member_.now();
-    instant due = instant::never();
+    instant due = look_at_changed_areas(now);
     if (now >= next_note_) {
         for (auto& [area, news] : std::exchange(unnoted_, {}))
             unread_[area].hashes.merge(news.hashes);
@@ -521,6 +552,8 @@ void attachment_keeper::tick() {
     }
     if (is_stopped_) return;
     giver_->tick();
+    if (cache_) due = std::min(due, cache_->tick(pins_.use_count() == 1 && unread_.empty()));
+    if (cache_ && member_.options().checks_steps) cache_->check_invariants();
     due = std::min({due, fetcher_.tick(), publish_traffic(),
                     unnoted_.empty() ? instant::never() : next_note_});
     if (member_.options().checks_steps) fetcher_.check_invariants();

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/ids.hpp"
+#include "replica/attachments/attachment_cache.hpp"
 #include "replica/attachments/part_fetcher.hpp"
 #include "replica/attachments/part_giver.hpp"
 #include "replica/attachments/part_roll_call.hpp"
@@ -33,6 +34,21 @@ struct unnoted_files {
     instant moved;                                     // when some bytes last left, or could not
 };
 
+// What a member knows of the files in archives.
+struct archived_files {
+    attachment_entries to_copy; // found whole, and not given to its own archive yet
+    std::set<part_id> parts;    // of the files that its own archive has whole
+    std::string trouble;        // a sentence, while some part is missing here
+    bool is_elsewhere = false;  // it has no archive, and another member may have one
+};
+
+// On a device: the missing files that it does not fetch, because their keys do not name them.
+struct unnamed_files {
+    std::map<std::string, std::set<std::string>> hashes; // by area
+    std::set<std::string> changed_areas;                 // since their missing files were looked at
+    instant next_look;
+};
+
 // Makes a member's parts follow the tables of its areas: it wants what a table lists and the disk lacks, and
 // keeps this member's notes true. It owns the store, the fetcher, the giver and the links that they use. An
 // area may close while its parts are fetched. Loop thread only.
@@ -46,6 +62,8 @@ public:
 
     // That area's core has news of its table, or the area is closed and its table has to be read.
     void look_at(const std::string& area);
+    // On a device: that area has new operations.
+    void on_area_changed(const std::string& area);
     // Links or members may have changed.
     void on_member_changed();
     // That peer may be asked about more areas than before.
@@ -54,7 +72,7 @@ public:
 
     // For the door. `line` gives null once the link is gone.
     void add_device(session_id id, const std::shared_ptr<device_account>& account,
-                    std::function<paced_line*()> line);
+                    bool has_many_parts, std::function<paced_line*()> line);
     void remove_device(session_id id);
     void on_frame_of_device(session_id from, const part_frame& frame);
 
@@ -62,8 +80,8 @@ public:
 
     [[nodiscard]] part_store& store() { return store_; }
     [[nodiscard]] draft_tag new_draft_tag() { return draft_tag{next_draft_++}; }
-    // Reads one part of an attachment, as part_store::read does. One that is missing is fetched first, with
-    // all others of the attachment. not_here_yet if it has not come at `until`.
+    // Reads one part of an attachment, as part_store::read does. One that is missing is fetched first, and
+    // so is the next. not_here_yet if it has not come at `until`.
     struct reading {
         std::string area;
         std::shared_ptr<const attachment_entry> entry;
@@ -94,9 +112,15 @@ public:
     // While the result lives, nothing is collected: an upload has parts that no entry lists yet.
     [[nodiscard]] std::shared_ptr<void> pin() const { return pins_; }
     // Erases the area's parts that no entry lists, as after a crash, if they are older than `before_ms`.
-    void erase_unlisted(driver& engine, std::uint64_t before_ms);
+    // `done` gets what erase_some_parts gives.
+    void erase_unlisted(driver& engine, std::uint64_t before_ms,
+                        part_store::answer<std::vector<found_part_file>> done);
     // For the archive: by area, the attachments that were found whole since the last call.
-    [[nodiscard]] attachment_entries take_whole() { return std::exchange(whole_, {}); }
+    [[nodiscard]] attachment_entries take_whole() { return std::exchange(archive_.to_copy, {}); }
+    void note_archived(const std::string& area, const attachment_entry& entry);
+    void forget_archived() { archive_.parts.clear(); }
+    // Whether the file is here, and this member's archive has yet to copy it.
+    [[nodiscard]] bool awaits_archive(const std::string& area, const attachment_entry& entry) const;
 
     [[nodiscard]] std::vector<part_id> stranded_parts() const { return fetcher_.parked_parts(); }
 
@@ -138,6 +162,12 @@ private:
     void on_lost(const part_id& part, const error& why);
     [[nodiscard]] bool erase_collected(core& locked, const std::vector<attachment_entry>& collected,
                                        bool are_new, std::vector<catalogue_write>& revivals);
+    void want_missing(core& locked, const std::vector<attachment_entry>& missing);
+    void want_no_more(const std::string& area, const std::string& sha256);
+    void want_for(const reading& what);
+    [[nodiscard]] bool is_unnamed(const std::string& area, const std::string& sha256) const;
+    [[nodiscard]] instant look_at_changed_areas(instant now);
+    [[nodiscard]] std::set<std::string> followed_in(const std::string& area) const;
     void read_again(const std::string& area);
     void follow_table(const std::string& area, attachment_news news);
     [[nodiscard]] error not_here_yet(const reading& what);
@@ -164,9 +194,11 @@ private:
     std::map<std::string, std::shared_ptr<std::optional<result<void>>>> erased_;
     std::map<std::string, part_roll_call> roll_calls_; // of releases, by area
     std::list<std::weak_ptr<file_proof>> proofs_;      // whose calls are under way
-    attachment_entries whole_;                         // only with an archive
+    archived_files archive_;
+    unnamed_files unnamed_;
+    std::optional<attachment_cache> cache_;
+    instant next_erasing_;
     unnoted_files outgoing_;
-    std::string archive_trouble_; // a sentence, while some part is missing
     mutable std::mutex traffic_mutex_;
     attachment_traffic traffic_;
     instant next_measuring_;

@@ -83,11 +83,11 @@ std::vector<unnoted_files::name> attachment_keeper::unnoted_for(const std::strin
 }
 
 void attachment_keeper::on_archive_failed(const error& why) {
-    if (archive_trouble_.empty())
+    if (archive_.trouble.empty())
         member_.environment().events.on(
             {severity::error, "attachment.not_returned",
              "the archive cannot give back a part that this member lacks: " + why.detail});
-    archive_trouble_ = ". The archive cannot give a part back: " + why.detail;
+    archive_.trouble = ". The archive cannot give a part back: " + why.detail;
 }
 
 attachment_traffic attachment_keeper::measure_traffic() {
@@ -111,8 +111,8 @@ attachment_traffic attachment_keeper::measure_traffic() {
     const bool expects_files = has_full_link || !member_.options().is_partial();
     attachment_traffic out = fetcher_.traffic(
         expects_files ? now.after_ms(-stuck_after_ms) : instant{INT64_MIN}, member_.options().name);
-    if (out.wanted == 0) archive_trouble_.clear();
-    if (out.stuck > 0) out.why_stuck += archive_trouble_;
+    if (out.wanted == 0) archive_.trouble.clear();
+    if (out.stuck > 0) out.why_stuck += archive_.trouble;
     out.unsent_bytes = std::move(unsent_bytes);
     if (has_full_link && !outgoing_.sizes.empty() &&
         now.ms_since(outgoing_.moved) >= 2 * stuck_after_ms) {

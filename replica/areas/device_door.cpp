@@ -22,7 +22,8 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t door_watch_ms = 1'000;
-constexpr std::int64_t door_ping_ms = 1'500;      // so about every second watch
+constexpr std::int64_t door_ping_ms = 1'500; // so about every second watch
+constexpr std::int64_t recently_heard_ms = 3'000;
 constexpr std::int64_t offence_pause_ms = 10'000; // for which the device is then refused
 constexpr std::int64_t frames_saved_ms = 5'000;   // as limits::device_frames_per_s says
 constexpr std::int64_t device_keep_alive_ms_max = 3'600'000;
@@ -285,7 +286,9 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
     greet(id, hello);
     if ((hello.features & feature_attachments) != 0)
-        areas_.attachments().add_device(id, device.account, [this, id] { return links_.line(id); });
+        areas_.attachments().add_device(id, device.account,
+                                        (hello.features & feature_many_parts) != 0,
+                                        [this, id] { return links_.line(id); });
     return {};
 }
 
@@ -303,8 +306,8 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.name = member_.options().name;
     ours.id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(ours.name))) | 1U};
     ours.process_nonce = nonce_;
-    ours.features =
-        feature_areas | feature_forks | feature_pieces | feature_quiet | feature_attachments;
+    ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet |
+                    feature_attachments | feature_many_parts;
     ours.formats = {{ours.name, format_level, 1}};
     ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));
@@ -386,6 +389,7 @@ void device_door::watch(session_id id, instant now, bool rereads) {
 void device_door::look_at_member() {
     disk_space disk = member_.files().space();
     commons_->why_all_wait.reset();
+    commons_->takes_removals = false;
     restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
     commons_->may_lack_holders = restored_ms_ > 0 && areas_.lacks_offers();
     // A grant to write shows that all members were new enough, even if a restore has lost their levels.
@@ -397,7 +401,9 @@ void device_door::look_at_member() {
         commons_->why_all_wait = {errc::incompatible,
                                   "some member of the cluster is not known to run 0.4.0 or later. "
                                   "Upgrade it"};
-    } else if (disk.free < std::min(disk.size / 4, limits::device_disk_reserve_bytes)) {
+    } else if (disk.free < reserve_against_devices(disk)) {
+        // Removals take log, too, and a device must not fill the disk with them.
+        commons_->takes_removals = disk.free >= reserve_against_devices(disk) / 16;
         commons_->why_all_wait = {errc::disk_full,
                                   "the member's disk has too little space for changes of devices"};
     }
@@ -461,11 +467,27 @@ void device_door::tick() {
     if (!guests_.empty()) timer_->set(std::min(next_watch_, channels_.due()));
 }
 
-bool device_door::has_all_of(const std::string& device, const std::string& area) const {
+bool device_door::has_all_of(const std::string& device, const std::string& area) {
     auto found = known_.find(std::string(device_name_prefix) + device);
     if (found == known_.end() || !found->second.link) return false;
     const device_account& account = *found->second.account;
-    return account.has_offered && !account.ahead_in.contains(area);
+    guest& one = guests_.at(*found->second.link);
+    const instant now = member_.now();
+    if (now.ms_since(one.heard) <= recently_heard_ms)
+        return account.has_offered && !account.ahead_in.contains(area);
+    if (one.pinged <= one.heard) {
+        one.pinged = now;
+        send_heartbeat(*found->second.link, 0);
+    }
+    return false;
+}
+
+bool device_door::awaits_answers() const {
+    return std::ranges::any_of(guests_, [now = member_.now()](const auto& e) {
+        const guest& one = e.second;
+        return one.keep_alive_ms > 0 && one.pinged > one.heard &&
+               now.ms_since(one.pinged) < recently_heard_ms / 2;
+    });
 }
 
 void device_door::describe(std::vector<device_status>& all) {

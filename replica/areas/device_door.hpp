@@ -37,8 +37,11 @@ public:
     void on_area_changed(const std::string& area) { channels_.on_changed(area); }
     // Fills in what this member knows of these devices.
     void describe(std::vector<device_status>& all);
-    // Whether that device is linked, and has given all its changes of the area.
-    [[nodiscard]] bool has_all_of(const std::string& device, const std::string& area) const;
+    // Whether that device is linked, and has given all its changes of the area. A quiet link may be dead: it
+    // gets a ping, and counts once the answer has come.
+    [[nodiscard]] bool has_all_of(const std::string& device, const std::string& area);
+    // Whether such an answer may still come soon.
+    [[nodiscard]] bool awaits_answers() const;
 
     // From any thread.
     [[nodiscard]] const std::vector<std::string>& listening() const { return totals_.listening; }

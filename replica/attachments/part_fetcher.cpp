@@ -14,7 +14,9 @@ constexpr draft_tag fetched_draft{0};
 constexpr std::size_t asked_bytes_max = 2 * limits::attachment_part_bytes; // of one link
 constexpr std::size_t unwritten_part_bytes_max = 4 * limits::attachment_part_bytes;
 constexpr std::size_t drafted_bytes_min = 128U << 10U; // at a time, but for the end of a part
-constexpr std::size_t asked_of_device_max = 4;
+constexpr std::size_t asked_of_devices_bytes_max =
+    limits::parts_from_devices_max * limits::attachment_part_bytes;
+constexpr std::size_t small_part_bytes = 256U << 10U; // one of each device is taken beyond that
 constexpr std::int64_t stalled_rest_ms = 10'000;
 constexpr std::int64_t fetch_pause_ms = 10'000; // after the disk has refused
 constexpr std::int64_t part_requests_saved_ms = 250;
@@ -28,11 +30,15 @@ part_fetcher::part_fetcher(const env& environment, part_store& store, const part
 
 // ---- what is wanted
 
-void part_fetcher::want(const std::string& area, const attachment_entry& entry) {
+void part_fetcher::want(const std::string& area, const attachment_entry& entry, std::size_t first,
+                        std::size_t end) {
     std::vector<wanted*> missing;
     for (std::size_t i = 0; i < entry.parts.size(); ++i) {
         part_id id = entry.part(area, i);
-        if (store_.has(id)) continue;
+        auto known = parts_.find(id);
+        const bool was_wanted =
+            known != parts_.end() && std::ranges::count(known->second.of, entry.sha256) > 0;
+        if (!(was_wanted || (first <= i && i < end)) || store_.has(id)) continue;
         auto at = parts_.try_emplace(std::move(id)).first;
         wanted& part = at->second;
         if (std::ranges::count(missing, &part) > 0) continue;
@@ -221,7 +227,7 @@ void part_fetcher::remove_link(part_link_id id) {
 instant part_fetcher::tick() {
     const instant now = environment_.time.now();
     instant due = instant::never();
-    asked_of_devices_ = 0;
+    asked_bytes_ = 0;
     for (auto& [id, from] : sources_) {
         if (!from.asked.empty() && now.ms_since(from.heard) >= limits::part_stall_ms) {
             from.rests_until = now.after_ms(stalled_rest_ms);
@@ -236,7 +242,7 @@ instant part_fetcher::tick() {
                 if (rank(*part, id)) place(*part);
             }
         }
-        if (links_.at(id).is_device) asked_of_devices_ += from.asked.size();
+        for (const wanted* part : from.asked) asked_bytes_ += part->id->size;
     }
     auto at = sources_.lower_bound(next_turn_);
     for (std::size_t left = sources_.size(); left > 0; --left, ++at) {
@@ -254,9 +260,11 @@ instant part_fetcher::ask(part_link_id id, source& from, instant now) {
     std::size_t asked_bytes = 0;
     for (const wanted* part : from.asked) asked_bytes += part->id->size;
     auto has_room = [&] {
+        const bool is_small =
+            from.asked.empty() && from.queued.front()->id->size <= small_part_bytes;
         return from.asked.size() <
-                   (link.is_device ? asked_of_device_max : limits::parts_asked_max) &&
-               (!link.is_device || asked_of_devices_ < limits::parts_from_devices_max) &&
+                   (link.has_many_parts ? limits::parts_asked_wide_max : limits::parts_asked_max) &&
+               (!link.is_device || is_small || asked_bytes_ < asked_of_devices_bytes_max) &&
                asked_bytes < asked_bytes_max && unwritten_bytes_ < unwritten_part_bytes_max;
     };
     while (!from.queued.empty() && has_room()) {
@@ -266,8 +274,9 @@ instant part_fetcher::ask(part_link_id id, source& from, instant now) {
             continue;
         }
         if (now >= paused_until_) {
-            if (auto room = store_.check_room(asked_bytes + part.id->size); !room)
-                pause(room.error());
+            auto room = store_.check_room(asked_bytes_ + part.id->size);
+            if (!room && asked_bytes_ > 0) break; // their end brings the next try
+            if (!room) pause(room.error());
         }
         if (now < paused_until_) return paused_until_;
         if ((link.is_device || is_device_) &&
@@ -276,7 +285,7 @@ instant part_fetcher::ask(part_link_id id, source& from, instant now) {
         if (from.asked.empty()) from.heard = now;
         move(part, from.asked);
         asked_bytes += part.id->size;
-        asked_of_devices_ += link.is_device ? 1 : 0;
+        asked_bytes_ += part.id->size;
         next_turn_ = part_link_id{static_cast<std::uint64_t>(id) + 1};
         std::uint32_t offset = received_bytes(*part.id);
         part.asked_checked = part.was_wrong && offset == 0;
@@ -380,7 +389,7 @@ void part_fetcher::check_invariants() const {
     };
     check(parked_);
     for (const auto& [id, from] : sources_) {
-        WEFT_CHECK(links_.contains(id) && from.asked.size() <= limits::parts_asked_max);
+        WEFT_CHECK(links_.contains(id) && from.asked.size() <= limits::parts_asked_wide_max);
         check(from.queued);
         check(from.asked);
     }

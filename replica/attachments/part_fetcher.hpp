@@ -27,7 +27,7 @@ namespace weft {
 class part_fetcher {
 public:
     struct listener {
-        // All parts of an attachment that was wanted are here.
+        // All wanted parts of an attachment are here.
         std::function<void(const std::string& area, const std::string& sha256)> complete;
         std::function<void()> has_work; // for `tick`
     };
@@ -35,8 +35,10 @@ public:
     part_fetcher(const env& environment, part_store& store, const part_links& links, bool is_device,
                  listener callback);
 
-    // Wants the parts of that entry which are not here. May be called again when the entry has changed.
-    void want(const std::string& area, const attachment_entry& entry);
+    // Wants the parts of that entry from the index `first` to before `end` which are not here, beside those
+    // that are wanted already. May be called again when the entry has changed.
+    void want(const std::string& area, const attachment_entry& entry, std::size_t first = 0,
+              std::size_t end = SIZE_MAX);
     void drop(const std::string& area, const std::string& sha256);
     void clear();
     // Somebody waits for this part: it is asked for before those that are queued.
@@ -44,6 +46,7 @@ public:
 
     [[nodiscard]] bool empty() const { return parts_.empty(); }
     [[nodiscard]] bool wants(const std::string& area, const std::string& sha256) const;
+    [[nodiscard]] bool wants(const part_id& part) const { return parts_.contains(part); }
     [[nodiscard]] std::vector<std::string> wanted_in(const std::string& area) const;
     [[nodiscard]] std::uint32_t received_bytes(const part_id& part) const;
     // The parts for which no link can be asked.
@@ -114,9 +117,9 @@ private:
     std::map<std::pair<std::string, std::string>, std::vector<wanted*>> attachments_;
     part_list parked_;
     std::map<part_link_id, source> sources_;
-    std::size_t unwritten_bytes_ = 0;  // that wait for the store's worker
-    std::size_t asked_of_devices_ = 0; // as `tick` has counted
-    part_link_id next_turn_{};         // links take turns at what all of them share
+    std::size_t unwritten_bytes_ = 0; // that wait for the store's worker
+    std::uint64_t asked_bytes_ = 0;   // of all links, as `tick` has counted
+    part_link_id next_turn_{};        // links take turns at what all of them share
     std::uint64_t next_draft_ = 1;
     std::optional<error> why_paused_; // until a part is stored again
     instant paused_until_;

@@ -87,6 +87,15 @@ result<std::optional<bytes>> read_if_intact(disk& folder, const std::string& nam
     return out;
 }
 
+result<found_part_file> find_part_file(disk& folder, const std::string& name) {
+    auto opened = folder.open(name);
+    auto facts = opened ? (*opened)->facts() : fail(opened.error());
+    if (!facts) return fail(facts.error());
+    return found_part_file{
+        name, (*opened)->size().value_or(0),
+        static_cast<std::uint64_t>(std::max<std::int64_t>(facts->written_ns, 0) / 1'000'000)};
+}
+
 error damage_of_part(const disk& folder, const std::string& name) {
     return {errc::log_damaged, path_text(folder.place() + "/" + name) + " is damaged"};
 }
@@ -107,6 +116,11 @@ bool is_name_of_part(std::string_view name) {
 
 bool is_name_of_draft(std::string_view name) { return name.find(draft_mark) == part_stem_size; }
 
+std::optional<std::string> name_before_damage(std::string_view name) {
+    if (!name.ends_with(damaged_part_suffix)) return std::nullopt;
+    return std::string(name.substr(0, part_stem_size)).append(part_suffix);
+}
+
 result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag, std::uint32_t offset,
                              byte_view data) {
     const std::string name = name_of_draft(folder, part, tag);
@@ -118,6 +132,37 @@ result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag, s
     if (written && offset + data.size() == part.size) written = (*opened)->sync();
     if (!written) (void)folder.remove(name);
     return written;
+}
+
+result<part_id> finish_draft(disk& folder, const std::string& area, draft_tag tag,
+                             std::uint32_t spooled, byte_view rest) {
+    const part_id unfinished = unfinished_part(area);
+    const std::string name = name_of_draft(folder, unfinished, tag);
+    auto for_each = [&](const std::function<result<void>(std::size_t at, byte_view)>& visit) {
+        if (spooled == 0) return visit(0, rest);
+        auto opened = folder.open(name);
+        result<void> done =
+            opened ? for_each_piece(**opened, header_of_part(unfinished).size(), spooled, visit)
+                   : fail(opened.error());
+        return done && !rest.empty() ? visit(spooled, rest) : done;
+    };
+    sha256_hasher hasher;
+    std::size_t size = 0;
+    auto done = for_each([&](std::size_t, byte_view piece) {
+        hasher.add(piece);
+        size += piece.size();
+        return result<void>();
+    });
+    if (done && size != spooled + rest.size()) done = fail(damage_of_part(folder, name));
+    part_id out{area, hasher.finish(), static_cast<std::uint32_t>(size)};
+    if (done) {
+        done = for_each([&](std::size_t at, byte_view piece) {
+            return append_to_draft(folder, out, tag, static_cast<std::uint32_t>(at), piece);
+        });
+    }
+    if (spooled > 0) (void)folder.remove(name);
+    if (!done) return fail(done.error());
+    return out;
 }
 
 result<void> copy_to_draft(disk& folder, const part_id& part, const part_id& copy, draft_tag tag,
@@ -168,21 +213,27 @@ result<bytes> read_checked_part(disk& folder, const part_id& part, part_slice wa
     return fail(damage_of_part(folder, name));
 }
 
-result<std::vector<std::string>>
-erase_some_parts(disk& folder, const std::string& area,
-                 const std::function<bool(const std::string& name)>& goes,
-                 std::uint64_t before_ms) {
-    const std::string prefix = prefix_of_parts(folder, area);
-    auto names = folder.list();
-    if (!names) return names;
-    std::vector<std::string> out;
-    for (const std::string& name : *names) {
-        std::string own = name.substr(0, part_stem_size) + std::string(part_suffix);
-        if (!name.starts_with(prefix) || is_name_of_draft(name) || !goes(own)) continue;
-        auto opened = folder.open(name);
-        auto facts = opened ? (*opened)->facts() : fail(opened.error());
-        bool is_old = facts && std::cmp_less(facts->written_ns / 1'000'000, before_ms);
-        if (is_old && folder.remove(name)) out.push_back(std::move(own));
+result<std::uint64_t> time_of_part(disk& folder, const part_id& part) {
+    auto found = find_part_file(folder, name_of_part(folder, part));
+    if (!found) return fail(found.error());
+    return found->written_ms;
+}
+
+result<void> set_time_of_part(disk& folder, const part_id& part, std::uint64_t wall_ms) {
+    auto opened = folder.open(name_of_part(folder, part));
+    if (!opened) return fail(opened.error());
+    return (*opened)->set_written(static_cast<std::int64_t>(wall_ms * 1'000'000));
+}
+
+std::vector<found_part_file> erase_some_parts(disk& folder, const std::set<std::string>& names,
+                                              std::uint64_t before_ms) {
+    std::vector<found_part_file> out;
+    for (const std::string& own : names) {
+        for (std::string_view suffix : {part_suffix, damaged_part_suffix}) {
+            auto found = find_part_file(folder, own.substr(0, part_stem_size).append(suffix));
+            if (found && (found->written_ms >= before_ms || folder.remove(found->name)))
+                out.push_back(std::move(*found));
+        }
     }
     return out;
 }

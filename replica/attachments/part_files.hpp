@@ -2,8 +2,8 @@
 #include "base/env.hpp"
 #include "replica/state/attachment_table.hpp"
 
-#include <functional>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,10 +30,18 @@ struct part_slice {
 [[nodiscard]] std::string name_of_part(const disk& names, const part_id& part);
 [[nodiscard]] bool is_name_of_part(std::string_view name);
 [[nodiscard]] bool is_name_of_draft(std::string_view name);
+// Of a file that was put aside as damaged: the name that it had. Else nothing.
+[[nodiscard]] std::optional<std::string> name_before_damage(std::string_view name);
 
 // The draft must have `offset` bytes of the part. With 0 it begins anew.
 [[nodiscard]] result<void> append_to_draft(disk& folder, const part_id& part, draft_tag tag,
                                            std::uint32_t offset, byte_view data);
+// A part's name and header have its hash. So until all its bytes have come, they wait in the draft of this
+// id.
+[[nodiscard]] inline part_id unfinished_part(const std::string& area) { return {area}; }
+// Makes the draft of the part that has the `spooled` bytes of that unfinished one, and then `rest`.
+[[nodiscard]] result<part_id> finish_draft(disk& folder, const std::string& area, draft_tag tag,
+                                           std::uint32_t spooled, byte_view rest);
 // Makes a draft of the same part for another area. The part is checked as by read_checked_part.
 [[nodiscard]] result<void> copy_to_draft(disk& folder, const part_id& part, const part_id& copy,
                                          draft_tag tag, sha256_hasher& into);
@@ -51,11 +59,20 @@ void remove_drafts(disk& folder, std::span<const part_id> parts, draft_tag tag);
 // put aside. Otherwise the whole part is added to `into`, unless that is null.
 [[nodiscard]] result<bytes> read_checked_part(disk& folder, const part_id& part, part_slice wanted,
                                               sha256_hasher* into);
-// Removes the parts of that area whose names `goes` accepts, also those that were put aside, unless they were
-// written at `before_ms` or later. Gives their names.
-[[nodiscard]] result<std::vector<std::string>>
-erase_some_parts(disk& folder, const std::string& area,
-                 const std::function<bool(const std::string& name)>& goes, std::uint64_t before_ms);
+// When the part was written, or was given a time by the second function, in Unix milliseconds.
+[[nodiscard]] result<std::uint64_t> time_of_part(disk& folder, const part_id& part);
+[[nodiscard]] result<void> set_time_of_part(disk& folder, const part_id& part,
+                                            std::uint64_t wall_ms);
+
+struct found_part_file {
+    std::string name;
+    std::uint64_t size_bytes = 0;
+    std::uint64_t written_ms = 0;
+};
+// Removes the parts with these names, also those that were put aside, unless they were written at `before_ms`
+// or later. Gives those that it has removed, and the younger ones.
+[[nodiscard]] std::vector<found_part_file>
+erase_some_parts(disk& folder, const std::set<std::string>& names, std::uint64_t before_ms);
 // Removes all files of that area, durably.
 [[nodiscard]] result<void> erase_parts(disk& folder, const std::string& area);
 

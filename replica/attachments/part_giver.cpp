@@ -23,8 +23,8 @@ void part_giver::take(part_link_id from, const part_frame& asked) {
     std::erase_if(peer->waiting, [&](const request& one) { return one.part == asked.part; });
     if (asked.offset >= asked.part.size || !store_.has(asked.part)) return refuse(from, asked.part);
     // Only requests that the peer has given up can fill the queue, and those are the oldest.
-    if (peer->waiting.size() == 2 * limits::parts_asked_max) peer->waiting.pop_front();
-    bool checks = asked.what == part_frame::step::ask_checked && asked.offset == 0;
+    if (peer->waiting.size() == 2 * limits::parts_asked_wide_max) peer->waiting.pop_front();
+    bool checks = asked.what != part_frame::step::ask;
     peer->waiting.push_back({asked.part, asked.offset, checks, next_request_++});
     read_next(from);
 }

@@ -19,7 +19,7 @@ public:
     part_giver(part_store& store, const part_links& links, std::function<void()> has_work)
         : store_(store), links_(links), has_work_(std::move(has_work)) {}
 
-    // An `ask` or an `ask_checked`.
+    // Any step that asks.
     void take(part_link_id from, const part_frame& asked);
     // Tells the peers that have asked in vain in that area.
     void on_stored(const part_id& part);

@@ -12,10 +12,11 @@ namespace weft {
 struct part_frame {
     enum class step : std::uint8_t {
         ask,         // for the bytes from `offset` on. It replaces an earlier request for that part
-        ask_checked, // for all bytes, after the giver has checked its file
+        ask_checked, // the same, after the giver has checked its file
         data,        // the bytes at `offset`
         lacking, // the giver does not have it, and says `is_here` of each part that this area gets
         is_here,
+        ask_archived, // as `ask_checked`, but it is `lacking` while an archive may lack the part
     };
     step what{};
     part_id part;
@@ -30,6 +31,7 @@ struct part_link {
     std::string name; // of the peer
     bool is_full = false;
     bool is_device = false;
+    bool has_many_parts = false; // feature_many_parts
     // Whether the peer may be asked for parts of that area, and whether it may be given them.
     std::function<bool(const std::string& area)> gives = {};
     std::function<bool(const std::string& area)> takes = {};

@@ -10,13 +10,16 @@ namespace weft {
 // Asks peers for the last byte of parts, to see that they still have the files that their notes promise.
 class part_roll_call {
 public:
+    part_roll_call() = default;
+    explicit part_roll_call(part_frame::step question) : question_(question) {}
+
     void add(part_id part, part_link_id at) { unasked_.emplace(std::move(part), at); }
     // Sends some requests.
     void ask(const part_links& links) {
         while (!unasked_.empty() && asked_.size() < limits::parts_asked_max) {
             const auto& [part, at] = *asked_.insert(unasked_.extract(unasked_.begin())).position;
             if (auto link = links.find(at); link != links.end())
-                link->second.send({part_frame::step::ask, part, part.size - 1}, {});
+                link->second.send({question_, part, part.size - 1}, {});
         }
         for (const auto& [part, at] : asked_) has_failed_ = has_failed_ || !links.contains(at);
     }
@@ -33,6 +36,7 @@ public:
     [[nodiscard]] std::size_t parts_left() const { return unasked_.size() + asked_.size(); }
 
 private:
+    part_frame::step question_ = part_frame::step::ask;
     std::map<part_id, part_link_id> unasked_;
     std::map<part_id, part_link_id> asked_;
     bool has_failed_ = false;

@@ -1,6 +1,7 @@
 #include "replica/attachments/part_store.hpp"
 
 #include "base/path_text.hpp"
+#include "replica/links/device_account.hpp"
 #include "replica/state/limits.hpp"
 
 #include <algorithm>
@@ -15,9 +16,11 @@ struct part_store::shared_folder {
     std::unique_ptr<disk> folder; // the loop changes it under the mutex
 };
 
-part_store::part_store(const env& environment, worker_maker make_worker, listener callback)
-    : environment_(environment), make_worker_(std::move(make_worker)),
-      listener_(std::move(callback)), shared_(std::make_shared<shared_folder>()) {}
+part_store::part_store(const env& environment, bool serves_devices, worker_maker make_worker,
+                       listener callback)
+    : environment_(environment), serves_devices_(serves_devices),
+      make_worker_(std::move(make_worker)), listener_(std::move(callback)),
+      shared_(std::make_shared<shared_folder>()) {}
 
 result<void> part_store::start() {
     auto opened = open_folder(false);
@@ -30,6 +33,7 @@ result<void> part_store::open_folder(bool makes) {
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
         if (is_name_of_draft(name)) (void)(*folder)->remove(name);
+        if (auto own = name_before_damage(name)) put_aside_.insert(std::move(*own));
     }
 
     for (std::string& name : *names) {
@@ -70,6 +74,14 @@ result<void> part_store::check_room(std::uint64_t size) const {
     if (is_stopped_) return fail(errc::closed, "the replica is closed");
     disk_space space = environment_.files.space();
     std::uint64_t reserve = std::min(space.size / 10, limits::attachment_disk_reserve_bytes);
+    if (serves_devices_) reserve += reserve_against_devices(space);
+    if (space.free_inodes < std::min(space.inodes / 10, limits::attachment_inodes_reserve)) {
+        return fail(errc::disk_full,
+                    path_text(environment_.files.place()) +
+                        ": no inode for an attachment: the last " +
+                        std::to_string(space.free_inodes) +
+                        " stay free for the log. Remove some files; 'df -i' counts them");
+    }
     if (space.size == 0 || space.free >= reserve + size) return {};
     return fail(errc::disk_full,
                 path_text(environment_.files.place()) + ": no space for " + std::to_string(size) +
@@ -123,6 +135,7 @@ void part_store::note_stored(const part_id& part) {
 
 void part_store::note_unread(const part_id& part, const error& why) {
     const bool is_lost = why.code == errc::log_damaged || why.code == errc::not_found;
+    if (is_lost) put_aside_.insert(name_of_part(environment_.files, part));
     if (is_lost && names_.erase(name_of_part(environment_.files, part)) > 0)
         listener_.lost(part, why);
 }
@@ -182,28 +195,33 @@ std::set<std::string> part_store::names_of(const std::set<part_id>& parts) const
 void part_store::erase_these(const std::set<part_id>& parts, answer<void> done) {
     std::set<std::string> names = names_of(parts);
     for (const std::string& name : names) names_.erase(name);
-    erase_if(
-        parts.begin()->area,
-        [names = std::move(names)](const std::string& name) { return names.contains(name); },
-        UINT64_MAX, std::move(done));
+    erase_named(std::move(names), UINT64_MAX, [done = std::move(done)](const auto& erased) {
+        erased ? done({}) : done(fail(erased.error()));
+    });
 }
 
 void part_store::erase_others(const std::string& area, const std::set<part_id>& kept,
-                              std::uint64_t before_ms, answer<void> done) {
-    erase_if(
-        area, [names = names_of(kept)](const std::string& name) { return !names.contains(name); },
-        before_ms, std::move(done));
+                              std::uint64_t before_ms, answer<std::vector<found_part_file>> done) {
+    const std::string prefix = prefix_of_parts(environment_.files, area);
+    std::set<std::string> names;
+    for (const auto* all : {&names_, &put_aside_})
+        names.insert(all->lower_bound(prefix), all->lower_bound(prefix + "\x7f"));
+    for (const std::string& name : names_of(kept)) names.erase(name);
+    erase_named(std::move(names), before_ms, std::move(done));
 }
 
-void part_store::erase_if(const std::string& area, std::function<bool(const std::string&)> goes,
-                          std::uint64_t before_ms, answer<void> done) {
-    using names = std::vector<std::string>;
-    run<names>([area, goes = std::move(goes), before_ms](
-                   disk& folder) { return erase_some_parts(folder, area, goes, before_ms); },
-               [this, done = std::move(done)](const result<names>& erased) {
-                   if (!erased) return done(fail(erased.error()));
-                   for (const std::string& name : *erased) names_.erase(name);
-                   done({});
+void part_store::erase_named(std::set<std::string> names, std::uint64_t before_ms,
+                             answer<std::vector<found_part_file>> done) {
+    using files = std::vector<found_part_file>;
+    run<files>([names = std::move(names),
+                before_ms](disk& folder) { return erase_some_parts(folder, names, before_ms); },
+               [this, before_ms, done = std::move(done)](const result<files>& found) {
+                   for (const found_part_file& one : found.value_or(files())) {
+                       if (one.written_ms >= before_ms) continue;
+                       auto own = name_before_damage(one.name);
+                       own ? put_aside_.erase(*own) : names_.erase(one.name);
+                   }
+                   done(found);
                });
 }
 

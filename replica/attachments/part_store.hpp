@@ -29,7 +29,8 @@ public:
     };
 
     // `environment` must live until `stop`.
-    part_store(const env& environment, worker_maker make_worker, listener callback);
+    part_store(const env& environment, bool serves_devices, worker_maker make_worker,
+               listener callback);
 
     // Lists the parts, and removes drafts. After an error the store has no parts, and each job tries again.
     [[nodiscard]] result<void> start();
@@ -42,7 +43,7 @@ public:
     // Whether the part is here. Damage shows only when it is read.
     [[nodiscard]] bool has(const part_id& part) const;
     [[nodiscard]] bool has_folder() const;
-    // disk_full unless so many bytes fit beside the space that is left to the log.
+    // disk_full unless so many bytes fit beside the space that is left to the log, and to devices.
     [[nodiscard]] result<void> check_room(std::uint64_t size) const;
 
     // Runs a job that changes no part. It may work on drafts.
@@ -67,11 +68,11 @@ public:
     // The same for a part that the caller has just had checked.
     void read_more(const part_id& part, part_slice wanted, answer<bytes> done);
     void erase(const std::string& area, answer<void> done);
-    // Erases these parts of one area. They count as absent at once.
+    // Erases these parts. They count as absent at once.
     void erase_these(const std::set<part_id>& parts, answer<void> done);
     // Erases all other parts of the area, unless they were written at `before_ms` or later.
     void erase_others(const std::string& area, const std::set<part_id>& kept,
-                      std::uint64_t before_ms, answer<void> done);
+                      std::uint64_t before_ms, answer<std::vector<found_part_file>> done);
 
 private:
     struct shared_folder;
@@ -79,19 +80,21 @@ private:
 
     [[nodiscard]] result<void> open_folder(bool makes);
     [[nodiscard]] std::set<std::string> names_of(const std::set<part_id>& parts) const;
-    void erase_if(const std::string& area, std::function<bool(const std::string&)> goes,
-                  std::uint64_t before_ms, answer<void> done);
+    void erase_named(std::set<std::string> names, std::uint64_t before_ms,
+                     answer<std::vector<found_part_file>> done);
     void run_erased(std::function<void(disk&)> job, erased_answer done);
     void note_stored(const part_id& part);
     void note_unread(const part_id& part, const error& why);
     void answer_job(std::uint64_t number, const std::optional<error>& unrun);
 
     env environment_;
+    bool serves_devices_;
     worker_maker make_worker_;
     listener listener_;
     std::shared_ptr<shared_folder> shared_;
     std::unique_ptr<worker> worker_;
-    std::set<std::string> names_; // of the parts
+    std::set<std::string> names_;     // of the parts
+    std::set<std::string> put_aside_; // the names that damaged parts had
     std::map<std::uint64_t, erased_answer> unanswered_;
     std::uint64_t next_job_ = 0;
     bool is_synced_ = false;

@@ -42,7 +42,10 @@ void history::note_late(const operation& op, const change_view& change, const op
     if (is_moved) {
         if (std::ranges::all_of(moments, [&](const auto& one) { return seen.covers(one.at); }))
             return;
-        if (!options_.is_device()) arbiter_.losses().note_edit_after_move(key, writer);
+        // The edit of an element that has moved along has an event of its own.
+        const bool is_of_element = std::ranges::any_of(op.path.subspan(1), is_object_name);
+        if (!options_.is_device() && !is_of_element && op.type.kind != type_kind::expiry)
+            arbiter_.losses().note_edit_after_move(key, writer, !adds_state(op.what));
     } else if (!is_device_name(writer) || op.in_document ||
                !(moments.empty() || moments.is_only_carried())) {
         return;

@@ -18,7 +18,8 @@ namespace weft {
 namespace {
 
 constexpr std::size_t removals_kept_min = 1'000;
-constexpr std::size_t losses_reported_max = 10; // at once
+constexpr std::size_t losses_reported_max = 10;        // at once
+constexpr std::size_t late_edits_reported_max = 1'000; // nothing else lists those
 constexpr std::int64_t losses_report_ms = 5'000;
 constexpr const char* element_edit_event = "element.edit_dropped";
 constexpr const char* late_edit_event = "document.edited_after_move";
@@ -57,12 +58,16 @@ void merge_losses::note(const keyspace& state, const operation& op, const contes
     }
 }
 
-void merge_losses::note_edit_after_move(std::string_view key, const std::string& writer) {
-    add(late_edit_event, key,
-        fmt::format("the document '{}' was moved to another area, or its creation was reverted, "
-                    "while {} edited it. What the edit wrote stays in this area: copy it into the "
-                    "record, and delete it here",
-                    key, writer.empty() ? "somebody" : "'" + writer + "'"));
+void merge_losses::note_edit_after_move(std::string_view key, const std::string& writer,
+                                        bool removes) {
+    std::string text = fmt::format(
+        "the document '{}' was moved to another area, or its creation was reverted, while {} ", key,
+        writer.empty() ? "somebody" : "'" + writer + "'");
+    text += removes ? "removed it, or a part of it. The moved record still has that"
+                    : "edited it. What the edit wrote stays in this area: copy it into the record, "
+                      "and delete it here. Save its files first, with 'weft attachment get', and "
+                      "attach them there";
+    add(late_edit_event, removes ? "" : key, std::move(text));
 }
 
 std::optional<dot> merge_losses::removal_of(std::span<const std::string_view> path) const {
@@ -242,7 +247,8 @@ std::string merge_losses::writers_of(std::span<const dropped_write> writes) cons
 
 void merge_losses::add(const char* event, std::string_view key, std::string text) {
     if (std::ranges::count(unreported_, text, &loss::text) > 0) return;
-    if (std::cmp_equal(std::ranges::count(unreported_, event, &loss::event), losses_reported_max)) {
+    if (std::cmp_equal(std::ranges::count(unreported_, event, &loss::event),
+                       event == late_edit_event ? late_edits_reported_max : losses_reported_max)) {
         ++left_out_;
     } else {
         unreported_.push_back({event, std::string(key), std::move(text)});
@@ -254,7 +260,7 @@ void merge_losses::report(const std::string& area, bool is_last) {
     if (unreported_.empty() || (step_.now < next_ && !is_last)) return;
     next_ = step_.now.after_ms(losses_report_ms);
     for (loss& one : unreported_) {
-        if (one.event == element_edit_event || one.event == late_edit_event)
+        if (one.event == element_edit_event || (one.event == late_edit_event && !one.key.empty()))
             one.text += fmt::format(". To see what was written, run: weft {} {}{}",
                                     one.event == late_edit_event ? "get" : "audit --key",
                                     word_for_shell(one.key),

@@ -32,7 +32,8 @@ public:
     void note(const keyspace& state, const operation& op, const contested& where,
               const operation_seen& seen);
     // A document was edited after it had moved to another area. `writer` is empty if that is not known.
-    void note_edit_after_move(std::string_view key, const std::string& writer);
+    void note_edit_after_move(std::string_view key, const std::string& writer,
+                              bool removes = false);
     // Ends the change that began with `first`. Gives the writes into elements that are removed.
     [[nodiscard]] std::vector<dropped_write> end_change(const keyspace& state, dot first);
     // The same for a state that was joined with this one, and has changed these keys.

@@ -37,12 +37,18 @@ private:
     instant free_from_{INT64_MIN};
 };
 
+// With less free space than this, a member takes only removals from devices.
+[[nodiscard]] inline std::uint64_t reserve_against_devices(const disk_space& disk) {
+    return std::min(disk.size / 4, limits::device_disk_reserve_bytes);
+}
+
 // What all devices of a member share. The door keeps it current.
 struct device_commons {
     std::function<std::int64_t()> processor_ns; // as in time_source
     std::size_t queued_bytes_max = 0;
     std::size_t queued_bytes = 0;           // of runs that wait for their turn
     std::optional<error> why_all_wait = {}; // with their changes
+    bool takes_removals = false;            // despite that
     bool has_room_for_areas = true;
     bool may_lack_holders =
         false; // after a restore, some partial member has not said which areas it holds

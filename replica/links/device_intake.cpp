@@ -215,7 +215,8 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
                          word_for_shell(account.name.substr(device_name_prefix.size())) +
                          " --add-write " + word_for_shell(options_.area) + "' allows it"};
     }
-    if (account.commons->why_all_wait) return account.commons->why_all_wait;
+    if (account.commons->why_all_wait && (demand.adds || !account.commons->takes_removals))
+        return account.commons->why_all_wait;
     if (durability_.disk_full()) return error{errc::disk_full, "the member's disk is full"};
     if (!account.commons->has_room_for_areas && history_.applied().empty())
         return error{errc::over_limit,
@@ -223,7 +224,9 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
     // Some removals leave marks, so they are bounded, too.
     const quota_share allowed{account.name, quota, quota_share::at_member * (demand.adds ? 1 : 2)};
     const area_usage used = history_.usage();
-    if (!fits_state(allowed, used))
+    // Expired objects stay until the backlogs have come, so each of those needs room of its own.
+    if (!fits_state(allowed, {used.state_bytes,
+                              used.expired_bytes / std::max<std::size_t>(holds_.uploaders(), 1)}))
         return over_quota(allowed, used, history_.objects(),
                           "remove something at a member: removals on the device wait, too");
     if (demand.attached_bytes > 0) {

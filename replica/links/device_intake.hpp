@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/history/history.hpp"
 #include "replica/links/device_account.hpp"
+#include "replica/links/expiry_holds.hpp"
 #include "replica/links/forks.hpp"
 #include "replica/links/sessions.hpp"
 
@@ -23,9 +24,9 @@ namespace weft {
 class device_intake {
 public:
     device_intake(const replica_options& options, step_context& step, durability& durability,
-                  history& history, const forks& forks, sessions& table)
+                  history& history, const forks& forks, const expiry_holds& holds, sessions& table)
         : options_(options), step_(step), durability_(durability), history_(history), forks_(forks),
-          table_(table) {}
+          holds_(holds), table_(table) {}
 
     // An error if the device goes on sending long after it was told to stop.
     [[nodiscard]] result<void> on_runs(session& s, runs_message runs, std::size_t frame_bytes);
@@ -85,6 +86,7 @@ private:
     durability& durability_;
     history& history_;
     const forks& forks_;
+    const expiry_holds& holds_;
     sessions& table_;
 
     std::map<session_id, inflow> inflows_; // of sessions that have a queue, or are stopped

@@ -40,7 +40,8 @@ device_sessions::device_sessions(const replica_options& options, step_context& s
       differences_(options, step, ids, durability, history, table_),
       giver_(options, step, ids, durability, history, snapshots, table_, forks, old_members,
              differences_),
-      intake_(options, step, durability, history, forks, table_), greeted_as_(ids.id()) {}
+      intake_(options, step, durability, history, forks, expiry.holds(), table_),
+      greeted_as_(ids.id()) {}
 
 // ---- beginning and ending
 

@@ -17,6 +17,7 @@ void expiry_holds::await_backlog(const std::string& device, const version_vector
     } else if (!applied_.covers(has)) {
         has_released_ = has_released_ || known != backlogs_.end();
         backlogs_[device] = {has, now, now_ms, applied_};
+        uploaders_.insert(device);
     }
 }
 
@@ -30,6 +31,7 @@ bool expiry_holds::update(instant now) {
         return applied_.covers(e.second.awaited) ||
                now.ms_since(e.second.since) >= limits::expired_kept_ms;
     });
+    if (backlogs_.empty()) uploaders_.clear();
     const bool hides = state_.expiries().hides_any();
     // A key can arrive with an earlier moment than the kept ones. The more those are, the rarer the search.
     if (!hides || !keeps_moved_ || now.ms_since(searched_) >= kept_keys_) {

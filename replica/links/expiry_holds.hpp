@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace weft {
@@ -22,6 +23,8 @@ public:
     void await_backlog(const std::string& device, const version_vector& has, instant now,
                        std::int64_t now_ms);
     [[nodiscard]] bool has_backlog() const { return !backlogs_.empty(); }
+    // How many devices have added to what the present backlogs hold.
+    [[nodiscard]] std::size_t uploaders() const { return uploaders_.size(); }
     // Whether moved documents were found. They are kept until `keep_moved` says that no device may write
     // here.
     [[nodiscard]] bool has_moved() const { return has_moved_; }
@@ -49,6 +52,7 @@ private:
     const version_vector& applied_;
     bool may_have_devices_;
     std::map<std::string, backlog> backlogs_; // by device; they outlive a link that breaks
+    std::set<std::string> uploaders_;
     std::optional<expiry_index::due_key> kept_upto_;
     std::int64_t kept_keys_ = 0; // up to there
     instant searched_;

@@ -290,6 +290,9 @@ public:
     // By area and hash: those found whole since the last call. Only a member that archives finds any.
     [[nodiscard]] std::map<std::string, std::map<std::string, attachment_entry>>
     take_whole_attachments();
+    // The archive has that file whole. The second call takes all that back, when another archive begins.
+    void note_archived(const std::string& area, const attachment_entry& entry);
+    void forget_archived_attachments();
     // The parts that are wanted here, and that no linked peer has.
     [[nodiscard]] std::vector<part_id> stranded_parts() const;
     [[nodiscard]] bool has_part(const part_id& part) const;

@@ -212,9 +212,9 @@ bool has_attachment_table(const keyspace& state) { return attachment_table_in(st
 std::vector<catalogue_write> writes_of_attaching(const attachment_entry& entry,
                                                  const std::string& member,
                                                  const std::string& key) {
-    std::vector<catalogue_write> out{
-        write_of_parts(entry),
-        {{entry.sha256, std::string(attached_keys_field), key}, value(true)}};
+    std::vector<catalogue_write> out{write_of_parts(entry)};
+    if (!key.empty())
+        out.push_back({{entry.sha256, std::string(attached_keys_field), key}, value(true)});
     if (!member.empty())
         out.push_back({{entry.sha256, std::string(attached_by_field), member}, value(true)});
     return out;

@@ -69,7 +69,7 @@ void for_each_attachment_entry(const keyspace& state, std::string_view after,
 [[nodiscard]] bool has_attachment_table(const keyspace& state);
 
 // Writes the parts of `entry`, and adds `member` and `key` to what the table says of it. `member` is empty
-// if the writer may lack the bytes.
+// if the writer may lack the bytes. An empty `key` is left out.
 [[nodiscard]] std::vector<catalogue_write> writes_of_attaching(const attachment_entry& entry,
                                                                const std::string& member,
                                                                const std::string& key);

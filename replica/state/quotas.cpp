@@ -63,8 +63,8 @@ error over_quota(const quota_share& of, const area_usage& used, const keyspace& 
     if (fits_state(of, {used.state_bytes})) {
         return {errc::over_budget,
                 fmt::format("the area holds {} bytes of expired objects, which is over {} times "
-                            "this device's quota of {}. A member removes them once the device and "
-                            "all holders of the area are linked. {}",
+                            "this device's quota of {}. A member removes them once devices have "
+                            "uploaded their backlogs, and all holders of the area are linked. {}",
                             used.expired_bytes, expired_quotas, of.quota.area_bytes,
                             how_to_raise(of, false))};
     }

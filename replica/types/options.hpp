@@ -174,6 +174,8 @@ struct replica_options {
     bool attachments_on_demand = false;
     // For tests: every step ends with a check of the invariants of sessions and links.
     bool checks_steps = false;
+    // With `attachments_on_demand`: beyond so many bytes it drops files that a full member keeps. 0: never.
+    std::uint64_t attachment_cache_bytes = 0;
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

@@ -339,7 +339,7 @@ bool api::reads_long(const http_request& request) {
                (request.path[1] == "areas" && request.method == "DELETE");
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
-    return name == "sql" || name == "collect" || name == "tables" ||
+    return name == "sql" || name == "collect" || name == "move" || name == "tables" ||
            (name == "keys" && request.query.contains("count"));
 }
 
@@ -347,7 +347,7 @@ bool api::writes_long(const http_request& request) {
     if (request.body.size() > limits::http_large_body_bytes) return true;
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
-    return name == "import" || name == "apply" || name == "move";
+    return name == "import" || name == "apply";
 }
 
 void api::indexes(const http_request& request, const reply_function& reply) {

@@ -107,9 +107,8 @@ public:
     // /replica and /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
-    // Whether the request counts keys, asks in SQL, reads a Yjs document, collects or removes an area.
-    // That may take seconds, so
-    // `answer` may be called from another thread.
+    // Whether the request counts keys, asks in SQL, reads a Yjs document, collects, moves keys or removes
+    // an area. That may take seconds, so `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
     // Whether the request imports, applies a bundle, moves keys, or has a large body. That may take seconds.
     [[nodiscard]] static bool writes_long(const http_request& request);

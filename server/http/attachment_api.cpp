@@ -17,8 +17,7 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-constexpr std::size_t attachments_listed_max = 1'000;     // in one answer
-constexpr std::size_t download_piece_bytes = 128U << 10U; // all that a slow client holds
+constexpr std::size_t attachments_listed_max = 1'000; // in one answer
 constexpr std::int64_t attachment_wait_ms = 30'000;
 constexpr std::int64_t attachment_check_ms = 1'000; // between two looks at whether bytes still come
 
@@ -75,6 +74,7 @@ http_response answer_collect(const replica& area, const http_request& request) {
         json::object{{"area", area.area_name()},
                      {"freed", done->freed},
                      {"freed_bytes", done->freed_bytes},
+                     {"unarchived", done->unarchived},
                      {"waiting", done->waiting},
                      {"waiting_bytes", done->waiting_bytes},
                      {"next_ms", done->waiting == 0 ? json::value() : json::value(done->next_ms)}});
@@ -161,6 +161,37 @@ result<attachment> asked_attachment(const replica& area, const http_request& req
                       there && !there->media_type.empty() ? there->media_type : media_type_of("")};
 }
 
+// ---- conditions: RFC 9110, 13.1
+
+constexpr std::string_view false_condition = "the condition does not hold: ";
+
+// Whether a list of entity tags matches a place that holds something. `sha256` is empty if that is no file.
+bool matches_tags(std::string_view list, const std::string& sha256, bool takes_weak) {
+    if (list == "*,") return true;
+    const std::string tag = '"' + sha256 + '"';
+    for (std::size_t at = 0; !sha256.empty() && (at = list.find(tag, at)) != list.npos; ++at) {
+        if (takes_weak || !list.substr(0, at).ends_with("W/")) return true;
+    }
+    return false;
+}
+
+result<void> check_conditions(const std::string& if_match, const std::string& if_none_match,
+                              const result<attachment>& there) {
+    if (!there && there.error().code == errc::not_here_yet) return fail(there.error());
+    const bool exists = there || there.error().code != errc::not_found;
+    const std::string sha256 = there ? there->sha256 : "";
+    if (exists ? (if_match.empty() || matches_tags(if_match, sha256, false)) &&
+                     !matches_tags(if_none_match, sha256, true)
+               : if_match.empty())
+        return {};
+    return fail(errc::outdated, std::string(false_condition) +
+                                    (there ? "the ETag is now " + sha256 : there.error().detail));
+}
+
+http_response refusal_of_transfer(const error& why) {
+    return why.detail.starts_with(false_condition) ? refusal(412, why) : refusal(why);
+}
+
 // ---- downloads
 
 // Types that a browser only shows or plays. All others are offered for download, as plain bytes.
@@ -244,7 +275,9 @@ void answer_download(const replica& area, const http_request& request,
     }
     http_response head = header_of_download(*what, request.parameter("name"));
     const std::string tag = '"' + what->sha256 + '"';
-    if (request.content.if_none_match.find(tag) != std::string::npos) {
+    if (auto holds = check_conditions(request.content.if_match, "", what); !holds)
+        return reply(refusal_of_transfer(holds.error()));
+    if (matches_tags(request.content.if_none_match, what->sha256, true)) {
         head.status = 304;
         return reply(std::move(head));
     }
@@ -267,12 +300,13 @@ void answer_download(const replica& area, const http_request& request,
     auto kept = weak_replica(area).lock();
     auto reader = kept ? attachment_reader::open(area, *what, range.first) : fail(kept.error());
     if (!reader) return reply(refusal(reader.error()));
-    reader->set_piece_bytes(download_piece_bytes);
+    reader->set_piece_bytes(request.content.piece_bytes);
     auto rest = std::make_shared<download>(*kept, what->sha256, *reader);
     rest->left = head.length = range.end - range.first;
     rest->bytes_here = status->bytes_here;
     rest->wait_ms = *wait_ms;
     head.more = [rest](const api::reply_function& then) { rest->next(then); };
+    if (request.content.only_header) return reply(std::move(head));
     // The first piece comes before the header, so that missing bytes get a status of their own.
     rest->next([head = std::move(head), reply](http_response first) {
         if (first.status != 200) return reply(std::move(first));
@@ -320,12 +354,14 @@ http_response api::begin_upload(const http_request& request) {
                                   : fail(writes_reference.error());
     if (place && place->element)
         place = fail(errc::wrong_type, "a value in a list cannot take an attachment: name a field");
-    auto upload =
-        place ? attachment_upload::begin(area_of(request), place->where,
-                                         {stated_media_type(request), request.content.length,
-                                          *writes_reference, *in_document})
-              : fail(place.error());
-    if (!upload) return refusal(upload.error());
+    if (!place) return refusal(place.error());
+    const content_headers& headers = request.content;
+    upload_options how{stated_media_type(request), headers.length, *writes_reference, *in_document,
+                       headers.piece_bytes != SIZE_MAX};
+    if (!headers.if_match.empty() || !headers.if_none_match.empty())
+        how.condition = std::bind_front(check_conditions, headers.if_match, headers.if_none_match);
+    auto upload = attachment_upload::begin(area_of(request), place->where, std::move(how));
+    if (!upload) return refusal_of_transfer(upload.error());
 
     // What is done so far. Each step answers before the next one is taken.
     struct progress {
@@ -338,7 +374,7 @@ http_response api::begin_upload(const http_request& request) {
     out.take = [this, request, so_far, wanted = *wanted,
                 members = *members](const std::string& piece, const reply_function& reply) {
         auto go_on = [reply](const result<void>& done) {
-            reply(done ? http_response{100, {}} : refusal(done.error()));
+            reply(done ? http_response{100, {}} : refusal_of_transfer(done.error()));
         };
         if (!piece.empty()) return so_far->upload.append(as_bytes(piece), go_on);
         if (!so_far->made) {

@@ -24,7 +24,7 @@ namespace {
 
 constexpr auto silence = std::chrono::milliseconds(limits::http_silence_ms_max);
 constexpr std::size_t read_bytes = 64U << 10U;
-constexpr std::size_t upload_piece_bytes = 1U << 20U;
+constexpr std::size_t small_piece_bytes = 16U << 10U;
 constexpr std::size_t sent_piece_bytes = 128U << 10U; // a client has http_idle for each
 constexpr unsigned wants_body = 100;
 
@@ -139,6 +139,7 @@ net::awaitable<bool> http_connection::send(http_response response, bool keep_ali
         left -= piece.size();
         if (left == 0) break;
         std::string().swap(piece);
+        if (!check_access_again()) co_return false;
         http_response next = co_await next_step(more);
         if (next.status != 200 || next.body.empty()) co_return false;
         piece = std::move(next.body);
@@ -158,25 +159,18 @@ net::awaitable<bool> http_connection::allow_body() {
 
 // Gives an upload to its route, and returns the route's response. Nothing: the client is gone.
 net::awaitable<std::optional<http_response>> http_connection::pass_body(http_response wanting) {
-    if (reader_->body_bytes() > upload_piece_bytes) {
-        net::steady_timer pause(context_);
-        while (buffers_->large_uploads >= buffers_->large_bodies_max()) {
-            pause.expires_after(std::chrono::milliseconds(10));
-            co_await pause.async_wait(no_throw);
-        }
-        ++buffers_->large_uploads;
-        large_upload_ = true;
-    }
-    body_bytes_ = reader_->body_bytes();
-    *buffers_->bytes += body_bytes_;
-    buffer_.reserve(read_bytes);
+    buffer_.reserve(std::min(read_bytes, piece_bytes_));
+    bool has_ended = false; // the route has all of the body, and may have written its change
     for (bool lives = co_await allow_body(); lives;) {
         if (reader_->refused()) co_return reader_->refused();
-        if (!reader_->is_whole() && reader_->body().size() < upload_piece_bytes) {
+        if (!reader_->is_whole() && reader_->body().size() < piece_bytes_) {
             stream_->expires_after(http_idle);
             lives = co_await read_some();
             continue;
         }
+        if (auto still = has_ended ? result<void>() : check_access_again(); !still)
+            co_return refusal(still.error());
+        has_ended = reader_->body().empty();
         std::function<void(api::reply_function)> step = [&](api::reply_function reply) {
             wanting.take(std::exchange(reader_->body(), {}), std::move(reply));
         };
@@ -295,6 +289,9 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
         if (at_once) co_return routes_.probe(*request);
         co_return co_await answer(std::move(*request), true);
     }
+    access_token_ = std::move(bearer_token);
+    if (request->path.size() > 1 && request->path[1] == "attachments")
+        request->content.piece_bytes = reserve_piece();
     counted_in answers(server_.answering);
     http_response response = co_await answer(std::move(*request), false);
     if (!response.take) co_return response;
@@ -320,14 +317,13 @@ net::awaitable<void> http_connection::room_for_body() {
 
 void http_connection::done_with_body() {
     if (std::exchange(large_body_, false)) --buffers_->large_bodies;
-    if (std::exchange(large_upload_, false)) --buffers_->large_uploads;
     *buffers_->bytes -= std::exchange(body_bytes_, 0);
 }
 
 // A large answer is counted until it is sent. If the budget has no room for it, a refusal takes its place.
 void http_connection::find_room_for(http_response& response) {
     std::size_t size = response.body.size();
-    if (size <= limits::http_large_answer_bytes) return;
+    if (size <= limits::http_large_answer_bytes || response.more) return;
     if (buffers_->answer_bytes + size > buffers_->third()) {
         response = refusal(
             503, {errc::over_budget, "no room for an answer of " + std::to_string(size) +
@@ -340,7 +336,25 @@ void http_connection::find_room_for(http_response& response) {
     *buffers_->bytes += size;
 }
 
+// No upload or download waits for another. Once the budget is used up, further ones work with pieces that
+// cost little more than their connection.
+std::size_t http_connection::reserve_piece() {
+    piece_bytes_ = buffers_->piece_bytes < buffers_->third() ? sent_piece_bytes : small_piece_bytes;
+    buffers_->piece_bytes += piece_bytes_;
+    *buffers_->bytes += piece_bytes_;
+    return piece_bytes_;
+}
+
+// An upload or a download can outlast the revocation of its access token.
+result<void> http_connection::check_access_again() {
+    if (access_token_.empty()) return {};
+    auto by = routes_.admit(access_token_);
+    return by ? result<void>() : fail(by.error());
+}
+
 void http_connection::done_with_answer() {
+    buffers_->piece_bytes -= piece_bytes_;
+    *buffers_->bytes -= std::exchange(piece_bytes_, 0);
     if (answer_bytes_ == 0) return;
     *buffers_->bytes -= answer_bytes_;
     buffers_->answer_bytes -= std::exchange(answer_bytes_, 0);

@@ -108,6 +108,8 @@ private:
     net::awaitable<void> room_for_body();
     void done_with_body();
     void done_with_answer();
+    [[nodiscard]] std::size_t reserve_piece();
+    [[nodiscard]] result<void> check_access_again();
     net::awaitable<http_response> answer(http_request request, bool probe);
     net::awaitable<void> in_turn(std::function<void()> call, bool is_long);
     net::awaitable<http_response> next_step(std::function<void(api::reply_function)> step);
@@ -129,7 +131,8 @@ private:
     std::shared_ptr<newest_change> newest_;
     bool asked_before_ = false;           // this connection has had a request
     bool large_body_ = false;             // the body counts in buffers::large_bodies
-    bool large_upload_ = false;           // the same for buffers::large_uploads
+    std::size_t piece_bytes_ = 0;         // its part of buffers::piece_bytes
+    std::string access_token_;            // of the request in progress
     std::size_t body_bytes_ = 0;          // counted for the body in buffers::bytes
     std::size_t answer_bytes_ = 0;        // counted for a large answer, until it is sent
     boost::beast::flat_buffer buffer_;    // what has arrived and was not taken yet

@@ -80,6 +80,7 @@ void http_reader::on_request_impl(verb known, text method, text target, int /*ve
                                   error_code& /*failure*/) {
     wants_only_header_ = known == verb::head;
     request_.method = wants_only_header_ ? text("GET") : method;
+    request_.content.only_header = wants_only_header_;
     request_.target = target;
 }
 
@@ -96,7 +97,8 @@ void http_reader::on_field_impl(field known, text name, text content, error_code
     if (known == field::content_range) is_partial_body_ = true;
     if (known == field::range) keep_first(request_.content.range, content);
     if (known == field::if_range) keep_first(request_.content.if_range, content);
-    if (known == field::if_none_match) keep_first(request_.content.if_none_match, content);
+    if (known == field::if_none_match) request_.content.if_none_match += std::string(content) + ",";
+    if (known == field::if_match) request_.content.if_match += std::string(content) + ",";
     if (known == field::content_encoding)
         encoding_ += (encoding_.empty() ? "" : ", ") + std::string(content);
     if (boost::beast::iequals(name, "X-Forwarded-Host"))

@@ -26,8 +26,7 @@ struct buffers {
     std::size_t bytes_max = 0;
     std::shared_ptr<std::atomic<std::size_t>> bytes; // all of it
     std::size_t large_bodies = 0;
-    std::size_t large_uploads =
-        0; // of attachments. They take long, so other bodies do not wait for them
+    std::size_t piece_bytes = 0;  // that uploads and downloads of attachments hold
     std::size_t answer_bytes = 0; // of large ones
     std::atomic<std::size_t> watched_bytes = 0;
 

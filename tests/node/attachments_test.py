@@ -136,6 +136,80 @@ class Commands(AttachmentCase):
         self.same(photo, self.place / "copy")
 
 
+class Guards(AttachmentCase):
+    def setUp(self):
+        super().setUp()
+        self.node = Node(self, "a")
+
+    def begin(self, method, key, headers=""):
+        """A client that has sent only the header of its request."""
+        client = socket.socket(socket.AF_UNIX)
+        self.addCleanup(client.close)
+        client.connect(str(self.node.dir / "control.sock"))
+        client.sendall(f"{method} /v1/attachments/{key} HTTP/1.1\r\nHost: localhost\r\n{headers}\r\n".encode())
+        return client
+
+    def begin_upload(self, key, size, headers=""):
+        client = self.begin("PUT", key, f"Content-Length: {size}\r\nExpect: 100-continue\r\n{headers}")
+        self.assertIn(b" 100 ", client.recv(100))
+        return client
+
+    def test_slow_clients_shut_nobody_out(self):
+        photo = self.file("photo", 1_200_000).read_bytes()
+        self.ask(self.node, "PUT", "/v1/attachments/video", photo[::-1])
+        for _ in range(90):
+            self.begin_upload("slow", PART).sendall(bytes(150_000))
+            self.assertIn(b" 200", self.begin("GET", "video").recv(12))
+        self.assertEqual(self.ask(self.node, "PUT", "/v1/attachments/photo", photo).status, 200)
+        self.assertEqual(self.ask(self.node, "GET", "/v1/attachments/photo").body, photo)
+
+    def test_conditions_hold_when_the_reference_is_written(self):
+        def status(method, body=None, **headers):
+            return self.ask(self.node, method, "/v1/attachments/plan", body, **headers).status
+        tag = f'"{hashlib.sha256(b"1").hexdigest()}"'
+        self.assertEqual(status("PUT", b"1", If_Match="*"), 412)
+        self.assertEqual([status("PUT", b"1", If_None_Match="*") for _ in range(2)], [200, 412])
+        self.assertEqual([status("GET", If_Match=tag), status("GET", If_Match="W/" + tag)], [200, 412])
+        self.assertEqual([status("GET", If_None_Match=one) for one in ("*", "W/" + tag, '"x"')], [304, 304, 200])
+        overtaken = self.begin_upload("plan", 1, f"If-Match: {tag}\r\n")
+        self.assertEqual(status("PUT", b"2", If_Match='"x", ' + tag), 200)
+        overtaken.sendall(b"3")
+        self.assertIn(b" 412", overtaken.recv(12))
+        self.assertEqual(self.node.do("attachment get", "plan"), "2")
+
+    def test_a_revoked_token_does_not_finish(self):
+        token = self.node.do("token create", "laptop", "--role", "write")
+        client = self.begin_upload("k", 1, f"Authorization: Bearer {token}\r\n")
+        self.node.do("token revoke", "laptop")
+        client.sendall(b"1")
+        self.assertIn(b" 401", client.recv(12))
+        self.assertEqual(self.node.do("keys"), "")
+
+    def test_a_linked_target_is_replaced_whole_or_not_at_all(self):
+        photo, copy, link = self.file("photo", 100), self.place / "copy", self.place / "link"
+        link.symlink_to("copy")
+        self.node.do("attach", "k", photo)
+        self.node.do("attachment get", "k", "-o", link)
+        next((self.node.dir / "attachments").iterdir()).unlink()
+        self.refused(self.node.weft("attachment get", "k", "-o", link, "--timeout", "0"), DATA, "not_here_yet")
+        self.same(photo, copy)
+        self.assertTrue(link.is_symlink())
+        self.assertEqual(self.ask(self.node, "HEAD", "/v1/attachments/k?wait_ms=0").headers["Content-Length"], "100")
+
+    def test_plain_parts_beside_a_key_are_reported(self):
+        self.node.do("attach", "k", self.file("photo", 100))
+        shutil.copytree(self.node.dir / "attachments", self.place / "b" / "attachments")
+        (self.place / "key").write_text(random.Random(1).randbytes(32).hex())
+        self.assertRegex(Node(self, "b", "--dir-key", self.place / "key").events(), "directory.leftovers.*attachments/")
+
+    def test_verify_names_a_collected_file_that_the_repository_lacks(self):
+        self.node.do("attach", "k", self.file("photo", 100))
+        self.node.do("delete", "k")
+        self.node.do("attachments collect", "--unused", "0")
+        self.node.do("backup", self.place / "store")
+        self.assertIn("only a reference", run("backups", "verify", self.place / "store").out)
+
+
 class Backups(AttachmentCase):
     def told(self, *words):
         outcome = run(*words)

@@ -91,6 +91,24 @@ class Life(DeviceCase):
         self.hub.do("revert", "job:1", "--area", "a", "--deleted", "--to", moment, "--yes")
         self.assertEqual(self.hub.value("job:1", "--area", "a"), {"title": "Pump", "report": "done"})
 
+    def test_collect_frees_the_bytes_of_a_dropped_change(self):
+        self.hub.do("set", "k", "1", "--area", "a")
+        tab = self.device("tab", "--write", "a")
+        self.reads(tab, "a", "k", 1)
+        tab.do("link pause", "hub")
+        eventually("it has no link", lambda: not self.listed("tab")["linked"])
+        tab.do("attach", "photo", self.key, "--area", "a")
+        self.hub.do("device set", "tab", "--read", "a")
+        tab.do("link resume", "hub")
+        eventually("it waits", lambda: self.listed("tab")["waits"])
+        tab.weft("reset", "--area", "a", "--yes")
+        self.refused(tab.weft("attachments collect", "--unused", "0"), DATA, "void changes")
+        tab.do("void", "--area", "a", "--drop", "all")
+        self.assertIn("not for long enough", tab.do("attachments collect"))
+        self.assertIn("would free 1", tab.do("attachments collect", "--unused", "0", "--dry-run"))
+        self.assertIn("freed 1", tab.do("attachments collect", "--unused", "0"))
+        self.assertEqual(list((tab.dir / "attachments").iterdir()), [])
+
     def test_a_rejoin_keeps_files_and_revocations_and_no_other_decision(self):
         branch = self.member("branch", "--join", self.hub.url)
         self.hub.do("token create", "laptop", "--role", "read")

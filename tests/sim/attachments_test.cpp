@@ -185,8 +185,7 @@ BOOST_AUTO_TEST_CASE(a_reference_works_only_in_its_area_and_keeps_its_key_there)
     moved_batch moved = move_to_area(site, {.prefix = "note:", .to = "other"}).value();
     BOOST_TEST(moved.keys == 4U);
     BOOST_TEST(read_in(s, s.hub, "other", what).has_value());
-    BOOST_TEST(
-        (status_at(s.hub, "other", what).keys == std::vector<std::string>{"again", "note:1"}));
+    BOOST_TEST((status_at(s.hub, "other", what).keys == std::vector<std::string>{"note:1"}));
 }
 
 BOOST_AUTO_TEST_CASE(a_field_of_an_object_in_a_list_is_named_by_its_position) {

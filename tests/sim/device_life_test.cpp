@@ -207,6 +207,36 @@ BOOST_AUTO_TEST_CASE(expired_objects_may_take_eight_times_the_quota) {
     s.wait_until([&] { return s.put("more").has_value(); });
 }
 
+BOOST_AUTO_TEST_CASE(two_backlogs_of_expired_objects_do_not_block_each_other) {
+    const device_quota quota{.area_bytes = 50'000, .bytes_per_s = 20'000};
+    life_story s(quota);
+    host& till = s.machine_for("till", s.invite("till", {{.write = {"a"}}, quota}));
+    s.start(till);
+    s.go_offline();
+    s.partition(std::array{till.name()}, sim_partition::lose);
+    for (int i = 0; i < 120; ++i) {
+        replica area = (i % 2 == 0 ? till : s.tab)->area("a");
+        BOOST_REQUIRE(area.map(std::to_string(i)).put("data", std::string(5'000, 'x')));
+        BOOST_REQUIRE(area.map(std::to_string(i)).expire_after(seconds(1)));
+        s.run_ms(1'000);
+    }
+    for (host* one : {&till, &s.tab}) s.add_in(*one, "a");
+    s.network().heal_all();
+    s.expect_count(s.hub, "a", 3, 120'000);
+}
+
+BOOST_AUTO_TEST_CASE(a_quiet_link_counts_for_a_move_only_if_it_answers) {
+    for (bool is_dead : {false, true}) {
+        life_story s({}, 0, line_kind::metered);
+        s.run_ms(15'000);
+        if (is_dead) s.partition(std::array{s.tab.name()}, sim_partition::stall);
+        BOOST_TEST(s.move("ticket").value().keys ==
+                   0U); // on the loop it cannot wait for the answer
+        s.run_ms(1'000);
+        BOOST_TEST(s.move("ticket").value().keys == (is_dead ? 0U : 1U));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(the_error_names_what_deleted_records_have_left) {
     life_story s({.area_bytes = 50'000});
     for (int i = 0; i < 1'000 && s.tab->area("a").list(std::to_string(i)).push_back(1); ++i)

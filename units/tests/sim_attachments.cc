@@ -3,3 +3,4 @@
 #include "tests/sim/attachments_test.cpp"
 #include "tests/sim/device_attachments_test.cpp"
 #include "tests/sim/pending_test.cpp"
+#include "tests/sim/many_attachments_test.cpp"
