@@ -14,6 +14,7 @@
 #include "recovery/archive/start_doubt.hpp"
 #include "recovery/stores/store_url.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/attachment_marks.hpp"
 #include "replica/state/catalogue.hpp"
 
 #include <algorithm>
@@ -511,8 +512,10 @@ void tell_cluster(engine_port& member, repository& used) {
         std::uint64_t noted = cluster_archive(locked.objects(), place);
         bool is_replaced = used_before == 0 || used_before == noted;
         // If the write is refused, as on a full disk, the next start or backup makes it.
-        if (noted == 0 || (noted != used.id() && is_replaced))
-            (void)keep_cluster_archive(locked, place, used.id());
+        const bool archives = !member.options().archive.url.empty();
+        if (noted == 0 || (noted != used.id() && is_replaced) ||
+            (noted == used.id() && archives && !has_continuous_archive(locked.objects())))
+            (void)keep_cluster_archive(locked, place, used.id(), archives);
     });
 }
 

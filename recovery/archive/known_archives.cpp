@@ -5,6 +5,7 @@
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/attachment_marks.hpp"
 
 #include <xxhash.h>
 
@@ -88,9 +89,14 @@ std::uint64_t cluster_archive(const keyspace& common, const std::string& place) 
                : static_cast<std::uint64_t>(write->payload.content.as_int().value_or(0));
 }
 
-result<void> keep_cluster_archive(locked_state& common, const std::string& place,
-                                  std::uint64_t id) {
+result<void> keep_cluster_archive(locked_state& common, const std::string& place, std::uint64_t id,
+                                  bool archives) {
     auto made = common.change([&] {
+        auto marked =
+            archives ? common.write_reserved(archive_key, places_field,
+                                             std::string(continuous_archive_field), value(true))
+                     : result<void>();
+        if (!marked) return marked;
         return common.write_reserved(archive_key, places_field, field_of_place(place),
                                      value(static_cast<std::int64_t>(id)));
     });

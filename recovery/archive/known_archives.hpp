@@ -24,7 +24,8 @@ inline constexpr std::string_view known_archives_file = "archives.weft";
 // A new member's directory knows no archive. So the common area keeps the id, too, for each place to which
 // members archive or back up regularly. 0 if it has none for `place`.
 [[nodiscard]] std::uint64_t cluster_archive(const keyspace& common, const std::string& place);
+// `archives`: this member archives continuously, there or elsewhere.
 [[nodiscard]] result<void> keep_cluster_archive(locked_state& common, const std::string& place,
-                                                std::uint64_t id);
+                                                std::uint64_t id, bool archives);
 
 } // namespace weft

@@ -63,6 +63,11 @@ plan_collecting(const keyspace& state, std::uint64_t now_ms, const collect_optio
         if (named.contains(one.sha256)) {
             if (one.collected_ms) out.push_back(write_of_parts(one)); // an archive may have it
             if (one.unused_ms && !one.collected_ms) out.push_back(write_of_unused(one, {}));
+        } else if (one.collected_ms && one.unused_ms && awaits_archive(one)) { // by another member
+            ++(how.unused_ms > 0 ? report.unarchived : report.freed);
+            if (how.unused_ms > 0) return true;
+            report.freed_bytes += one.size;
+            out.push_back(write_of_unused(one, {}));
         } else if (one.collected_ms) {
             if (age_of(*one.collected_ms) >= collected_entry_ms)
                 std::ranges::move(writes_of_forgetting(state, one.sha256), std::back_inserter(out));

@@ -4,6 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/areas/attachment_keeper.hpp"
+#include "replica/state/attachment_marks.hpp"
 
 #include <algorithm>
 
@@ -29,6 +30,9 @@ result<void> moved_attachments::list(const attachment_entry& file, const std::st
     const bool was_attached = std::ranges::count(file.keys, key) > 0;
     core& open = to_.engine().unlocked_core();
     result<void> done;
+    if (!was_attached)
+        done = open.data.changes.write_reserved(
+            attachments_key, {{file.sha256, std::string(copied_keys_field), new_key}, value(true)});
     for (const catalogue_write& one :
          writes_of_attaching(file, to_.name(), was_attached ? new_key : "")) {
         if (done) done = open.data.changes.write_reserved(attachments_key, one);

@@ -108,7 +108,7 @@ constexpr std::uint8_t part_frame_index = 8;
 // A step of a later release is passed over.
 area_frame read_part_frame(byte_reader& in) {
     part_frame out{part_frame::step{in.u8()}, {}};
-    if (out.what > part_frame::step::ask_archived) return {};
+    if (out.what > part_frame::step::is_kept) return {};
     out.part.area = read_area_name(in, true);
     std::ranges::copy(in.raw(out.part.hash.size()), out.part.hash.begin());
     out.part.size = in.u32();

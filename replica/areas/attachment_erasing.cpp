@@ -41,10 +41,10 @@ bool attachment_keeper::erase_collected(core& locked,
     if (collected.empty()) return true;
     if (pins_.use_count() > 1 || locked.links.forks.void_changes() > 0) return false;
     const std::string& area = locked.basics.options.area;
-    if (member_.now() < next_erasing_) return false;
+    if (member_.now() < next_erasing_[area]) return false;
     std::set<part_id> listed = listed_parts(locked.state(), area);
     // This reads the whole area, so the many changes of one large collection share a few turns.
-    next_erasing_ = member_.now().after_ms(std::ssize(listed) / 2'000 * 200);
+    next_erasing_[area] = member_.now().after_ms(std::ssize(listed) / 2'000 * 200);
     bool is_done = true;
     for (const attachment_entry& one : collected) {
         if (!one.unused_ms || !awaits_archive(area, one)) continue;
@@ -80,7 +80,9 @@ bool attachment_keeper::erase_collected(core& locked,
 // A reset keeps the parts of changes that it has made void.
 void attachment_keeper::erase_unlisted(driver& engine, std::uint64_t before_ms,
                                        part_store::answer<std::vector<found_part_file>> done) {
-    if (!store_.has_folder() || pins_.use_count() > 1) return done({});
+    if (!store_.has_folder()) return done({});
+    if (pins_.use_count() > 1)
+        return done(fail(errc::outdated, "a file is being attached: try again"));
     std::set<part_id> kept;
     const bool has_void = engine.with_core([&](core& c) {
         auto keep = [&](const attachment_entry& one) {

@@ -5,6 +5,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/attachment_marks.hpp"
 #include "transport/pieces/paced_line.hpp"
 
 #include <algorithm>
@@ -148,12 +149,7 @@ void attachment_keeper::follow_member() {
             if (s.open && s.has(feature_attachments))
                 open[id] = {s.name, s.is_full(), false, s.has(feature_many_parts)};
         }
-        // Places of regular backups are listed there, too.
-        const object* places =
-            c.state().find(std::array{archive_key, places_field}, {type_kind::map});
-        archive_.is_elsewhere =
-            places != nullptr && places->as<map_store>().live_children() >
-                                     (member_.options().backups.every_ms > 0 ? 1U : 0U);
+        archive_.is_elsewhere = has_continuous_archive(c.state());
         members_ = {c.name()};
         for (std::string& name : c.basics.formats.counted()) {
             if (!c.links.membership.listed().is_gone(name)) members_.insert(std::move(name));
@@ -197,7 +193,7 @@ void attachment_keeper::take(part_link_id from, const part_frame& frame) {
                                                : !archive_.parts.contains(frame.part)))
         return links_.at(from).send({step::lacking, frame.part}, {});
     if (frame.what == step::ask || frame.what == step::ask_checked ||
-        frame.what == step::ask_archived)
+        frame.what == step::ask_kept || frame.what == step::ask_archived)
         return giver_->take(from, frame);
     if (cache_) cache_->take(from, frame);
     if (auto call = roll_calls_.find(frame.part.area); call != roll_calls_.end())
@@ -433,7 +429,7 @@ bool attachment_keeper::is_shown(driver& engine, const std::string& sha256,
     part_roll_call& call = proof->call.emplace();
     for (std::size_t i = 0; i < entry->parts.size(); ++i) {
         // A request for a part that is being fetched would replace that of the fetcher.
-        if (part_id part = entry->part(engine.area(), i); store_.has(part))
+        if (part_id part = entry->part(engine.area(), i); !fetcher_.wants(part))
             call.add(std::move(part), keeper->first);
     }
     call.ask(links_);

@@ -197,7 +197,7 @@ private:
     archived_files archive_;
     unnamed_files unnamed_;
     std::optional<attachment_cache> cache_;
-    instant next_erasing_;
+    std::map<std::string, instant> next_erasing_; // by area
     unnoted_files outgoing_;
     mutable std::mutex traffic_mutex_;
     attachment_traffic traffic_;

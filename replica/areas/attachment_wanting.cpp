@@ -2,6 +2,7 @@
 #include "replica/areas/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/attachment_marks.hpp"
 
 #include <algorithm>
 
@@ -20,12 +21,13 @@ void attachment_keeper::want_missing(core& locked, const std::vector<attachment_
     auto is_named = [&](const attachment_entry& one) {
         if (is_behind && (is_unnamed(area, one.sha256) || !fetcher_.wants(area, one.sha256)))
             return false;
-        return one.keys.empty() || std::ranges::any_of(one.keys, [&](const std::string& key) {
-                   auto [at, is_new] = named.try_emplace(key);
-                   if (is_new && !locked.state().is_hidden(key))
-                       add_referenced_hashes(locked.state(), key, at->second);
-                   return at->second.contains(one.sha256);
-               });
+        return std::ranges::any_of(keys_with_copies(locked.state(), one),
+                                   [&](const std::string& key) {
+                                       auto [at, is_new] = named.try_emplace(key);
+                                       if (is_new && !locked.state().is_hidden(key))
+                                           add_referenced_hashes(locked.state(), key, at->second);
+                                       return at->second.contains(one.sha256);
+                                   });
     };
     for (const attachment_entry& one : missing) {
         auto reads_it = [&](const reading& waiting) { return waiting.entry->sha256 == one.sha256; };

@@ -10,6 +10,7 @@ namespace {
 constexpr std::size_t proved_parts_max = 32; // a larger file has a proof of its own
 constexpr std::int64_t cache_search_ms = 50; // so a device stays below its limit of frames
 constexpr std::int64_t cache_poll_ms = 1'000;
+constexpr std::int64_t last_read_stays_ms = 30'000;
 constexpr std::int64_t cache_warning_ms = 60'000;
 
 } // namespace
@@ -81,6 +82,10 @@ void attachment_cache::on_read(const std::string& area,
     std::erase_if(readers_,
                   [&](const auto& e) { return e.second.expired() || e.second.lock() == entry; });
     readers_.emplace(name, entry);
+    if (entry->parts.size() > 1) {
+        last_read_ = entry;
+        last_read_at_ = environment_.time.now();
+    }
     if (!files_.contains(name)) return;
     const std::uint64_t wall_ms = environment_.time.wall_ms();
     note_use(name, wall_ms);
@@ -96,7 +101,7 @@ std::optional<part_link_id> attachment_cache::keeper_of(const file_name& name,
                                                         const cached_file& file) const {
     std::vector<part_link_id> all;
     for (const auto& [id, link] : links_) {
-        if (link.is_full && (link.has_many_parts || !file.is_own) &&
+        if (link.is_full && link.has_many_parts &&
             std::ranges::count(file.kept_by, link.name) > 0 && link.gives(name.first))
             all.push_back(id);
     }
@@ -118,8 +123,7 @@ void attachment_cache::begin_proof(instant now) {
         if (proof_ && (file.refusals > 0 || is_own != proof_->files.begin()->second.is_own)) break;
         using step = part_frame::step;
         if (!proof_)
-            proof_ =
-                proof{part_roll_call(is_own ? step::ask_archived : step::ask_checked), {}, now};
+            proof_ = proof{part_roll_call(is_own ? step::ask_archived : step::ask_kept), {}, now};
         proof_->files.emplace(name, file);
         for (const part_id& part : file.parts) proof_->call.add(part, *keeper);
         if (file.refusals > 0 || proof_->call.parts_left() >= proved_parts_max) break;
@@ -167,6 +171,7 @@ instant attachment_cache::tick(bool knows_all) {
         proof_.reset();
         return instant::never();
     }
+    if (now.ms_since(last_read_at_) >= last_read_stays_ms) last_read_.reset();
     std::erase_if(readers_, [](const auto& e) { return e.second.expired(); });
     if (!proof_ && now < next_search_) return next_search_;
     if (!proof_ && undated_ == 0) begin_proof(now);
@@ -186,9 +191,9 @@ instant attachment_cache::tick(bool knows_all) {
         environment_.events.on({severity::warning, "attachment.cache_full",
                                 "attachments take " + std::to_string(held_bytes_) +
                                     " bytes, over the budget of " + std::to_string(budget_bytes_) +
-                                    ", because no linked full member has shown that it keeps them. "
-                                    "Own files also need a member of 0.5.0 or later, which must "
-                                    "have archived them if the cluster has an archive"});
+                                    ", because no linked full member of 0.5.0 or later has shown "
+                                    "that it keeps them. If the cluster has an archive, that "
+                                    "member must also have archived this replica's own files"});
     }
     return now.after_ms(cache_poll_ms);
 }

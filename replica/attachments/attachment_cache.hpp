@@ -76,6 +76,10 @@ private:
     std::map<part_id, std::size_t> users_;                       // files can share parts
     std::uint64_t held_bytes_ = 0;                               // of these parts
     std::multimap<file_name, std::weak_ptr<const attachment_entry>> readers_;
+    // A player reads a video by many short requests. So the large file that was read last stays a little
+    // longer.
+    std::shared_ptr<const attachment_entry> last_read_;
+    instant last_read_at_;
     std::size_t undated_ = 0; // files whose time is being read
     std::optional<proof> proof_;
     instant next_search_;

@@ -20,12 +20,16 @@ void part_giver::take(part_link_id from, const part_frame& asked) {
     if (!link.takes(asked.part.area)) return link.send({part_frame::step::lacking, asked.part}, {});
     std::shared_ptr<taker>& peer = takers_[from];
     if (!peer) peer = std::make_shared<taker>();
-    std::erase_if(peer->waiting, [&](const request& one) { return one.part == asked.part; });
+    const std::uint32_t proves =
+        asked.what >= part_frame::step::ask_kept ? static_cast<std::uint32_t>(asked.what) : 0;
+    std::erase_if(peer->waiting, [&](const request& one) {
+        return one.part == asked.part && one.proves == proves;
+    });
     if (asked.offset >= asked.part.size || !store_.has(asked.part)) return refuse(from, asked.part);
     // Only requests that the peer has given up can fill the queue, and those are the oldest.
     if (peer->waiting.size() == 2 * limits::parts_asked_wide_max) peer->waiting.pop_front();
     bool checks = asked.what != part_frame::step::ask;
-    peer->waiting.push_back({asked.part, asked.offset, checks, next_request_++});
+    peer->waiting.push_back({asked.part, asked.offset, checks, next_request_++, proves});
     read_next(from);
 }
 
@@ -84,6 +88,9 @@ void part_giver::on_read(part_link_id id, const request& asked, result<bytes> da
     if (!data) {
         peer.waiting.pop_front();
         refuse(id, asked.part);
+    } else if (asked.proves != 0) {
+        peer.waiting.pop_front();
+        links_.at(id).send({part_frame::step::is_kept, asked.part, asked.proves}, {});
     } else {
         first.checks = false;
         first.offset += static_cast<std::uint32_t>(data->size());

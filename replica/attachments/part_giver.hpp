@@ -36,6 +36,7 @@ private:
         std::uint32_t offset = 0;
         bool checks = false;
         std::uint64_t number = 0;
+        std::uint32_t proves = 0; // the step that has asked for a proof; 0 if it is for bytes
     };
     struct taker {
         std::deque<request> waiting;

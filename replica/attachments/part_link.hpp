@@ -16,7 +16,9 @@ struct part_frame {
         data,        // the bytes at `offset`
         lacking, // the giver does not have it, and says `is_here` of each part that this area gets
         is_here,
-        ask_archived, // as `ask_checked`, but it is `lacking` while an archive may lack the part
+        ask_kept, // for a proof that the giver's file is intact. It replaces no request for bytes
+        ask_archived, // the same, but the answer is `lacking` while an archive may lack the part
+        is_kept,      // that proof. `offset` is the step that has asked for it
     };
     step what{};
     part_id part;

@@ -7,7 +7,8 @@
 
 namespace weft {
 
-// Asks peers for the last byte of parts, to see that they still have the files that their notes promise.
+// Asks peers for the last byte of parts, or for a proof, to see that they still have the files that their
+// notes promise.
 class part_roll_call {
 public:
     part_roll_call() = default;
@@ -27,7 +28,11 @@ public:
         auto found = asked_.find(answer.part);
         if (found == asked_.end() || found->second != from) return;
         if (answer.what == part_frame::step::lacking) has_failed_ = true;
-        if (answer.what == part_frame::step::data) asked_.erase(found);
+        if (question_ == part_frame::step::ask
+                ? answer.what == part_frame::step::data
+                : answer.what == part_frame::step::is_kept &&
+                      answer.offset == static_cast<std::uint32_t>(question_))
+            asked_.erase(found);
     }
 
     // A peer lacks a part, or its link has ended.

@@ -110,7 +110,7 @@ public:
     // Whether the request counts keys, asks in SQL, reads a Yjs document, collects, moves keys or removes
     // an area. That may take seconds, so `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
-    // Whether the request imports, applies a bundle, moves keys, or has a large body. That may take seconds.
+    // Whether the request imports, applies a bundle, or has a large body. That may take seconds.
     [[nodiscard]] static bool writes_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.
     [[nodiscard]] static bool is_supervisor(const http_request& request);

@@ -1,3 +1,4 @@
+#include "replica/api/area_move.hpp"
 #include "tests/sim/archiving_office.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
@@ -91,6 +92,27 @@ BOOST_AUTO_TEST_CASE(an_own_file_stays_until_it_is_archived) {
     s.wait_until([&] { return s.here().empty(); }, 600'000);
 }
 
+BOOST_AUTO_TEST_CASE(a_member_without_the_archive_confirms_no_own_file_whatever_else_is_asked) {
+    archiving_office s;
+    host& door = s.add("door", {});
+    door.options().join = {"sim:hub"};
+    door.options().listen_devices = {"sim:devices"};
+    s.start(door);
+    s.run_ms(10'000);
+    host& camera = s.simulation::add(
+        {.name = "camera", .attachments_on_demand = true, .attachment_cache_bytes = 1}, false);
+    camera.options().invitation =
+        must_be(door->add_device("camera", {{.write = {"a"}}})).invitation;
+    s.start(camera);
+    for (std::uint64_t i = 0; i < 10; ++i) {
+        const attachment what = attach_in(s, camera, "a", "photo", noise_of(photo_bytes, i));
+        for (int times = 0; times < 20; ++times)
+            must_be(outcome_in<void>(
+                s, [&](auto done) { when_kept(camera->area("a"), what, 1, 30'000, done); }));
+    }
+    BOOST_TEST(part_files_of(camera).size() == 10U);
+}
+
 BOOST_AUTO_TEST_CASE(the_cache_mends_a_damaged_copy_of_the_member_before_it_drops_its_own) {
     caching_story s(photo_bytes);
     s.store.unreachable = true;
@@ -115,6 +137,7 @@ BOOST_AUTO_TEST_CASE(collect_waits_for_the_archive_at_any_member) {
     BOOST_TEST(must_be(collect_attachments(s.hub->area("site"), {1'000})).unarchived == 1U);
     BOOST_TEST(must_be(collect_attachments(s.gw->area("site"), {1'000})).freed == 1U);
     s.run_ms(20'000);
+    BOOST_TEST(must_be(collect_attachments(s.hub->area("site"), {0, true})).freed == 1U);
     BOOST_TEST(part_files_of(s.hub).size() == 1U);
     s.store.unreachable = false;
     s.wait_until([&] { return part_files_of(s.hub).empty(); }, 600'000);
@@ -155,6 +178,18 @@ BOOST_FIXTURE_TEST_CASE(a_device_fetches_only_what_its_keys_name, device_story) 
     wait_until([&] { return status_at(guest, "a", early).is_here; });
     BOOST_TEST(!status_at(guest, "a", deleted).is_wanted);
     BOOST_TEST(read_in(*this, guest, "a", deleted, 5'000).has_value());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_copied_reference_counts_after_a_move_until_it_is_deleted, device_story) {
+    replica from = hub->area("a");
+    for (const std::string key : {"job:1", "job:22"})
+        must_be(from.lww_register(key).set(
+            attach_in(*this, hub, "a", "manual", noise_of(100, key.size())).text()));
+    must_be(move_to_area(from, {.prefix = "job:", .to = "b"}));
+    must_be(hub->area("b").lww_register("job:1").remove());
+    host& guest = open_device("guest", {.read = {"b"}});
+    run_ms(10'000);
+    BOOST_TEST(part_files_of(guest).size() == 1U);
 }
 
 BOOST_FIXTURE_TEST_CASE(files_stop_before_changes_and_removals_pass_the_reserve, device_story) {
