@@ -67,13 +67,16 @@ class OtherMachine(Case):
             self.assertEqual(node("get", 0), noise)
 
     def test_under_ulimit_v_records_have_room_and_a_full_node_can_use_all_its_threads(self):
-        records = self.place / "records.jsonl"
-        records.write_text("".join(f'{{"id":"r:{n}","name":"customer number {n}","visits":{n},"town":"Berlin"}}\n'
-                                   for n in range(900_000)))
+        def import_from(first):  # one import of all would outlast a command's time on a busy machine
+            records = self.place / "records.jsonl"
+            records.write_text("".join(f'{{"id":"r:{n}","name":"customer number {n}","visits":{n},"town":"Berlin"}}\n'
+                                       for n in range(first, first + 100_000)))
+            return node.weft("import", records)
         node = Door(self, "a", under=("prlimit", f"--as={512 * MIB}"))
         large = "with recursive c(x) as (select 1 union all select x + 1 from c) select zeroblob(400) from c order by x"
         self.assertIn("more than 28 MiB", node.weft("sql", large).err)
-        self.assertIn("over_budget", node.weft("import", records).err)
+        self.assertIn("over_budget", next(one.err for one in map(import_from, range(0, 900_000, 100_000))
+                                          if one.returncode != 0))
         jobs = [("sql", "select sum(visits) from r")] * 2 + [("snapshot",), ("backup", self.place / "backups")]
         with concurrent.futures.ThreadPoolExecutor(len(jobs)) as pool:
             list(pool.map(lambda job: node.weft(*job), jobs))
