@@ -29,6 +29,7 @@ public:
 
     // `saved` is what `save` gave last, or empty. `boot` is as in directory_facts.
     void start(byte_view saved, std::string boot, time_source& time);
+    // Takes what linked members have said. That ends any doubt.
     void follow(const members_time& heard);
 
     // The earliest and the latest time that it may be, in Unix milliseconds. Before the first link, both are

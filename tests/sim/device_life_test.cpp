@@ -75,7 +75,8 @@ struct life_story : device_story {
         return move_to_area(from, {.to = "b", .key = key, .force = force});
     }
     std::size_t audited(const std::string& key) {
-        return outcome_in<audit_page>(*this, [&](auto done) { hub->area("a").audit({key}, done); })
+        return outcome_in<audit_page>(*this,
+                                      [&](const auto& done) { hub->area("a").audit({key}, done); })
             .value()
             .entries.size();
     }
@@ -339,8 +340,9 @@ BOOST_FIXTURE_TEST_CASE(an_area_with_files_is_released_after_its_grant, life_sto
     catch_up();
     grant("tab", {});
     run_ms(5'000);
-    BOOST_TEST(
-        outcome_in<void>(*this, [this](auto done) { tab->release("a", 5'000, done); }).has_value());
+    BOOST_TEST(outcome_in<void>(*this, [this](const auto& done) {
+                   tab->release("a", 5'000, done);
+               }).has_value());
     BOOST_TEST(part_files_of(tab).empty());
 }
 

@@ -55,8 +55,9 @@ BOOST_AUTO_TEST_CASE(a_read_fetches_its_part_and_the_next) {
         attachment_reader::open(s.gw->area("site"), s.files['v'], limits::attachment_part_bytes)
             .value();
     reader.set_piece_bytes(2);
-    BOOST_TEST(outcome_in<bytes>(s, [&](auto done) { reader.next(60'000, done); }).value().size() ==
-               2U);
+    BOOST_TEST(
+        outcome_in<bytes>(s, [&](const auto& done) { reader.next(60'000, done); }).value().size() ==
+        2U);
     s.run_ms(60'000);
     BOOST_TEST(part_files_of(s.gw).size() == 2U);
 }
@@ -108,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_member_without_the_archive_confirms_no_own_file_whatever_
         const attachment what = attach_in(s, camera, "a", "photo", noise_of(photo_bytes, i));
         for (int times = 0; times < 20; ++times)
             must_be(outcome_in<void>(
-                s, [&](auto done) { when_kept(camera->area("a"), what, 1, 30'000, done); }));
+                s, [&](const auto& done) { when_kept(camera->area("a"), what, 1, 30'000, done); }));
     }
     BOOST_TEST(part_files_of(camera).size() == 10U);
 }
@@ -153,11 +154,11 @@ BOOST_FIXTURE_TEST_CASE(an_upload_in_pieces_of_any_size_gives_the_same_file, arc
         for (byte_view rest = file; !rest.empty();) {
             byte_view piece =
                 rest.first(std::min<std::size_t>(rest.size(), random().below(60'000)));
-            must_be(outcome_in<void>(*this, [&](auto done) { upload.append(piece, done); }));
+            must_be(outcome_in<void>(*this, [&](const auto& done) { upload.append(piece, done); }));
             rest = rest.subspan(piece.size());
         }
         const attached made =
-            must_be(outcome_in<attached>(*this, [&](auto done) { upload.finish(done); }));
+            must_be(outcome_in<attached>(*this, [&](const auto& done) { upload.finish(done); }));
         BOOST_TEST((read_in(*this, hub, "", made.what) == file));
     }
     BOOST_TEST(part_files_of(hub).size() == 4U);
