@@ -1,7 +1,7 @@
 #pragma once
 #include "crdt/sequence/item_id.hpp"
 
-#include <algorithm>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -44,12 +44,14 @@ public:
                 break;
             }
         }
+        last_places_.emplace(fresh.id, at);
         all.insert(all.begin() + static_cast<std::ptrdiff_t>(at), std::move(fresh));
     }
     [[nodiscard]] std::size_t place_of(item_id id) const {
-        return static_cast<std::size_t>(
-            std::find_if(all.begin(), all.end(), [&](const item& i) { return i.id == id; }) -
-            all.begin());
+        auto known = last_places_.find(id);
+        if (known == last_places_.end()) return all.size();
+        while (all[known->second].id != id) ++known->second;
+        return known->second;
     }
     [[nodiscard]] bool has(item_id id) const { return id == no_item || place_of(id) < all.size(); }
     void erase(item_id id) {
@@ -62,6 +64,10 @@ public:
     }
 
     std::vector<item> all;
+
+private:
+    // Where each search begins: items move only towards the end.
+    mutable std::map<item_id, std::size_t> last_places_;
 };
 
 } // namespace weft

@@ -342,7 +342,8 @@ void area_set::link(held_area& area, bool urgent) {
     for (auto& [id, peer] : offers_.links()) {
         if (partial_ && !peer.full && !peer.offered.contains(area.name)) offer(id, {&area}, false);
         if (!peer.has(area.name) || channels_->has(id, area.name)) continue;
-        if (offers_.want(id, area.name, urgent)) tick_soon();
+        // Waiters call this in each tick, so a wish that no tick can grant would keep the loop busy.
+        if (may_read(area.name) && offers_.want(id, area.name, urgent)) tick_soon();
     }
     if (area.open) area.open->linked = true;
 }

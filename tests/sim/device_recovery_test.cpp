@@ -162,6 +162,16 @@ BOOST_AUTO_TEST_CASE(an_area_without_a_grant_is_discarded_with_its_changes) {
     BOOST_TEST(!answer_in<void>(s, [&](auto done) { s.hub->discard("a", done); }));
 }
 
+BOOST_AUTO_TEST_CASE(a_wait_for_an_area_without_a_grant_leaves_the_loop_idle) {
+    waiting_story s;
+    s.grant("tab", {});
+    s.run_ms(5'000);
+    auto events_so_far = [&] { return s.timeline().at({}, [] {}).number; };
+    const std::uint64_t before = events_so_far();
+    BOOST_TEST(!answer_in<void>(s, [&](const auto& done) { s.tab->release("a", 1'000, done); }));
+    BOOST_TEST(events_so_far() - before < 5'000U);
+}
+
 BOOST_AUTO_TEST_CASE(a_revoked_device_can_erase_an_area_of_its_grants) {
     waiting_story s;
     auto discard = [&] {
