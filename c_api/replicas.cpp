@@ -22,9 +22,9 @@ constexpr std::string_view own_scheme = "own:";
 
 // weft_open and weft_serve each take their part of a node's configuration.
 serve_command read_options(const char* options, bool of_servers) {
-    const std::set<std::string_view> for_servers{"http",       "http_name",     "probe", "redis",
-                                                 "redis_area", "redis_ack",     "dr",    "health",
-                                                 "editors",    "editors_origin"};
+    const std::set<std::string_view> for_servers{
+        "http", "http_name", "probe",   "redis",          "redis_area",     "redis_ack",
+        "dr",   "health",    "editors", "editors_origin", "editors_history"};
     std::string_view text = options == nullptr ? "" : options;
     serve_command out;
     out.options.cluster.clear();

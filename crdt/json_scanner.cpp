@@ -45,7 +45,8 @@ json_escape read_json_escape(std::string_view text) {
 // The grammar behind check_json.
 class json_checker {
 public:
-    json_checker(std::string_view text, std::string* compact) : text_(text), compact_(compact) {}
+    json_checker(std::string_view text, std::string* compact, std::size_t depth_max)
+        : text_(text), compact_(compact), depth_max_(depth_max) {}
 
     std::optional<error> scan() {
         enum class expected : std::uint8_t { value, first, name, more } next = expected::value;
@@ -76,10 +77,9 @@ public:
                 continue;
             }
             if (c == '[' || c == '{') {
-                if (open.size() == limits::json_depth_max) {
+                if (open.size() == depth_max_) {
                     return error{errc::over_limit, "arrays and objects are nested more than " +
-                                                       std::to_string(limits::json_depth_max) +
-                                                       " deep"};
+                                                       std::to_string(depth_max_) + " deep"};
                 }
                 take(1);
                 open += c == '[' ? ']' : '}';
@@ -161,13 +161,29 @@ private:
 
     std::string_view text_;
     std::string* compact_;
+    std::size_t depth_max_;
     std::size_t at_ = 0;
 };
 
 } // namespace
 
 std::optional<error> check_json(std::string_view text, std::string* compact) {
-    return json_checker(text, compact).scan();
+    return check_json(text, compact, limits::json_depth_max);
+}
+
+std::optional<error> check_json(std::string_view text, std::string* compact,
+                                std::size_t depth_max) {
+    return json_checker(text, compact, depth_max).scan();
+}
+
+std::string without_lone_surrogates(std::string text) {
+    for (std::size_t at = text.find('\\'); at < text.size(); at = text.find('\\', at)) {
+        const std::string_view rest = std::string_view(text).substr(at);
+        const std::size_t size = read_json_escape(rest).size;
+        if (size == 0 && read_json_unit(rest)) text.replace(at + 2, 4, "fffd");
+        at += std::max<std::size_t>(size, 1);
+    }
+    return text;
 }
 
 std::string json_unescaped(std::string_view content) {

@@ -19,6 +19,12 @@ inline constexpr std::string_view json_blank = " \t\r\n";
 //   invalid_argument   the error names the byte
 //   over_limit         it is nested more than limits::json_depth_max deep
 [[nodiscard]] std::optional<error> check_json(std::string_view text, std::string* compact);
+// The same with another bound on nesting.
+[[nodiscard]] std::optional<error> check_json(std::string_view text, std::string* compact,
+                                              std::size_t depth_max);
+
+// Writes \ufffd for each escape of half a surrogate pair. JavaScript takes those, and check_json does not.
+[[nodiscard]] std::string without_lone_surrogates(std::string text);
 
 // The text that a string stands for. `content` lies between the quotes of a string that check_json accepted.
 [[nodiscard]] std::string json_unescaped(std::string_view content);

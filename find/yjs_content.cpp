@@ -1,5 +1,6 @@
 // Writes the content of a Yjs document as text or JSON.
 #include "base/plain_text.hpp"
+#include "crdt/json_scanner.hpp"
 #include "crdt/yjs/tree.hpp"
 #include "find/yjs_fields.hpp"
 #include "json/text.hpp"
@@ -84,7 +85,7 @@ public:
         if (form_ != yjs_form::text) {
             write_type(node, *type, "");
         } else if (*type == type_ref::text || *type == type_ref::fragment) {
-            write_characters(node);
+            write_characters(node, true);
         } else {
             return fail(errc::wrong_type, "it has maps or arrays, and no text: read it as JSON");
         }
@@ -100,15 +101,25 @@ private:
         return !is_over_;
     }
 
-    void write_characters(const tree::node& node) {
+    // Lexical and Slate keep paragraphs, list items and links as texts inside a root or another text. Between
+    // characters such a text is a link; elsewhere it gets a line of its own.
+    void write_characters(const tree::node& node, bool is_root_or_text) {
         ++depth_;
-        for (const tree::entry& one : node.list) {
+        const bool has_lines = is_root_or_text && std::ranges::count(node.list, content::string,
+                                                                     &tree::entry::kind) == 0;
+        for (bool needs_break = false; const tree::entry& one : node.list) {
             if (one.kind == content::string) out_ += one.body;
-            if (one.kind != content::type || !is_xml(type_of(one)) || !may_go_on()) continue;
+            if (one.kind != content::type || !may_go_on()) continue;
+            const type_ref type = type_of(one);
             const tree::node& inner = tree_.nodes[one.inner];
-            write_characters(inner);
-            if (type_of(one) == type_ref::element && (inner.list.empty() || !out_.ends_with('\n')))
-                out_ += '\n';
+            if (!is_text(type) &&
+                (!is_xml(type) || (inner.list.empty() && form_ != yjs_form::text)))
+                continue;
+            if (needs_break) out_ += '\n';
+            write_characters(inner, is_text(type));
+            const bool is_open = inner.list.empty() || !out_.ends_with('\n');
+            if (type == type_ref::element && is_open) out_ += '\n';
+            needs_break = has_lines && is_text(type) && is_open;
         }
         --depth_;
     }
@@ -145,7 +156,7 @@ private:
             case content::json:
             case content::embed: {
                 std::string_view text = read_text(in);
-                out_ += text == "undefined" ? "null" : text;
+                out_ += text == "undefined" ? "null" : without_lone_surrogates(std::string(text));
                 return;
             }
             case content::type: {
@@ -184,18 +195,16 @@ private:
     }
 
     void write_string(const tree::node& node) {
-        std::string text;
-        for (const tree::entry& one : node.list) {
-            if (one.kind == content::string) text += one.body;
-        }
-        out_ += as_json(text);
+        const std::size_t begin = out_.size();
+        write_characters(node, true);
+        out_.replace(begin, out_.npos, as_json(std::string_view(out_).substr(begin)));
     }
 
     std::string attributes_of(const std::map<std::string_view, std::string_view>& marks) {
         std::string out;
         for (auto [name, value] : marks)
             out += (out.empty() ? R"(,"attributes":{)" : ",") + as_json(name) + ':' +
-                   std::string(value);
+                   without_lone_surrogates(std::string(value));
         spent_ += out.size();
         return out.empty() ? out : out + '}';
     }
@@ -271,12 +280,19 @@ result<std::string> content_of_all_roots(const tree& document, yjs_form form) {
 } // namespace yjs
 
 result<std::string> yjs_content(const std::vector<bytes>& updates, yjs_form form,
-                                std::optional<std::string_view> root) {
-    const yjs::store all = yjs_store_of(updates);
-    auto document = yjs::tree::of(all);
+                                std::optional<std::string_view> root, yjs_hidden_edits hidden) {
+    const auto memory = claim_yjs_memory(updates, yjs_work::tree);
+    if (!memory) return fail(memory.error());
+    yjs::store all = yjs_store_of(updates);
+    const bool has_gaps = all.has_gaps();
+    auto document = yjs::tree::of(std::move(all));
     if (!document) return fail(document.error());
-    if (document->roots.empty() && all.has_gaps())
+    if (document->roots.empty() && has_gaps)
         return fail(errc::outdated, "the document cannot be read: " + std::string(yjs_gaps_text));
+    if (document->hides_content && hidden == yjs_hidden_edits::refuse)
+        return fail(errc::outdated,
+                    "the document is not whole: " + std::string(yjs_gaps_text) +
+                        ". If members are still syncing, try again. --skip-hidden reads the rest");
     if (!root) return yjs::content_of_all_roots(*document, form);
     if (auto found = document->roots.find(std::string(*root)); found != document->roots.end())
         return yjs::content_writer(*document, form).root(found->second);

@@ -4,6 +4,8 @@
 #include "replica/api/replica.hpp"
 #include "replica/state/object_content.hpp"
 
+#include <array>
+
 namespace weft {
 
 std::string_view yjs_update_name(std::string_view field) {
@@ -42,20 +44,43 @@ result<std::map<std::string_view, yjs_fields>> yjs_updates_at(const keyspace& st
         update.names.push_back(field.key.name());
         update.parts.push_back(yjs_bytes_in(newest->payload.content));
         update.written += static_cast<std::uint64_t>(newest->at.replica) + newest->at.counter;
+        update.last_write = newest->at;
+        update.stamp = newest->payload.at;
     }
     return out;
+}
+
+bool has_yjs_history(const keyspace& state, std::string_view key) {
+    const std::array path{key, yjs_history_field};
+    return !state.types_at(path).empty();
+}
+
+result<memory_claim> claim_yjs_memory(std::span<const byte_view> updates, yjs_work work) {
+    constexpr std::size_t counted_bytes_min = 4U << 10U; // less is always a small claim
+    const std::size_t item_bytes = work == yjs_work::store ? 280 : 800;
+    const std::size_t copies = work == yjs_work::store ? 6 : 10;
+    std::size_t size = 0;
+    for (byte_view one : updates) size += one.size();
+    if (size < counted_bytes_min) return memory_claim();
+    std::size_t items = 0;
+    for (byte_view one : updates) items += yjs::store::items_at_most(one);
+    return claim_memory((copies * size) + (item_bytes * items), "the document");
+}
+
+result<memory_claim> claim_yjs_memory(const std::vector<bytes>& updates, yjs_work work) {
+    return claim_yjs_memory(std::vector<byte_view>(updates.begin(), updates.end()), work);
 }
 
 yjs::store yjs_store_of(const std::vector<bytes>& updates) {
     yjs::store out;
     for (const bytes& one : updates) {
-        if (auto parsed = yjs::store::parse(one)) out.add(*parsed);
+        if (auto parsed = yjs::store::parse(one)) out.add(std::move(*parsed));
     }
     return out;
 }
 
 result<std::string> read_yjs(const replica& area, std::string_view key, yjs_form form,
-                             std::optional<std::string_view> root) {
+                             std::optional<std::string_view> root, yjs_hidden_edits hidden) {
     if (auto whole = area.check_synced(); !whole) return fail(whole.error());
     std::vector<bytes> updates;
     result<void> found = fail(errc::not_found, "nothing under '" + std::string(key) + "'");
@@ -73,7 +98,7 @@ result<std::string> read_yjs(const replica& area, std::string_view key, yjs_form
         for (const auto& [name, one] : *all) updates.push_back(one.joined());
     });
     if (!read || !found) return fail(read ? found.error() : read.error());
-    return yjs_content(updates, form, root);
+    return yjs_content(updates, form, root, hidden);
 }
 
 } // namespace weft

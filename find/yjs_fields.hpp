@@ -1,8 +1,12 @@
 #pragma once
+#include "clock/dot.hpp"
+#include "clock/hlc.hpp"
 #include "crdt/yjs/store.hpp"
 #include "find/yjs.hpp"
+#include "recovery/memory_claim.hpp"
 
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -14,6 +18,9 @@ class keyspace;
 class value;
 
 inline constexpr std::string_view yjs_field_prefix = "yjs.";
+// While a document has this field, it keeps its deleted content. Release 0.4.0 takes it for the
+// application's.
+inline constexpr std::string_view yjs_history_field = "yjs-history";
 inline constexpr std::string_view yjs_gaps_text =
     "it has edits that build on content which was deleted, reverted or moved while they were made. "
     "They "
@@ -29,6 +36,8 @@ struct yjs_fields {
     std::vector<std::string_view> names;
     std::vector<byte_view> parts;
     std::uint64_t written = 0; // another number once a field is written again
+    dot last_write = {};
+    hlc stamp = {}; // of that write
 
     [[nodiscard]] bytes joined() const;
 };
@@ -36,10 +45,20 @@ struct yjs_fields {
 [[nodiscard]] result<std::map<std::string_view, yjs_fields>> yjs_updates_at(const keyspace& state,
                                                                             std::string_view key);
 
+[[nodiscard]] bool has_yjs_history(const keyspace& state, std::string_view key);
+
+// What is made of updates. Either can take a hundred times their size.
+enum class yjs_work : std::uint8_t { store, tree };
+[[nodiscard]] result<memory_claim> claim_yjs_memory(std::span<const byte_view> updates,
+                                                    yjs_work work);
+[[nodiscard]] result<memory_claim> claim_yjs_memory(const std::vector<bytes>& updates,
+                                                    yjs_work work);
+
 // Invalid updates are passed over.
 [[nodiscard]] yjs::store yjs_store_of(const std::vector<bytes>& updates);
 // As read_yjs.
 [[nodiscard]] result<std::string> yjs_content(const std::vector<bytes>& updates, yjs_form form,
-                                              std::optional<std::string_view> root);
+                                              std::optional<std::string_view> root,
+                                              yjs_hidden_edits hidden);
 
 } // namespace weft

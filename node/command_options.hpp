@@ -99,7 +99,7 @@ void many_keys_options(CLI::App& to, write_options& how);
 void yes_option(CLI::App& to, bool& yes);
 // --field: what lies below the key.
 void field_option(CLI::App& to, std::vector<std::string>& fields);
-// --yjs and --root, after the other options of `get`.
+// --yjs and its options, after the other options of `get`.
 void yjs_options(CLI::App& get, get_command& args);
 // --as: the type of objects that are put into a list.
 void as_option(CLI::App& to, std::string& type);

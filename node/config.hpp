@@ -167,6 +167,7 @@ struct get_command {
     bool siblings = false;
     std::string yjs = {}; // the form in which a document of editors is read
     std::string root = {};
+    bool skip_hidden = false;
 };
 
 struct attach_command {

@@ -104,6 +104,8 @@ void add_primary_options(CLI::App& serve, serve_command& into) {
         .add_option("--editors", into.editors.listen,
                     "serve editors that use Yjs at this address, such as 127.0.0.1:1234")
         ->type_name("HOST:PORT");
+    serve.add_flag("--editors-history", into.editors.history,
+                   "keep the deleted content of documents, for editors with versions (gc: false)");
     serve
         .add_option("--editors-origin", into.editors.origins,
                     "a site whose pages need no access token at a loopback address of --editors; "

@@ -98,6 +98,9 @@ void yjs_options(CLI::App& get, get_command& args) {
     get.add_option("--root", args.root, "with --yjs: only the text, map, array or XML of that name")
         ->type_name("NAME")
         ->needs(yjs);
+    get.add_flag("--skip-hidden", args.skip_hidden,
+                 "with --yjs: leave out edits that build on missing content, as editors do")
+        ->needs(yjs);
 }
 
 void amount_and_bound(CLI::App& incr, incr_command& args) {

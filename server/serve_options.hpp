@@ -50,6 +50,8 @@ struct editor_settings {
     std::string listen = {}; // HOST:PORT; empty: there is no such server
     // Sites such as https://wiki.example.com, whose pages need no access token at a loopback address.
     std::vector<std::string> origins = {};
+    // Documents that are written here keep their deleted content, at all members. For `gc: false` in Yjs.
+    bool history = false;
 };
 
 // What weft::serve opens. An address is HOST:PORT, and port 0 takes a free one; empty opens nothing.

@@ -37,7 +37,7 @@ LAYERS = {
     "simulator": ["recovery", "transport"],
     "health": ["replica"],
     "json": ["replica"],
-    "find": ["json"],
+    "find": ["json", "recovery/memory_claim.hpp"],
     "server": ["find", "health", "recovery", "transport"],
     "node": ["server", "simulator"],
     "c_api": ["server", "node/config_file.hpp", "node/default_name.hpp", "include/weft/weft.h"],

@@ -1,6 +1,5 @@
 #include "crdt/yjs/item.hpp"
 
-#include "base/limits.hpp"
 #include "base/whole_characters.hpp"
 #include "crdt/json_scanner.hpp"
 
@@ -20,12 +19,13 @@ bool is_list(content kind) { return kind == content::json || kind == content::an
 
 bool is_json(std::string_view text) {
     std::string compact;
-    return !check_json("[" + std::string(text) + "]", &compact) && compact.size() > 2 &&
-           json_end().find(compact, 1) == compact.size() - 1;
+    return !check_json(without_lone_surrogates("[" + std::string(text) + "]"), &compact,
+                       value_depth_max + 1) &&
+           compact.size() > 2 && json_end().find(compact, 1) == compact.size() - 1;
 }
 
 void skip_any(byte_reader& in, std::size_t depth) {
-    if (depth > limits::json_depth_max) return in.reject("a value is nested too deeply");
+    if (depth > value_depth_max) return in.reject("a value is nested too deeply");
     switch (const auto tag = any_tag{in.u8()}; tag) {
         case any_tag::undefined:
         case any_tag::null:
@@ -198,6 +198,18 @@ item item_cutter::part(std::uint64_t from, std::uint64_t to) {
     out.body.append(whole_.body, begin, at_ - begin);
     if (clock_ < to) out.body += half_of_pair;
     return out;
+}
+
+std::uint64_t item_cutter::end_of_part(std::uint64_t from, std::size_t body_bytes) const {
+    if (whole_.length == 1 || whole_.body.size() - at_ <= body_bytes) return whole_.end();
+    item_cutter ahead = *this;
+    ahead.advance(from);
+    const std::size_t begin = ahead.at_;
+    std::uint64_t to = from;
+    do {
+        ahead.advance(++to);
+    } while (to < whole_.end() && (ahead.clock_ < to || ahead.at_ - begin < body_bytes));
+    return to;
 }
 
 void item_cutter::advance(std::uint64_t to) {

@@ -11,6 +11,8 @@ namespace weft::yjs {
 
 // JavaScript counts exactly up to here.
 inline constexpr std::uint64_t number_max = (std::uint64_t{1} << 53U) - 1;
+// Arrays and objects in one value. Yjs reads them recursively, so much deeper ones would end its clients.
+inline constexpr std::size_t value_depth_max = 1'000;
 
 // Each client numbers the units that it inserts.
 struct unit_id {
@@ -98,6 +100,8 @@ public:
         : client_(client), whole_(whole), clock_(whole.clock) {}
     [[nodiscard]] item part(std::uint64_t from, std::uint64_t to);
     [[nodiscard]] item deleted_part(std::uint64_t from, std::uint64_t to) const;
+    // Where a part from `from` ends that has about so many bytes, and at least one whole character or value.
+    [[nodiscard]] std::uint64_t end_of_part(std::uint64_t from, std::size_t body_bytes) const;
 
 private:
     void advance(std::uint64_t to); // stops before a surrogate pair that `to` divides

@@ -1,5 +1,7 @@
 #include "crdt/yjs/store.hpp"
 
+#include "crdt/yjs/garbage.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -27,21 +29,37 @@ clock_ranges gaps_in(const Rows& rows, std::uint64_t client, std::uint64_t from,
     return out;
 }
 
-void encode_row(byte_writer& out, std::uint64_t client, const std::vector<item>& row) {
-    byte_writer body;
-    std::size_t count = row.size();
-    for (std::uint64_t at = row.front().clock; const item& one : row) {
-        if (one.clock > at) {
-            item{at, one.clock - at, content::skip}.encode_to(body);
-            ++count;
+// Gives each item and each deleted range of an update, with its client.
+template <class TakeItem, class TakeRange>
+result<void> scan_update(byte_view update, TakeItem take_item, TakeRange take_range) {
+    byte_reader in(update);
+    for (std::size_t clients = in.count(3); clients > 0 && in.good(); --clients) {
+        std::size_t count = in.count(2);
+        for (unit_id at = read_id(in); count > 0; --count) {
+            const item one = item::decode_from(in, update, at);
+            if (!in.good()) break;
+            at.clock = one.end();
+            if (one.kind != content::skip) take_item(at.client, one);
         }
-        one.encode_to(body);
-        at = one.end();
     }
-    out.varint(count);
-    out.varint(client);
-    out.varint(row.front().clock);
-    out.raw(body.view());
+    for (std::size_t clients = in.count(2); clients > 0 && in.good(); --clients) {
+        const std::uint64_t client = read_number(in);
+        for (std::size_t count = in.count(2); count > 0 && in.good(); --count) {
+            const std::uint64_t from = read_number(in);
+            const std::uint64_t to = from + read_number(in);
+            if (to > number_max) in.reject("a deleted range is too long");
+            if (to > from) take_range(client, from, to);
+        }
+    }
+    if (!in.at_end()) in.reject("bytes follow its end");
+    if (!in.good()) return fail(errc::invalid_argument, "invalid Yjs update: " + in.problem());
+    return {};
+}
+
+// Frees each item after its visit, so that a large document is not in memory twice.
+template <class Visit>
+void drain(store::item_row row, Visit visit) {
+    for (; !row.empty(); row.erase(row.begin())) visit(row.begin()->second);
 }
 
 } // namespace
@@ -58,30 +76,52 @@ result<state_vector> parse_vector(byte_view data) {
 }
 
 result<store> store::parse(byte_view update) {
-    byte_reader in(update);
     store out;
-    for (std::size_t clients = in.count(3); clients > 0 && in.good(); --clients) {
-        std::size_t count = in.count(2);
-        for (unit_id at = read_id(in); count > 0; --count) {
-            item one = item::decode_from(in, update, at);
-            if (!in.good()) break;
-            at.clock = one.end();
-            if (one.kind != content::skip) out.add_items(at.client, one, out);
-            if (one.is_gone()) out.add_range(at.client, one.clock, one.end());
-        }
-    }
-    for (std::size_t clients = in.count(2); clients > 0 && in.good(); --clients) {
-        const std::uint64_t client = read_number(in);
-        for (std::size_t count = in.count(2); count > 0 && in.good(); --count) {
-            const std::uint64_t from = read_number(in);
-            const std::uint64_t to = from + read_number(in);
-            if (to > number_max) in.reject("a deleted range is too long");
-            if (to > from) out.add_range(client, from, to);
-        }
-    }
-    if (!in.at_end()) in.reject("bytes follow its end");
-    if (!in.good()) return fail(errc::invalid_argument, "invalid Yjs update: " + in.problem());
+    auto read = scan_update(
+        update,
+        [&](std::uint64_t client, const item& one) {
+            out.add_items(client, one, out);
+            if (one.is_gone()) out.add_range(client, one.clock, one.end());
+        },
+        [&](std::uint64_t client, std::uint64_t from, std::uint64_t to) {
+            out.add_range(client, from, to);
+        });
+    if (!read) return fail(read.error());
     return out;
+}
+
+// A deleted range cuts an item in three. An item behind a gap stands in an outline, too, perhaps in a new
+// row.
+std::size_t store::items_at_most(byte_view update) {
+    std::size_t out = 0;
+    unit_id next;
+    (void)scan_update(
+        update,
+        [&](std::uint64_t client, const item& one) {
+            out += next == unit_id{client, one.clock} ? 1U : 3U;
+            next = {client, one.end()};
+        },
+        [&](std::uint64_t, std::uint64_t, std::uint64_t) { out += 2; });
+    return out;
+}
+
+// Removes what says less about the same units. A member that has not seen the mark of a history yet may have
+// written that.
+void store::make_way_for(std::uint64_t client, const item& fuller) {
+    if (fuller.kind == content::collected) return;
+    item_row& row = items_.at(client);
+    auto at = row.upper_bound(fuller.clock);
+    if (at != row.begin() && std::prev(at)->second.end() > fuller.clock) --at;
+    while (at != row.end() && at->first < fuller.end()) {
+        const auto here = at++;
+        if (!here->second.is_gone() || here->second.kind == fuller.kind) continue;
+        const item gone = std::move(row.extract(here).mapped());
+        const item_cutter cutter(client, gone);
+        if (gone.clock < fuller.clock)
+            row.emplace(gone.clock, cutter.deleted_part(gone.clock, fuller.clock));
+        if (gone.end() > fuller.end())
+            row.emplace(fuller.end(), cutter.deleted_part(fuller.end(), gone.end()));
+    }
 }
 
 void store::add_items(std::uint64_t client, const item& whole, const store& unless_in) {
@@ -121,10 +161,15 @@ bool store::has_gaps() const {
     return false;
 }
 
-store store::news_in(const store& other) const {
+store store::news_in(store other) const {
     store out;
-    for (const auto& [client, row] : other.items_) {
-        for (const auto& [clock, one] : row) out.add_items(client, one, *this);
+    for (auto& row : other.items_) {
+        if (items_.contains(row.first)) {
+            drain(std::move(row.second),
+                  [&](const item& one) { out.add_items(row.first, one, *this); });
+        } else {
+            out.items_.emplace(row.first, std::move(row.second));
+        }
     }
     for (const auto& [client, row] : other.deleted_) {
         for (auto [begin, end] : row) {
@@ -135,9 +180,16 @@ store store::news_in(const store& other) const {
     return out;
 }
 
-void store::add(const store& other) {
-    for (const auto& [client, row] : other.items_) {
-        for (const auto& [clock, one] : row) add_items(client, one, *this);
+void store::add(store other) {
+    for (auto& row : other.items_) {
+        if (!items_.contains(row.first)) {
+            items_.emplace(row.first, std::move(row.second));
+            continue;
+        }
+        drain(std::move(row.second), [&](const item& one) {
+            make_way_for(row.first, one);
+            add_items(row.first, one, *this);
+        });
     }
     add_deletions(other);
 }
@@ -168,18 +220,31 @@ bytes store::encode_vector() const {
     return out.take();
 }
 
-std::map<std::uint64_t, std::vector<item>> store::items(const state_vector& has) const {
-    std::map<std::uint64_t, std::vector<item>> out;
-    for (const auto& row : items_) {
-        const std::uint64_t client = row.first;
-        const auto known = has.find(client);
-        std::vector<item> some;
+void store::collect_children() {
+    auto is_deleted = [this](unit_id unit) {
+        return gaps_in(deleted_, unit.client, unit.clock, unit.clock + 1).empty();
+    };
+    for (unit_id first : children_of_deleted(*this, is_deleted)) {
+        item& child = items_.at(first.client).at(first.clock);
+        child = {child.clock, child.length};
+        add_range(first.client, child.clock, child.end());
+    }
+}
+
+void store::compact(deleted_content how) {
+    const bool drops = how == deleted_content::drop && has_deletions();
+    if (drops) collect_children();
+    for (auto& of_client : items_) {
+        const std::uint64_t client = of_client.first;
+        item_row& row = of_client.second;
         auto append = [&](item one) {
-            if (some.empty() || !some.back().join(client, one)) some.push_back(std::move(one));
+            const std::uint64_t clock = one.clock;
+            if (row.empty() || !row.rbegin()->second.join(client, one))
+                row.emplace_hint(row.end(), clock, std::move(one));
         };
-        for (const auto& [clock, whole] : row.second) {
-            std::uint64_t at = std::max(clock, known == has.end() ? 0 : known->second);
-            if (at >= whole.end()) continue;
+        drain(std::exchange(row, {}), [&](item& whole) {
+            if (!drops) return append(std::move(whole));
+            std::uint64_t at = whole.clock;
             item_cutter cutter(client, whole);
             for (auto [from, to] : gaps_in(deleted_, client, at, whole.end())) {
                 if (from > at) append(cutter.deleted_part(at, from));
@@ -187,29 +252,8 @@ std::map<std::uint64_t, std::vector<item>> store::items(const state_vector& has)
                 at = to;
             }
             if (at < whole.end()) append(cutter.deleted_part(at, whole.end()));
-        }
-        if (!some.empty()) out.emplace_hint(out.end(), client, std::move(some));
+        });
     }
-    return out;
-}
-
-// Higher clients come first, as in Yjs, which then places concurrent items faster.
-bytes store::encode(const state_vector& has) const {
-    byte_writer out;
-    const auto rows = items(has);
-    out.varint(rows.size());
-    for (auto row = rows.rbegin(); row != rows.rend(); ++row)
-        encode_row(out, row->first, row->second);
-    out.varint(deleted_.size());
-    for (auto row = deleted_.rbegin(); row != deleted_.rend(); ++row) {
-        out.varint(row->first);
-        out.varint(row->second.size());
-        for (auto [from, to] : row->second) {
-            out.varint(from);
-            out.varint(to - from);
-        }
-    }
-    return out.take();
 }
 
 } // namespace weft::yjs

@@ -41,6 +41,7 @@ public:
             return fail(errc::over_limit,
                         "the document has too many concurrent items at one place");
         for (const type_rows& rows : types_) out_.nodes.push_back(shown(rows));
+        out_.hides_content = unplaced_units_ > 0;
         return std::move(out_);
     }
 
@@ -55,10 +56,10 @@ private:
     };
 
     // Cuts wherever an item names a neighbour.
-    void cut(const std::map<std::uint64_t, std::vector<item>>& all) {
+    void cut(const std::map<std::uint64_t, store::item_row>& all) {
         std::map<std::uint64_t, std::set<std::uint64_t>> cuts;
         for (const auto& [client, row] : all) {
-            for (const item& one : row) {
+            for (const auto& [clock, one] : row) {
                 if (one.left) cuts[one.left->client].insert(one.left->clock + 1);
                 if (one.right) cuts[one.right->client].insert(one.right->clock);
             }
@@ -66,8 +67,10 @@ private:
         for (const auto& [client, row] : all) {
             const std::set<std::uint64_t>& places = cuts[client];
             std::vector<cell>& cells = columns_[client].cells;
-            for (std::uint64_t at = 0; const item& whole : row) {
-                if (whole.clock != at) break;
+            cells.reserve(row.size());
+            for (std::uint64_t at = 0; const auto& [clock, whole] : row) {
+                if (!whole.is_gone()) unplaced_units_ += whole.length;
+                if (clock != at) continue;
                 for (item_cutter cutter(client, whole); at < whole.end();
                      at = cells.back().what.end()) {
                     auto next = places.upper_bound(at);
@@ -103,6 +106,7 @@ private:
         const cell* parent = needed(home.parent);
         if (!can) return false;
         fresh.is_placed = true;
+        if (!fresh.what.is_gone()) unplaced_units_ -= fresh.what.length;
         fresh.origin = left;
         if (fresh.what.kind == content::type) fresh.inner = new_type();
         if (left != nullptr || right != nullptr) {
@@ -170,11 +174,17 @@ private:
     std::vector<std::uint64_t> ready_; // clients whose next cell may be placed
     std::deque<type_rows> types_;
     std::uint64_t comparisons_ = 0;
+    std::uint64_t unplaced_units_ = 0; // that are not deleted
     tree out_;
 };
 
 } // namespace
 
-result<tree> tree::of(const store& document) { return tree_builder(document).build(); }
+result<tree> tree::of(store document) {
+    document.compact(deleted_content::drop);
+    tree_builder builder(document);
+    document = {};
+    return std::move(builder).build();
+}
 
 } // namespace weft::yjs

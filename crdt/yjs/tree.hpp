@@ -22,9 +22,10 @@ struct tree {
     };
     std::vector<node> nodes;
     std::map<std::string, std::size_t> roots; // places in `nodes`
+    bool hides_content = false;               // an item that is not deleted builds on a missing one
 
     // over_limit if so many items are concurrent at one place that ordering them would take long.
-    [[nodiscard]] static result<tree> of(const store& document);
+    [[nodiscard]] static result<tree> of(store document);
 };
 
 } // namespace weft::yjs

@@ -226,11 +226,15 @@ void read_yjs_row(sqlite3_context* context, int count, sqlite3_value** arguments
         return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
     std::vector<bytes> updates = yjs_updates_in(argument_text(arguments[0]));
     if (updates.empty()) return;
-    auto out = yjs_content(updates, Form,
-                           count > 1 ? std::optional(argument_text(arguments[1])) : std::nullopt);
+    const auto root = count > 1 ? std::optional(argument_text(arguments[1])) : std::nullopt;
+    auto out = yjs_content(updates, Form, root, yjs_hidden_edits::refuse);
+    if (!out && out.error().code == errc::outdated) {
+        query_bounds::running_has_hidden_edits();
+        out = yjs_content(updates, Form, root, yjs_hidden_edits::skip);
+    }
     if (out) {
         sqlite3_result_text64(context, out->data(), out->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
-    } else if (out.error().code == errc::over_limit) {
+    } else if (out.error().code == errc::over_limit || out.error().code == errc::over_budget) {
         sqlite3_result_error(context, out.error().detail.c_str(), -1);
     }
 }

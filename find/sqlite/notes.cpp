@@ -191,6 +191,9 @@ void add_notes(sql_answer& to, const prepared_statements::statement& asked, quer
     for (const sql_comparison& one : asked.traits.comparisons)
         notes.note_comparison(one, parameters);
     notes.note_rounding();
+    if (context.bounds.has_hidden_edits())
+        notes.add("a Yjs document has hidden edits, which the answer lacks: 'weft get KEY --yjs "
+                  "json' says why");
     auto is_used = [&](std::string_view name) { return asked.traits.has_name(name); };
     if (!knows_all_letters() && std::ranges::any_of(std::array{"like", "upper", "lower"}, is_used))
         notes.add("like, upper and lower know only A to Z: this system lacks the locale C.UTF-8");

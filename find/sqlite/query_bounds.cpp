@@ -135,6 +135,10 @@ query_bounds::query_bounds(const sql_options& options)
 
 query_bounds::~query_bounds() { running_query = nullptr; }
 
+void query_bounds::running_has_hidden_edits() {
+    if (running_query != nullptr) running_query->has_hidden_edits_ = true;
+}
+
 bool query_bounds::running_may_go_on() {
     return running_query == nullptr || running_query->may_go_on();
 }

@@ -39,6 +39,9 @@ public:
     // may_go_on for the query of this thread; true if there is none.
     [[nodiscard]] static bool running_may_go_on();
     [[nodiscard]] const std::optional<error>& crossed() const { return crossed_; }
+    // A function of this thread's query has left out edits of a Yjs document.
+    static void running_has_hidden_edits();
+    [[nodiscard]] bool has_hidden_edits() const { return has_hidden_edits_; }
 
 private:
     const sql_options& options_;
@@ -46,6 +49,7 @@ private:
     std::int64_t taken_ = 0;
     std::int64_t used_before_ = 0; // by SQLite in the process
     bool is_full_ = false;
+    bool has_hidden_edits_ = false;
     std::optional<error> crossed_;
 };
 

@@ -47,8 +47,10 @@ void print_fields(const json::object& fields, std::size_t indent) {
 }
 
 int print_yjs(client& node, const get_command& args) {
-    auto text =
-        node.ask_text("GET", target_of({"yjs", args.key}, {{"as", args.yjs}, {"root", args.root}}));
+    auto text = node.ask_text(
+        "GET", target_of({"yjs", args.key}, {{"as", args.yjs},
+                                             {"root", args.root},
+                                             {"skip_hidden", args.skip_hidden ? "true" : ""}}));
     if (!text && text.error().code == errc::not_found) note_missing_area(node, args.area);
     if (!text) return complain(text.error());
     if (args.yjs == "text" && !args.json) {

@@ -336,7 +336,7 @@ result<void> local_changes::write(operation&& op) {
         if (auto alone = check_no_twin(history_.objects(), op); !alone) return alone;
     }
     if (blind) {
-        if (auto room = history_.own().has_room(); !room) return room;
+        if (auto room = history_.own().has_room(op); !room) return room;
         bool takes_none =
             op.what == action::enable || op.what == action::disable || op.what == action::retract;
         if (takes_none) op.argument = {}; // the run does not hold it

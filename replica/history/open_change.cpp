@@ -52,11 +52,16 @@ void open_change::begin(hlc stamp, const version_vector& applied, bool lists) {
     open_ = true;
 }
 
-result<void> open_change::has_room() const {
+// A write has only one value, so it needs less of the reserve. Seven of the largest values then fit, which
+// the largest document of an editor takes.
+result<void> open_change::has_room(const operation& op) const {
     bool has_few =
         run_.change_operations() < most_.change_operations ||
         (exempt_until_ > first_ && next_counter_ - exempt_until_ < most_.change_operations);
     if (has_few && run_.change_bytes() < most_.change_bytes) return {};
+    if (has_few && !of_device_ && op.what == action::write &&
+        run_.change_bytes() < most_.change_bytes + limits::value_bytes_max / 2)
+        return {};
     return fail(errc::over_limit, std::string("the transaction is too large: ") +
                                       (of_device_ ? "on a device " : "") + "it may hold at most " +
                                       std::to_string(most_.change_operations) +
@@ -66,7 +71,7 @@ result<void> open_change::has_room() const {
 
 // Members count the removes of a run. So a change that has any is the last of its run.
 result<void> open_change::make_room_for(const operation& op) {
-    if (auto room = has_room(); !room || !of_device_) return room;
+    if (auto room = has_room(op); !room || !of_device_) return room;
     auto counted = removes_.add(op);
     ends_run_ = ends_run_ || !removes_.empty();
     return counted;

@@ -38,9 +38,9 @@ public:
     void begin(hlc stamp, const version_vector& applied, bool lists);
     [[nodiscard]] bool is_open() const { return open_; }
     [[nodiscard]] made so_far() const { return {{self_, first_}, next_counter_, stamp_}; }
-    // over_limit if the change can take no other operation.
-    [[nodiscard]] result<void> has_room() const;
-    // The same for that operation, which is applied next.
+    // over_limit if the change cannot take that operation.
+    [[nodiscard]] result<void> has_room(const operation& op) const;
+    // The same for an operation that is applied next.
     [[nodiscard]] result<void> make_room_for(const operation& op);
     // No other change comes into the run of the open one.
     void end_run_with_change() { ends_run_ = true; }

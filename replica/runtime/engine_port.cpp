@@ -157,10 +157,11 @@ result<void> engine_port::wait_for_room() { return driver_.wait_for_room(); }
 
 void engine_port::when_durable(const written_change& change,
                                std::function<void(result<void>)> done) {
-    driver_.with_core([&](core& c) {
-        c.wait({change.first, change.end, change.stamp}, ack_level::disk(), instant::never(),
-               std::move(done));
+    auto waits = driver_.with_open_core([&](core& c) -> result<void> {
+        c.wait({change.first, change.end, change.stamp}, ack_level::disk(), instant::never(), done);
+        return {};
     });
+    if (!waits) done(waits);
 }
 
 applied_runs engine_port::apply_runs(bundle_content runs) {

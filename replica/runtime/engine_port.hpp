@@ -209,7 +209,7 @@ public:
     }
     // An error if local changes come faster than the log takes them: the job tries again later.
     [[nodiscard]] result<void> wait_for_room();
-    // Calls `done` once the change is on the disk.
+    // Calls `done` once the change is on the disk, also one of another member. From any thread.
     void when_durable(const written_change& change, std::function<void(result<void>)> done);
     // Applies runs that did not come over a link.
     [[nodiscard]] applied_runs apply_runs(bundle_content runs);

@@ -20,20 +20,24 @@ std::optional<editor_cursor> editor_cursor::parse(std::string_view text) {
         text.remove_prefix(1);
     }
     out.state = text;
-    return decode_cursors(encode_cursors({out})) ? std::optional(out) : std::nullopt;
+    std::vector<editor_cursor> checked;
+    return decode_cursors(encode_cursors({out}), checked) ? std::optional(out) : std::nullopt;
 }
 
-result<std::vector<editor_cursor>> decode_cursors(byte_view update) {
+result<void> decode_cursors(byte_view update, std::vector<editor_cursor>& into) {
     byte_reader in(update);
-    std::vector<editor_cursor> out;
+    result<void> out;
     for (std::size_t left = std::min(in.count(4), limits::editor_cursors_max);
          left > 0 && in.good(); --left) {
-        out.push_back(
-            {yjs::read_number(in), yjs::read_number(in), std::string(yjs::read_json(in))});
-        if (out.back().state.size() > limits::editor_cursor_bytes_max)
-            return fail(errc::over_limit,
-                        "the awareness state of a client has more than " +
-                            std::to_string(limits::editor_cursor_bytes_max >> 10U) + " KiB");
+        editor_cursor one{yjs::read_number(in), yjs::read_number(in),
+                          std::string(yjs::read_json(in))};
+        if (one.state.size() > limits::editor_cursor_bytes_max) {
+            out = fail(errc::over_limit,
+                       "the awareness state of a client has more than " +
+                           std::to_string(limits::editor_cursor_bytes_max >> 10U) + " KiB");
+        } else if (in.good()) {
+            into.push_back(std::move(one));
+        }
     }
     if (!in.good())
         return fail(errc::invalid_argument, "invalid awareness update: " + in.problem());

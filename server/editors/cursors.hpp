@@ -22,8 +22,8 @@ struct editor_cursor {
     [[nodiscard]] static std::optional<editor_cursor> parse(std::string_view text);
 };
 
-// An awareness update of Yjs. invalid_argument or over_limit.
-[[nodiscard]] result<std::vector<editor_cursor>> decode_cursors(byte_view update);
+// Reads an awareness update of Yjs. After invalid_argument or over_limit, `into` has the good cursors.
+[[nodiscard]] result<void> decode_cursors(byte_view update, std::vector<editor_cursor>& into);
 [[nodiscard]] bytes encode_cursors(const std::vector<editor_cursor>& some);
 
 // The cursors in one document. An owner is a client here; null stands for one at another member.

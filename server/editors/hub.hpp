@@ -15,12 +15,13 @@ public:
     using task = std::function<void()>;
     // `to_post` runs a task in that thread, and may be called from any. `to_gather` runs one there once the
     // clients that are ready have had their turn.
-    editor_hub(replica& of, std::function<void(const log_event&)> events,
+    editor_hub(replica& of, bool history, std::function<void(const log_event&)> events,
                std::function<void(task)> to_post, std::function<void(task)> to_gather)
-        : node(of), on_event(std::move(events)), post(std::move(to_post)),
+        : node(of), marks_history(history), on_event(std::move(events)), post(std::move(to_post)),
           gather_(std::move(to_gather)) {}
 
     replica& node;
+    const bool marks_history;
     const std::function<void(const log_event&)> on_event;
     const std::function<void(task)> post;
 

@@ -2,7 +2,9 @@
 
 #include "base/sha256.hpp"
 #include "server/editors/hub.hpp"
+#include "server/editors/limits.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace weft {
@@ -24,13 +26,31 @@ shared_bytes message_of(const std::vector<editor_cursor>& some) {
     return message_of(editor_message::cursors, {}, encode_cursors(some));
 }
 
+// What `has` lacks. Only the last message is of that step.
+std::vector<shared_bytes> messages_of(sync_step step, const yjs::store& all,
+                                      const yjs::state_vector& has = {}) {
+    std::vector<bytes> pieces;
+    const std::size_t size = pieces.emplace_back(all.encode(has)).size();
+    if (size > limits::editor_piece_bytes_min) {
+        pieces.clear();
+        pieces = all.encode_pieces(
+            has, std::max(limits::editor_piece_bytes_min, size / limits::editor_pieces_max));
+    }
+    std::vector<shared_bytes> out;
+    out.reserve(pieces.size());
+    for (bytes& one : pieces)
+        out.push_back(
+            message_of(&one == &pieces.back() ? step : sync_step::update, std::exchange(one, {})));
+    return out;
+}
+
 } // namespace
 
 // A key may be longer than a topic.
 editor_room::editor_room(editor_hub& hub, std::shared_ptr<replica> area, std::string key)
     : hub_(hub), area_(std::move(area)), key_(std::move(key)),
       topic_("weft-cursors:" + to_hex(sha256_of(as_bytes(key_)))),
-      document_(*area_, key_, hub.on_event) {}
+      document_(*area_, key_, hub.marks_history, hub.on_event) {}
 
 result<void> editor_room::open() {
     auto in_room = [post = hub_.post,
@@ -52,8 +72,9 @@ result<void> editor_room::open() {
     });
     if (!messages) return fail(messages.error());
     subscriptions_.push_back(std::move(*messages));
-    if (auto read = document_.follow(); !read) return fail(read.error());
-    document_.report_gaps();
+    auto read = document_.follow();
+    if (!read) return fail(read.error());
+    if (read->news.has_gaps()) document_.report_gaps();
     (void)area_->publish(topic_, cursors_question);
     return {};
 }
@@ -67,7 +88,7 @@ void editor_room::leave(editor_seat& who) {
     write();
     seats_.erase(&who);
     unanswered_.erase(&who);
-    if (seats_.empty()) document_.shrink();
+    if (seats_.empty()) document_.shrink(true);
     const std::vector<editor_cursor> gone = cursors_.remove_owner(&who);
     for (const editor_cursor& one : gone) unsent_cursors_[one.client] = one;
     publish(gone);
@@ -82,13 +103,18 @@ void editor_room::answer(editor_seat& who, yjs::state_vector has) {
     hub_.flush_soon(*this);
 }
 
-result<void> editor_room::take(editor_seat& from, const yjs::store& update,
-                               bool wants_confirmation) {
-    auto is_new = document_.take(update);
+shared_bytes editor_room::question() {
+    write();
+    return message_of(sync_step::question, outline().encode_vector());
+}
+
+result<void> editor_room::take(editor_seat& from, yjs::store update,
+                               std::optional<std::size_t> number) {
+    auto is_new = document_.take(std::move(update));
     if (!is_new) return fail(is_new.error());
     // What is not new may still be unwritten, from another client.
     if (*is_new || !authors_.empty()) authors_.insert(&from);
-    if (wants_confirmation) ++unconfirmed_[&from];
+    if (number) unconfirmed_[&from] = *number;
     hub_.flush_soon(*this);
     return {};
 }
@@ -97,54 +123,77 @@ void editor_room::write() {
     const auto authors = std::exchange(authors_, {});
     auto unconfirmed = std::exchange(unconfirmed_, {});
     auto update = document_.write();
-    if (!update) {
-        for (editor_seat* one : authors) one->close(update.error());
-        return follow();
+    if (update) {
+        send_update(*update, authors.size() == 1 ? *authors.begin() : nullptr);
+    } else {
+        for (editor_seat* one : authors) {
+            one->refuse(update.error());
+            unconfirmed.erase(one);
+        }
+        follow();
     }
-    if (!update->empty())
-        send_to_all(message_of(sync_step::update, *update),
-                    authors.size() == 1 ? *authors.begin() : nullptr);
     if (unconfirmed.empty()) return;
     std::vector<std::pair<std::weak_ptr<editor_seat>, std::size_t>> waiting;
     waiting.reserve(unconfirmed.size());
-    for (auto [seat, updates] : unconfirmed) waiting.emplace_back(seat->weak_from_this(), updates);
+    for (auto [seat, number] : unconfirmed) waiting.emplace_back(seat->weak_from_this(), number);
     auto confirm = [waiting = std::move(waiting)](const result<void>& durable) {
-        for (const auto& [weak, updates] : waiting) {
+        for (const auto& [weak, number] : waiting) {
             if (auto seat = weak.lock())
-                durable ? seat->confirm(updates) : seat->close(durable.error());
+                durable ? seat->confirm(number)
+                        : seat->refuse({errc::timed_out, durable.error().detail});
         }
     };
-    if (!document_.last_change()) return confirm({});
-    constexpr std::int64_t disk_ms_max = 60'000;
-    document_.last_change()->when(ack_level::disk(), disk_ms_max,
-                                  [post = hub_.post, confirm](const result<void>& durable) {
-                                      post([confirm, durable] { confirm(durable); });
-                                  });
+    document_.when_durable([post = hub_.post, confirm](const result<void>& durable) {
+        post([confirm, durable] { confirm(durable); });
+    });
+}
+
+void editor_room::send_update(const yjs::store& update, const editor_seat* but) const {
+    if (update.empty() || (but != nullptr && seats_.size() == 1)) return;
+    for (const shared_bytes& one : messages_of(sync_step::update, update)) send_to_all(one, but);
 }
 
 void editor_room::follow() {
     auto changed = document_.follow();
     if (!changed) {
         unanswered_.clear();
-        for (editor_seat* one : seats_) one->close(changed.error());
+        for (editor_seat* one : seats_) one->refuse(changed.error());
         return;
     }
-    if (!changed->news.empty()) send_to_all(message_of(sync_step::update, changed->news.encode()));
-    if (changed->has_lost) send_to_all(message_of(sync_step::question, outline().encode_vector()));
+    send_update(changed->news);
+    if (!changed->has_lost) return;
+    const shared_bytes asked = question();
+    for (editor_seat* one : seats_) one->ask(asked);
+}
+
+// Clients that lack the same share one answer in memory. Each different one needs memory of its own.
+void editor_room::send_answers() {
+    const shared_bytes asked = question();
+    auto whole = document_.content();
+    std::map<yjs::state_vector, std::vector<editor_seat*>> by_state;
+    for (auto& [seat, has] : std::exchange(unanswered_, {}))
+        by_state[std::move(has)].push_back(seat);
+    for (std::size_t answered_bytes = 0; const auto& [has, seats] : by_state) {
+        if (answered_bytes > limits::editor_document_bytes_max) {
+            for (editor_seat* one : seats) answer(*one, has); // after a new look at the memory
+            continue;
+        }
+        if (!whole) {
+            for (editor_seat* one : seats) one->refuse(whole.error());
+            continue;
+        }
+        for (const shared_bytes& message : messages_of(sync_step::answer, whole->all, has)) {
+            answered_bytes += message.view.size();
+            for (editor_seat* one : seats) one->send(message);
+        }
+        for (editor_seat* one : seats) one->ask(asked);
+    }
 }
 
 void editor_room::flush() {
     write();
     if (std::exchange(is_touched_, false)) follow();
-    if (!unanswered_.empty()) {
-        const shared_bytes question = message_of(sync_step::question, outline().encode_vector());
-        const auto content = document_.content();
-        for (const auto& [seat, has] : std::exchange(unanswered_, {})) {
-            content ? seat->send(message_of(sync_step::answer, content->encode(has)))
-                    : seat->close(content.error());
-            seat->send(question);
-        }
-    }
+    if (!unanswered_.empty()) send_answers();
     if (unsent_cursors_.empty()) return;
     std::vector<editor_cursor> moved;
     for (auto& [client, one] : std::exchange(unsent_cursors_, {})) moved.push_back(std::move(one));
@@ -159,7 +208,7 @@ void editor_room::tick() {
         ticks_ = 0;
         send_to_all(message_of({}));
         write();
-        document_.shrink();
+        document_.shrink(false);
     }
     is_touched_ = is_touched_ || !area_->position();
     if (is_touched_) hub_.flush_soon(*this);

@@ -28,9 +28,11 @@ class editor_seat : public std::enable_shared_from_this<editor_seat> {
 public:
     virtual ~editor_seat() = default;
     virtual void send(const shared_bytes& message) = 0;
-    // So many of its updates are on the disk.
-    virtual void confirm(std::size_t updates) = 0;
-    virtual void close(const error& why) = 0;
+    // Sends the question for what the document lacks, unless the answer is known to be refused.
+    virtual void ask(const shared_bytes& question) = 0;
+    // Its updates up to that number are on the disk.
+    virtual void confirm(std::size_t number) = 0;
+    virtual void refuse(const error& why) = 0;
 };
 
 // An open document, and the clients that edit it. Their updates and cursors gather until the hub calls
@@ -47,8 +49,13 @@ public:
     // Sends what the client lacks, and asks for what the document lacks.
     void answer(editor_seat& who, yjs::state_vector has);
     [[nodiscard]] const yjs::store& outline() const { return document_.outline(); }
-    [[nodiscard]] result<void> take(editor_seat& from, const yjs::store& update,
-                                    bool wants_confirmation);
+    // The message that asks for what the document lacks.
+    [[nodiscard]] shared_bytes question();
+    // With a number, the update is confirmed.
+    [[nodiscard]] result<void> take(editor_seat& from, yjs::store update,
+                                    std::optional<std::size_t> number);
+    // Writes the updates that have gathered. If that fails, all their authors are refused.
+    void write();
     void take(editor_seat& from, const std::vector<editor_cursor>& some);
     void send_cursors(editor_seat& to) const;
 
@@ -56,7 +63,8 @@ public:
     void tick(); // once a second
 
 private:
-    void write();
+    void send_answers();
+    void send_update(const yjs::store& update, const editor_seat* but = nullptr) const;
     void follow();
     void send_to_all(const shared_bytes& message, const editor_seat* but = nullptr) const;
     void hear(const std::string& text);
@@ -71,7 +79,7 @@ private:
     std::set<editor_seat*> seats_;
     std::map<editor_seat*, yjs::state_vector> unanswered_;
     std::set<editor_seat*> authors_;                  // of what is unwritten
-    std::map<editor_seat*, std::size_t> unconfirmed_; // how many updates
+    std::map<editor_seat*, std::size_t> unconfirmed_; // the last number of each
     std::map<std::uint64_t, editor_cursor> unsent_cursors_;
     bool is_touched_ = false;
     int ticks_ = 0;

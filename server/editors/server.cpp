@@ -58,40 +58,11 @@ struct editor_server::state {
 
 namespace {
 
-// y-websocket does not connect again after a code from 4400 to 4499.
-std::uint16_t close_code_of(errc why) {
-    switch (why) {
-        case errc::invalid_argument:
-        case errc::wrong_type: return 4400;
-        case errc::unauthenticated: return 4401;
-        case errc::forbidden: return 4403;
-        case errc::over_limit: return 4413;
-        default: return websocket::close_code::try_again_later;
-    }
-}
-
 std::string_view host_of_origin(std::string_view origin) {
     for (std::string_view scheme : {"http://", "https://"}) {
         if (origin.starts_with(scheme)) return origin.substr(scheme.size());
     }
     return {};
-}
-
-result<editor_request> editor_request_of(std::string target) {
-    auto asked = taken_apart({"GET", std::move(target), {}});
-    if (!asked) return fail(asked.error());
-    const std::vector<std::string>& path = asked->path;
-    editor_request out{
-        {}, std::string(asked->parameter("area")), std::string(asked->parameter("token"))};
-    if (!path.empty() && path[0] == "hocuspocus" &&
-        (path.size() == 1 || (path.size() == 2 && path[1].empty())))
-        return out;
-    if (path.size() < 2 || path[0] != "yjs")
-        return fail(errc::invalid_argument, "editors connect here by WebSocket: y-websocket to "
-                                            "/yjs, and Hocuspocus to /hocuspocus");
-    out.key = path[1];
-    for (std::size_t i = 2; i < path.size(); ++i) *out.key += "/" + path[i];
-    return out;
 }
 
 // Moves the messages between one WebSocket and its session.
@@ -110,7 +81,7 @@ public:
     }
 
     void tick() {
-        if (session_) session_->check_access_tokens();
+        if (session_) session_->tick();
         bool is_awaited = !session_ || session_->is_stranger() || closing_;
         if (is_awaited && std::chrono::steady_clock::now() >
                               since_ + std::chrono::milliseconds(limits::editor_stranger_ms_max))
@@ -172,6 +143,7 @@ private:
         ws_->binary(true);
         ws_->auto_fragment(false);
         ws_->read_message_max(0);
+        confirm_protocol(header[http::field::sec_websocket_protocol]);
         auto [failure] = co_await ws_->async_accept(header, no_throw);
         if (failure || is_ended_) co_return false;
         if (!asked) {
@@ -182,31 +154,57 @@ private:
             server_.why_token_is_needed(header[http::field::host], header[http::field::origin]);
         session_.emplace(
             server_.hub, std::move(*asked),
-            editor_session::output{
+            editor_output{
                 [this](const shared_bytes& head, const shared_bytes& rest) { send(head, rest); },
                 [this](const error& why) { close(why); },
                 [this](const error& why) { server_.refused.add("--editors", why.detail); }});
         co_return true;
     }
 
+    // A browser gives up unless the server names one of the subprotocols that it offers.
+    void confirm_protocol(std::string_view offered) {
+        const std::string first(offered.substr(0, offered.find_first_of(", \t")));
+        if (first.empty()) return;
+        ws_->set_option(
+            websocket::stream_base::decorator([first](websocket::response_type& answer) {
+                answer.set(http::field::sec_websocket_protocol, first);
+            }));
+    }
+
+    // Why the message that is arriving cannot be taken, now that it has grown by `size`.
+    [[nodiscard]] std::optional<error> check_arriving(std::size_t size) const {
+        const std::size_t now = arriving_.size();
+        if (now > (session_->is_stranger() ? limits::editor_stranger_bytes_max
+                                           : limits::editor_message_bytes_max))
+            return error{errc::over_limit,
+                         "a message has more than " +
+                             std::to_string(limits::editor_message_bytes_max >> 20U) +
+                             " MiB, or a large one came before the login"};
+        if (now / limits::editor_piece_bytes_min == (now - size) / limits::editor_piece_bytes_min)
+            return std::nullopt;
+        auto memory =
+            claim_memory(std::min(2 * server_.buffered_bytes, 2 * limits::editor_message_bytes_max),
+                         "a message");
+        return memory ? std::nullopt
+                      : std::optional(error{errc::over_limit, memory.error().detail});
+    }
+
     net::awaitable<void> read() {
         constexpr std::size_t kept_bytes_max = 4U << 10U;
+        bool is_dropped = false; // the rest of the message that is arriving
         for (arriving_.shrink_to_fit();;) {
             auto [failure, size] = co_await ws_->async_read_some(
                 arriving_, limits::editor_stranger_bytes_max, no_throw);
             if (failure || is_ended_) co_return;
             count_buffers();
-            if (!closing_ &&
-                arriving_.size() > (session_->is_stranger() ? limits::editor_stranger_bytes_max
-                                                            : limits::editor_message_bytes_max))
-                close(
-                    {errc::over_limit, "a message has more than " +
-                                           std::to_string(limits::editor_message_bytes_max >> 20U) +
-                                           " MiB, or a large one came before the login"});
-            if (!closing_ && !ws_->is_message_done()) continue;
-            if (!closing_)
+            if (!closing_ && !is_dropped) {
+                const std::optional<error> oversized = check_arriving(size);
+                if (!oversized && !ws_->is_message_done()) continue;
                 session_->take(
-                    {static_cast<const std::byte*>(arriving_.data().data()), arriving_.size()});
+                    {static_cast<const std::byte*>(arriving_.data().data()), arriving_.size()},
+                    oversized);
+            }
+            is_dropped = !ws_->is_message_done();
             arriving_.clear();
             if (arriving_.capacity() > kept_bytes_max) arriving_.shrink_to_fit();
             count_buffers();
@@ -228,7 +226,8 @@ private:
         constexpr std::size_t reason_bytes_max = 123; // RFC 6455, 5.5
         if (closing_ || is_ended_) return;
         server_.refused.add("--editors", why.detail);
-        closing_.emplace(static_cast<websocket::close_code>(close_code_of(why.code)),
+        closing_.emplace(static_cast<websocket::close_code>(lasting_close_code(why.code).value_or(
+                             websocket::close_code::try_again_later)),
                          presentable(why.detail, reason_bytes_max));
         since_ = std::chrono::steady_clock::now();
         write_soon();
@@ -292,7 +291,7 @@ private:
 editor_server::state::state(replica& node, places options)
     : where(std::move(options)), names(where.names), refused(where.on_event),
       hub(
-          node, where.on_event,
+          node, where.settings.history, where.on_event,
           [this, lives = alive](std::function<void()> what) {
               lives->pass([&] { net::post(context, std::move(what)); });
           },

@@ -76,7 +76,7 @@ const std::vector<route>& routes() {
          {"prefix", "from", "conflicts", "presence", "waiting", "pending", "sql", "parameters",
           "alive", "area"}},
         {"POST", "sql", 2, as::read, about::operations, {"area"}, true},
-        {"GET", "yjs", 3, as::read, about::key, {"as", "root", "area"}},
+        {"GET", "yjs", 3, as::read, about::key, {"as", "root", "skip_hidden", "area"}},
         {"GET", "tables", 2, as::read, about::keys, {"prefix", "area"}},
         {"GET", "indexes", 2, as::read, about::cluster, {"area"}},
         {"POST", "indexes", 2, as::operate, about::cluster, {"prefix", "field", "area"}},

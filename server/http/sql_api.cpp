@@ -5,6 +5,7 @@
 #include "json/fields.hpp"
 #include "json/values.hpp"
 #include "recovery/working_memory.hpp"
+#include "server/http/api.hpp"
 
 #include <set>
 
@@ -116,7 +117,10 @@ http_response answer_yjs(const replica& area, const http_request& request) {
         return refusal(
             {errc::invalid_argument, "the parameter 'as' must be text, json or delta, not '" +
                                          std::string(request.parameter("as")) + "'"});
-    auto content = read_yjs(area, request.path[2], form->second, request.find_parameter("root"));
+    auto skips = flag(request, "skip_hidden");
+    if (!skips) return refusal(skips.error());
+    auto content = read_yjs(area, request.path[2], form->second, request.find_parameter("root"),
+                            *skips ? yjs_hidden_edits::skip : yjs_hidden_edits::refuse);
     if (!content) return refusal(content.error());
     if (form->second == yjs_form::text) return ok(boost::json::string(*content));
     http_response out = ok(nullptr);

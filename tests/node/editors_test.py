@@ -23,6 +23,8 @@ def with_modules_of(folder):
 
 class Stories(Case):
     def tell(self, story):
+        if "cap_on_memory" in story and b"__asan_init" in WEFT.read_bytes():
+            self.skipTest("a sanitizer needs more addresses than the cap allows")
         done = subprocess.run(["node", STORIES, story, (ROOT / "tests/seed").read_text().strip()], cwd=self.place,
                               env=with_modules_of("tests/yjs"), capture_output=True, text=True,
                               timeout=10 * PATIENCE_S, check=False)

@@ -72,5 +72,6 @@ function shown(one) {
 // Updates do not say which type an empty root has, so such roots are left out.
 const filled = roots => Object.fromEntries(Object.entries(roots).filter(([, one]) => Object.keys(one ?? {}).length));
 const contentOf = doc => filled(Object.fromEntries(Object.entries(rootsOf(doc)).map(([k, one]) => [k, shown(one)])));
+const contentAt = (doc, snapshot) => contentOf(Y.createDocFromSnapshot(doc, snapshot));
 
-module.exports = {chance, contentOf, edit, filled, rootsOf};
+module.exports = {chance, contentAt, contentOf, edit, filled, rootsOf};

@@ -28,7 +28,9 @@ class Node {
     async restart() {
         const listen = ["--listen", Node.peers(this.name)[1], "--editors", this.editors];
         const words = ["serve", "--dir", this.name, "--name", this.name, ...listen, ...this.options];
-        this.process = spawn(process.env.WEFT, words, {stdio: ["ignore", "pipe", fs.openSync(`${this.name}.log`, "a")]});
+        const [program, ...before] = [...this.under ?? [], process.env.WEFT];
+        this.process = spawn(program, [...before, ...words],
+            {stdio: ["ignore", "pipe", fs.openSync(`${this.name}.log`, "a")]});
         processes.add(this.process);
         const [ready] = await Promise.race([once(this.process.stdout, "data"), once(this.process, "exit")]);
         assert.match(`${ready}`, /editors on/, this.events());
@@ -51,11 +53,17 @@ class Node {
     }
     text(key, ...words) { return this.run("get", key, "--yjs", "text", ...words).stdout.trimEnd(); }
     fields(key) { return Object.keys(JSON.parse(this.do("get", key, "--json")).value); }
+    storedBytes(key) {
+        return Object.values(JSON.parse(this.do("get", key, "--json")).value)
+            .reduce((sum, one) => sum + (one.bytes?.length ?? 0) / 2, 0);
+    }
 }
 
 // `kind` is "y-websocket", or the npm name of a Hocuspocus provider. What went wrong is kept in `refusals`.
+// With the option `beside` it shares the socket of that client.
 class Client {
     refusals = [];
+    line = {dials: 0, sentBytes: 0, received: []};
     constructor(kind, node, key, options = {}) {
         Object.assign(this, {kind, key, options, doc: options.doc ?? new Y.Doc()});
         this.text = this.doc.getText("t");
@@ -63,22 +71,30 @@ class Client {
     }
     connect(node) {
         this.leave();
-        const {area, token, origin, scheme = "ws", ...more} = this.options;
+        const {area, token, origin, scheme = "ws", protocols, beside, ...more} = this.options;
+        const {line} = this;
         const query = {...area && {area}};
         class Socket extends WebSocket {
             constructor(url) {
-                super(url, {origin, rejectUnauthorized: false});
+                super(url, protocols, {origin, rejectUnauthorized: false});
                 this.on("error", () => {}); // one that is closed while it connects
+                this.on("message", data => line.received.push(data.byteLength));
+                ++line.dials;
+            }
+            send(data) {
+                line.sentBytes += data.length;
+                super.send(data);
             }
         }
-        const closed = ({code, reason}) => (code >= 4000 || code === 1013) && this.refusals.push(`${code} ${reason}`);
+        const closed = ({code, reason}) => `${reason ?? ""}` && code !== 1006 && this.refusals.push(`${code} ${reason}`);
         if (this.kind === "y-websocket") {
             this.provider = new WebsocketProvider(`${scheme}://${node.editors}/yjs`, this.key, this.doc,
                 {WebSocketPolyfill: Socket, disableBc: true, params: {...query, ...token && {token}}});
             return this.provider.on("connection-close", event => event && closed(event));
         }
         const {HocuspocusProvider, HocuspocusProviderWebsocket} = require(this.kind);
-        this.socket = new HocuspocusProviderWebsocket({WebSocketPolyfill: Socket, delay: 100, minDelay: 50, maxDelay: 500,
+        this.socket = beside?.socket ?? new HocuspocusProviderWebsocket({WebSocketPolyfill: Socket,
+            delay: 100, minDelay: 50, maxDelay: 500,
             url: `${scheme}://${node.editors}/hocuspocus?${new URLSearchParams(query)}`});
         this.provider = new HocuspocusProvider({...more, websocketProvider: this.socket, name: this.key, token,
             document: this.doc, onClose: ({event}) => closed(event),

@@ -2,12 +2,12 @@
 const assert = require("node:assert/strict");
 const {execFileSync} = require("node:child_process");
 const Y = require("yjs");
-const {chance, contentOf, edit, filled, rootsOf} = require("./edits.js");
+const {chance, contentAt, contentOf, edit, filled, rootsOf} = require("./edits.js");
 
 // Four clients edit, undo, and now and then tell each other what they have. A fifth has stopped listening.
 function history(seed) {
     const draw = chance(seed);
-    const updates = [];
+    const [updates, versions] = [[], []];
     const [behind, ...docs] = [4, 0, 1, 2, 3].map(number => {
         const doc = new Y.Doc({gc: number > 0});
         doc.clientID = 8 * draw(number < 3 ? 2 ** 28 : 20) + number;
@@ -18,6 +18,7 @@ function history(seed) {
     for (let step = 0; step < 200; ++step) {
         const [doc, other] = [draw(docs), draw(docs)];
         const kind = draw(20);
+        if (step % 80 === 79) versions.push({snapshot: Y.snapshot(docs[0]), content: contentOf(docs[0])});
         if (kind === 0) draw(2) > 0 ? undo.undo() : undo.redo();
         if (kind > 4) edit(doc, draw);
         if (kind < 1 || kind > 4) continue;
@@ -31,7 +32,7 @@ function history(seed) {
         const j = draw(i + 1);
         [updates[i], updates[j]] = [updates[j], updates[i]];
     }
-    return {seed, updates, behind, whole};
+    return {seed, updates, behind, whole, versions};
 }
 
 // In one transaction: after each, Yjs deletes formats that have no effect yet, which is an edit of its own.
@@ -40,11 +41,28 @@ function applied(updates, doc = new Y.Doc()) {
     return doc;
 }
 
-function check({behind, whole}, answer) {
-    const [vector, all, rest, merged, news] = answer.bytes.map(list => list.map(hex => Buffer.from(hex, "hex")));
+function checkPieces(pieces, doc, wanted) {
+    const before = Y.snapshot(doc);
+    for (const one of pieces.slice(0, -1)) Y.applyUpdate(doc, one);
+    assert.ok(Y.equalSnapshots(Y.snapshot(doc), before), "nothing shows before the last piece");
+    assert.deepEqual(contentOf(applied(pieces.slice(-1), doc)), wanted, "a client that gets pieces");
+}
+
+function check({seed, behind, whole, versions}, answer) {
+    const [vector, all, rest, merged, news, pieces, restPieces, kept] =
+        answer.bytes.map(list => list.map(hex => Buffer.from(hex, "hex")));
     const wanted = contentOf(whole);
     assert.deepEqual(Y.decodeStateVector(vector[0]), Y.decodeStateVector(Y.encodeStateVector(whole)));
     assert.deepEqual(contentOf(applied(all)), wanted, "a new client");
+    const [size, sizeInYjs] = [all[0].length, Y.encodeStateAsUpdate(whole).length];
+    assert.ok(size <= 1.2 * sizeInYjs, `${size} bytes, and ${sizeInYjs} in Yjs`);
+    if (seed % 4 === 0) { // Yjs takes long for these
+        assert.ok(pieces.length > 2);
+        checkPieces(pieces, new Y.Doc(), wanted);
+        checkPieces(restPieces, applied([Y.encodeStateAsUpdate(behind)]), wanted);
+        const withHistory = applied(kept, new Y.Doc({gc: false}));
+        for (const {snapshot, content} of versions) assert.deepEqual(contentAt(withHistory, snapshot), content);
+    }
     assert.deepEqual(contentOf(applied(rest, behind)), wanted, "a client that was behind");
     assert.deepEqual(contentOf(applied(merged)), wanted, "updates that were merged in three groups");
     assert.deepEqual(contentOf(applied(news)), wanted, "what was new in each update");

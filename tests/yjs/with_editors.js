@@ -6,13 +6,14 @@ const {setTimeout: sleep} = require("node:timers/promises");
 const {isDeepStrictEqual} = require("node:util");
 const WebSocket = require("ws");
 const Y = require("yjs");
-const {chance, contentOf, edit, filled} = require("./edits.js");
+const {chance, contentAt, contentOf, edit, filled, rootsOf} = require("./edits.js");
 const {Client, Node, eventually} = require("./nodes.js");
 
 const [plain, hocuspocus, hocuspocus4] = ["y-websocket", "@hocuspocus/provider", "hocuspocus-4"];
 const stored = (node, key) => filled(JSON.parse(node.run("get", key, "--yjs", "delta").stdout || "{}"));
 const tokenOf = (node, ...words) => node.do("token", "create", ...words).match(/weft_\w+/)[0];
 const isSaved = client => client.kind === plain || client.provider.unsyncedChanges === 0;
+const saved = client => eventually("it is saved", () => client.provider.synced && isSaved(client));
 function updateWith(text) {
     const doc = new Y.Doc();
     doc.getText("t").insert(0, text);
@@ -111,7 +112,7 @@ stories.a_bad_or_large_update_closes_the_connection_and_stores_nothing = async (
     for (const [kind, size] of [[plain, 9e6], [hocuspocus, 7.5e6]]) {
         const writer = await new Client(kind, a, "doc").synced();
         writer.text.insert(0, "x".repeat(size));
-        await writer.refused(/^4413 .* MiB/);
+        await writer.refused(kind === plain ? /^4413 .* MiB/ : /^1000 .* MiB/);
         writer.leave();
     }
     assert.equal(a.do("keys"), "");
@@ -229,8 +230,16 @@ stories.edits_beside_a_delete_are_reported_and_can_be_brought_back = async () =>
     await eventually("it is refused", () => /build on content/.test(a.run("get", "doc", "--yjs", "json").stderr));
     const reader = await new Client(plain, a, "doc").synced();
     await eventually("it is reported", () => a.events().includes("editors.hidden_edits"));
+    reader.doc.getMap("m").set("later", 1);
+    await eventually("it is refused", () => /not whole.*--skip-hidden/.test(a.run("get", "doc", "--yjs", "json").stderr));
+    assert.equal(a.do("get", "doc", "--yjs", "json", "--skip-hidden"), '{"m":{"later":1}}');
+    const query = () => JSON.parse(a.do("sql", "select yjs_json(json) ->> '$.m.later' from weft('doc')", "--json"));
+    assert.deepEqual(query().rows, [[1]]);
+    assert.match(`${query().notes}`, /hidden edits/);
     a.do("import", "export");
     await reader.reads("day night");
+    assert.equal(a.text("doc"), "day night");
+    assert.doesNotMatch(`${query().notes}`, /hidden edits/);
 };
 
 stories.commands_and_sql_read_the_content = async () => {
@@ -256,6 +265,242 @@ stories.commands_and_sql_read_the_content = async () => {
     a.do("put", "note:2", "title", "no document");
     const query = "select key, yjs_text(json, 't') t, yjs_json(json) ->> '$.m.done' done from weft('note:')";
     assert.deepEqual(JSON.parse(a.do("sql", query, "--json")).rows, [["note:1", "Pump 😀", 1], ["note:2", null, null]]);
+};
+
+// Only the first node has the option for a history.
+async function editNestedTypes(draw, hasHistory) {
+    const a = await Node.start("a", ...hasHistory ? ["--editors-history"] : []);
+    const b = await Node.start("b", ...Node.peers("a"));
+    const newDoc = () => Object.assign(new Y.Doc({gc: !hasHistory}), {clientID: draw(2 ** 30)});
+    const open = (kind, node) => new Client(kind, node, "doc", {doc: newDoc()}).synced();
+    const clients = [await open(hocuspocus, a), await open(plain, a), await open(plain, b), await open(hocuspocus4, b)];
+    const inYjs = newDoc();
+    const [updates, versions] = [[], []];
+    const undos = clients.map(({doc}) => {
+        doc.on("update", update => updates.push(update));
+        return new Y.UndoManager(Object.values(rootsOf(doc)), {captureTimeout: 0});
+    });
+    clients[0].text.insert(0, "begun");
+    await clients[3].reads("begun");
+    for (let step = 0; step < 1200; ++step) {
+        if (step % 200 === 0) b.do("link", step % 400 === 0 ? "pause" : "resume", "a");
+        const {doc} = draw(clients);
+        if (draw(10) === 0) draw(undos)[draw(["undo", "redo"])]();
+        if (draw(3) === 0) doc.getMap("m").set("shape", new Y.Map([..."xywhrgb"].map(name => [name, step])));
+        edit(doc, draw);
+        if (hasHistory && draw(40) === 0) versions.push({snapshot: Y.snapshot(doc), content: contentOf(doc)});
+        await sleep(3);
+    }
+    const agrees = content => isDeepStrictEqual(content, contentOf(inYjs));
+    await eventually("all agree with Yjs", () => {
+        inYjs.transact(() => updates.splice(0).forEach(one => Y.applyUpdate(inYjs, one)));
+        return clients.every(one => agrees(contentOf(one.doc)) && isSaved(one))
+            && agrees(stored(a, "doc")) && agrees(stored(b, "doc"));
+    });
+    assert.deepEqual(clients.flatMap(one => one.refusals), []);
+    const sizeInYjs = Y.encodeStateAsUpdate(inYjs).length;
+    clients.slice(1).forEach(one => one.leave());
+    await b.end(); // so that its last merge comes before that of `a`
+    (await b.restart()).do("set", "synced", "1", "--ack", "replicated=2");
+    clients[0].connect(a); // its answer says which concurrent entries of maps have lost
+    await saved(clients[0]);
+    clients[0].doc.getMap("last").set("edit", 1);
+    clients[0].doc.getMap("last").clear();
+    await saved(clients[0]);
+    clients[0].leave();
+    await eventually("it is small", () => [a, b].every(one => one.storedBytes("doc") <= 1.2 * sizeInYjs));
+    console.log(`${a.storedBytes("doc")} bytes, and ${sizeInYjs} in Yjs`);
+    for (const node of [a, b]) {
+        const {doc} = await open(plain, node);
+        assert.ok(agrees(contentOf(doc)));
+        for (const {snapshot, content} of versions) assert.deepEqual(contentAt(doc, snapshot), content);
+    }
+}
+stories.nested_types_have_the_content_and_size_that_yjs_has = draw => editNestedTypes(draw, false);
+stories.versions_stay_as_they_were_with_a_history = draw => editNestedTypes(draw, true);
+
+stories.a_document_full_of_deleted_shapes_shrinks = async () => {
+    const a = await Node.start("a");
+    const filledBefore = new Y.Doc({gc: false});
+    for (let i = 0; i < 3000; ++i) filledBefore.getMap("m").set("shape", new Y.Map([..."xywh"].map(name => [name, i])));
+    fs.writeFileSync("update", Y.encodeStateAsUpdate(filledBefore));
+    a.do("put", "doc", "yjs.old", "--file", "update");
+    const client = await new Client(hocuspocus, a, "doc").synced();
+    client.text.insert(0, "x");
+    await eventually("it is small", () => a.storedBytes("doc") <= 1.2 * Y.encodeStateAsUpdate(client.doc).length);
+    assert.deepEqual(stored(a, "doc"), contentOf(client.doc));
+};
+
+stories.what_javascript_produces_is_taken = async () => {
+    const a = await Node.start("a");
+    const nested = depth => depth === 0 ? 1 : [nested(depth - 1)];
+    for (const key of ["Plan [draft]", "a|b^c", "100% done", "5%fat ü"]) {
+        const writer = await new Client(plain, a, key, {protocols: ["yjs", "other"]}).synced();
+        const reader = await new Client(hocuspocus, a, key).synced();
+        writer.provider.awareness.setLocalState({picture: "x".repeat(80_000)});
+        writer.provider.awareness.setLocalState({initial: "\ud83d"});
+        writer.text.insert(0, "see", {title: "\ude00😀\\ud83d\ud83d", deep: nested(500)});
+        writer.text.insertEmbed(3, {"\ud83d": 1});
+        writer.doc.getMap("m").set("deep", nested(500));
+        await eventually("it has come", () => isDeepStrictEqual(contentOf(reader.doc), contentOf(writer.doc))
+            && reader.provider.awareness.getStates().get(writer.doc.clientID)?.initial === "\ud83d");
+        assert.deepEqual(stored(a, key), {m: {deep: nested(500)}, t: [
+            {insert: "see", attributes: {title: "\ufffd😀\\ud83d\ufffd", deep: nested(500)}}, {insert: {"\ufffd": 1}}]});
+        assert.equal(writer.line.dials, 1);
+    }
+    assert.match(a.events(), /a cursor is not shown/);
+    new Client(plain, a, "Why?", {area: "site:7"}).text.insert(0, "so");
+    await eventually("it is in its area", () => a.text("Why", "--area", "site:7") === "so");
+};
+
+// A socket for the document "d". `heard` has the first two numbers of each message.
+async function bareHocuspocus(node, options) {
+    const socket = new WebSocket(`ws://${node.editors}/hocuspocus`, options);
+    const heard = [];
+    socket.on("message", data => heard.push(`${data[2]} ${data[3]}`));
+    await once(socket, "open");
+    return {heard, say: (kind, step, data) => socket.send(Uint8Array.of(1, 100, kind, step, data.length, ...data)),
+        hears: what => eventually(`it hears ${what}`, () => heard.includes(what))};
+}
+
+stories.no_login_is_needed_without_a_token_and_a_wrong_one_stays_refused = async () => {
+    const a = await Node.start("a");
+    const foreign = await bareHocuspocus(a, {origin: "https://other.example"});
+    foreign.say(0, 0, [0]);
+    await eventually("it is reported", () => a.events().includes("has not logged in"));
+    const [wrong, without] = [await bareHocuspocus(a), await bareHocuspocus(a)];
+    wrong.say(2, 0, Buffer.from("wrong"));
+    wrong.say(0, 0, [0]);
+    wrong.say(0, 2, updateWith("wrong"));
+    await wrong.hears("2 1");
+    without.say(0, 0, [0]);
+    without.say(0, 2, updateWith("right"));
+    await without.hears("8 1");
+    assert.deepEqual([a.text("d"), foreign.heard, wrong.heard], ["right", [], ["2 1"]]);
+};
+
+stories.a_queued_update_is_not_confirmed_before_the_answer = async () => {
+    const a = await Node.start("a");
+    const back = await bareHocuspocus(a);
+    back.say(0, 0, [1, 7, 5]);
+    back.say(0, 2, updateWith("queued"));
+    const other = new Client(hocuspocus, a, "d");
+    await other.reads("queued");
+    other.text.insert(0, "later ");
+    await saved(other);
+    assert.ok(!back.heard.includes("8 1"));
+    back.say(0, 1, [0, 0]);
+    await back.hears("8 1");
+};
+
+stories.a_refused_document_leaves_its_socket_open_and_heals = async () => {
+    const a = await Node.start("a");
+    for (const [kind, size] of [[hocuspocus, 7.6e6], [hocuspocus4, 9e6]]) {
+        const page = new Client(kind, a, `page${size}`);
+        const notes = new Client(kind, a, `notes${size}`, {beside: page});
+        await saved(page);
+        page.doc.getMap("m").set("photo", "x".repeat(size));
+        await page.refused(/^1000 .* MiB/);
+        for (const one of [page, notes]) one.text.insert(0, "typed");
+        await saved(notes);
+        assert.deepEqual([a.text(notes.key), a.text(page.key), isSaved(page), notes.refusals], ["typed", "", false, []]);
+        page.doc.getMap("m").delete("photo");
+        await saved(page);
+        assert.deepEqual([a.text(page.key), page.line.dials, page.line.sentBytes < 1.1 * size], ["typed", 1, true]);
+    }
+};
+
+stories.a_renewed_token_goes_on_where_the_last_one_ended = async () => {
+    const a = await Node.start("a");
+    let token = "wrong";
+    const other = await new Client(hocuspocus, a, "other").synced();
+    const client = new Client(hocuspocus, a, "doc", {beside: other, token: () => token});
+    const renew = (name, role) => {
+        token = tokenOf(a, name, "--role", role);
+        return client.provider.sendToken();
+    };
+    await client.refused(/not known/);
+    await renew("first", "read");
+    await saved(client);
+    client.text.insert(0, "a");
+    await renew("second", "write");
+    await saved(client);
+    for (const letter of "bcd") {
+        client.text.insert(client.text.length, letter);
+        await client.provider.sendToken();
+    }
+    await saved(client);
+    a.do("token", "revoke", "second");
+    await client.refused(/^1000 .*revoked/);
+    client.text.insert(4, "e");
+    const third = await new Client(hocuspocus, a, "doc").synced();
+    third.text.insert(0, ">");
+    await saved(third);
+    assert.deepEqual([a.text("doc"), client.text.toString()], [">abcd", "abcde"]);
+    await renew("third", "write");
+    for (const one of [client, third]) await one.reads(">abcde");
+    await saved(client);
+    assert.deepEqual([other.line.dials, other.refusals], [1, []]);
+};
+
+stories.a_document_of_seven_mebibytes_is_stored_and_comes_in_pieces_that_show_together = async () => {
+    const [a, b] = [await Node.start("a"), await Node.start("b", ...Node.peers("a"))];
+    const key = "k".repeat(1000);
+    const writer = new Client(hocuspocus, a, key);
+    writer.text.insert(0, "x".repeat(60_000));
+    await saved(writer);
+    const early = await new Client(plain, a, key).synced();
+    assert.ok(Math.max(...early.line.received) > 60_000);
+    for (const letters of ["a😀", "😀b"]) {
+        writer.doc.transact(() => {
+            writer.text.delete(0, writer.text.length);
+            writer.text.insert(0, letters.repeat((7 * 2 ** 20 - 200) / 5), {bold: true});
+        });
+        await saved(writer);
+    }
+    await eventually("it has come", () => b.text(key) === writer.text.toString());
+    for (const kind of [plain, hocuspocus4]) {
+        const reader = new Client(kind, b, key);
+        let changes = 0;
+        reader.doc.on("update", () => ++changes);
+        await reader.synced();
+        assert.equal(changes, 1);
+        assert.ok(isDeepStrictEqual(reader.text.toDelta(), writer.text.toDelta()));
+        assert.ok(Math.max(...reader.line.received, ...early.line.received) < 500_000);
+    }
+};
+
+stories.a_document_of_many_items_is_refused_under_a_cap_on_memory = async () => {
+    const a = await Node.start("a");
+    const doc = new Y.Doc();
+    doc.getArray("a").push(Array.from({length: 30_000}, () => new Y.Map([..."ABCDEFGHIJ"].map(name => [name, 5]))));
+    const writer = new Client(hocuspocus, a, "sheet", {doc});
+    await saved(writer);
+    writer.leave();
+    await a.end();
+    a.under = ["prlimit", `--data=${300 * 2 ** 20}`];
+    await a.restart();
+    assert.match(a.run("get", "sheet", "--yjs", "json").stderr, /needs \d+ MiB of memory/);
+    const clients = [new Client(plain, a, "sheet"), new Client(hocuspocus, a, "copy", {doc})];
+    for (const one of clients) await one.refused(/MiB of memory/);
+    clients.forEach(one => one.leave());
+    assert.equal(await a.end(), 0);
+};
+
+stories.texts_inside_texts_are_read = async () => {
+    const a = await Node.start("a");
+    const client = new Client(hocuspocus, a, "doc");
+    const fill = (text, parts) => parts.forEach(part => {
+        if (typeof part === "string") return text.insert(text.length, part);
+        const inner = new Y.XmlText();
+        text.insertEmbed(text.length, inner);
+        fill(inner, part);
+    });
+    fill(client.doc.get("root", Y.XmlText), [["Valve 1"], [], ["2 pumps, see ", ["this"], "."], [["one"], ["two"]]]);
+    await saved(client);
+    const paragraphs = ["Valve 1", "", "2 pumps, see this.", "one\ntwo"];
+    assert.equal(a.text("doc"), paragraphs.join("\n"));
+    assert.deepEqual(JSON.parse(a.do("get", "doc", "--yjs", "json")), {root: paragraphs});
 };
 
 stories[process.argv[2]](chance(process.argv[3])).then(() => process.exit(0));

@@ -1,6 +1,7 @@
 #include "recovery/attach.cpp"
 #include "recovery/durable_replica.cpp"
 #include "recovery/keys.cpp"
+#include "recovery/memory_claim.cpp"
 #include "recovery/open_area.cpp"
 #include "recovery/open_device.cpp"
 #include "recovery/open_replica.cpp"

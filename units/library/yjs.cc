@@ -1,5 +1,7 @@
+#include "crdt/yjs/garbage.cpp"
 #include "crdt/yjs/item.cpp"
 #include "crdt/yjs/store.cpp"
 #include "crdt/yjs/tree.cpp"
+#include "crdt/yjs/updates.cpp"
 #include "find/yjs_content.cpp"
 #include "find/yjs_fields.cpp"

@@ -1,5 +1,7 @@
+#include "server/editors/client_seat.cpp"
 #include "server/editors/cursors.cpp"
 #include "server/editors/hub.cpp"
+#include "server/editors/request.cpp"
 #include "server/editors/room.cpp"
 #include "server/editors/server.cpp"
 #include "server/editors/session.cpp"

@@ -1,1 +1,2 @@
 #include "tests/server/serve_test.cpp"
+#include "tests/server/stored_document_test.cpp"
