@@ -44,12 +44,13 @@ foreach folder, sources : programs
     objects: optimized_first, link_whole: test_main, link_with: [sim_world, folder == 'server' ? server_static : []],
     dependencies: [test_needs, header], cpp_args: test_arguments,
     include_directories: root, override_options: of_cases)
-  # The simulator's take longest, so they run in four processes.
+  # The simulator's take longest, so they run in five processes.
   parts = {name: []}
   if name == 'sim'
     suites = {
       'sim_worlds': 'simulated_worlds',
       'sim_disks': 'simulated_archive,crash_images_of_a_life,disk_faults_in_a_life',
+      'sim_links': 'simulated_election,simulated_presence,differences,thin_lines,devices_that_write,devices_ways_out',
       'sim_areas': 'simulated_areas,simulated_bootstrap,simulated_attachments,attachments_of_devices',
     }
     apart = []
