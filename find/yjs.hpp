@@ -28,8 +28,8 @@ enum class yjs_hidden_edits : std::uint8_t { refuse, skip };
 //   not_found    there is no such document, or nobody has written into that root
 //   wrong_type   the key holds something else, or text is asked of a map or an array
 //   outdated     it has hidden edits; with `skip`, only if it has nothing else
-//   over_limit   it is nested more than 200 deep, or the answer would exceed 64 MiB
-//   over_budget  the process has too little memory left to read it
+//   over_limit   it is nested more than 200 deep, the answer would exceed 64 MiB, or memory is too small
+//   over_budget  other documents take the spare memory now
 [[nodiscard]] result<std::string> read_yjs(const replica& area, std::string_view key,
                                            yjs_form form = yjs_form::text,
                                            std::optional<std::string_view> root = {},

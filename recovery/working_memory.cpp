@@ -6,6 +6,7 @@
 #include <string>
 #include <sys/resource.h>
 #include <unistd.h>
+#include <vector>
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
@@ -68,6 +69,35 @@ private:
     std::int64_t state_bytes_;
 };
 
+void bound_by_memory(spare_memory& out) {
+    auto total = number_in_file("/proc/meminfo", "MemTotal:");
+    auto available = number_in_file("/proc/meminfo", "MemAvailable:");
+    if (total && available) {
+        std::int64_t swap = number_in_file("/proc/meminfo", "SwapFree:").value_or(0);
+        out.bound(*total * 1024, (*total - *available - swap) * 1024);
+    }
+    std::ifstream groups("/proc/self/cgroup");
+    for (std::string line; std::getline(groups, line);) {
+        constexpr std::string_view of_version_1 = ":memory:";
+        if (line.starts_with("0::")) out.bound_by_cgroups("/sys/fs/cgroup", line.substr(3), false);
+        if (std::size_t at = line.find(of_version_1); at != std::string::npos)
+            out.bound_by_cgroups("/sys/fs/cgroup/memory", line.substr(at + of_version_1.size()),
+                                 true);
+    }
+}
+
+void bound_by_addresses(spare_memory& out, std::int64_t writable_bytes_max) {
+    for (auto [which, name] :
+         {std::pair(RLIMIT_AS, "VmSize:"), std::pair(RLIMIT_DATA, "VmData:")}) {
+        rlimit limit{};
+        if (::getrlimit(which, &limit) != 0 || limit.rlim_cur > INT64_MAX / 2) continue;
+        std::int64_t reserved = reserved_address_bytes;
+        if (which == RLIMIT_DATA) reserved = std::min(reserved, writable_bytes_max);
+        if (auto used = number_in_file("/proc/self/status", name))
+            out.bound(static_cast<std::int64_t>(limit.rlim_cur), (*used * 1024) + reserved);
+    }
+}
+
 } // namespace
 
 void reserve_addresses(std::int64_t size_bytes) { reserved_address_bytes = size_bytes; }
@@ -80,32 +110,32 @@ std::optional<std::uint64_t> addresses_for_requests() {
 
 std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes) {
     spare_memory out(state_bytes);
-    auto total = number_in_file("/proc/meminfo", "MemTotal:");
-    auto available = number_in_file("/proc/meminfo", "MemAvailable:");
-    if (total && available) {
-        std::int64_t swap = number_in_file("/proc/meminfo", "SwapFree:").value_or(0);
-        out.bound(*total * 1024, (*total - *available - swap) * 1024);
-    }
-    for (auto [which, name] :
-         {std::pair(RLIMIT_AS, "VmSize:"), std::pair(RLIMIT_DATA, "VmData:")}) {
-        rlimit limit{};
-        if (::getrlimit(which, &limit) != 0 || limit.rlim_cur > INT64_MAX / 2) continue;
-        // Only writable addresses count as data. They grow by 32 MiB at once, also after writes are refused.
-        constexpr std::int64_t writable_bytes_max = 80 << 20;
-        std::int64_t reserved = reserved_address_bytes;
-        if (which == RLIMIT_DATA) reserved = std::min(reserved, writable_bytes_max);
-        if (auto used = number_in_file("/proc/self/status", name))
-            out.bound(static_cast<std::int64_t>(limit.rlim_cur), (*used * 1024) + reserved);
-    }
-    std::ifstream groups("/proc/self/cgroup");
-    for (std::string line; std::getline(groups, line);) {
-        constexpr std::string_view of_version_1 = ":memory:";
-        if (line.starts_with("0::")) out.bound_by_cgroups("/sys/fs/cgroup", line.substr(3), false);
-        if (std::size_t at = line.find(of_version_1); at != std::string::npos)
-            out.bound_by_cgroups("/sys/fs/cgroup/memory", line.substr(at + of_version_1.size()),
-                                 true);
-    }
+    bound_by_memory(out);
+    // Only writable addresses count as data. They grow by 32 MiB at once, also after writes are refused.
+    bound_by_addresses(out, 80 << 20);
     return out.least;
+}
+
+// Addresses that were freed still count, and no allocator says how many it has for this thread. So this takes
+// blocks until one needs new addresses.
+std::int64_t memory_for_a_moment(std::int64_t wanted_bytes) {
+    constexpr std::int64_t block_bytes = 1 << 20;
+    auto spare_addresses = [] {
+        spare_memory out(0);
+        bound_by_addresses(out, 32 << 20);
+        return out.least.value_or(INT64_MAX);
+    };
+    spare_memory real(0);
+    bound_by_memory(real);
+    wanted_bytes = std::min(wanted_bytes, real.least.value_or(INT64_MAX));
+    const std::int64_t addresses = spare_addresses();
+    std::int64_t found = addresses;
+    for (std::vector<std::string> blocks; found >= 0 && found < wanted_bytes;
+         found += block_bytes) {
+        blocks.emplace_back().reserve(block_bytes);
+        if (spare_addresses() < addresses) break;
+    }
+    return std::min(found, wanted_bytes);
 }
 
 std::uint64_t resident_bytes() {

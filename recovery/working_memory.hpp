@@ -11,6 +11,9 @@ namespace weft {
 // of a limit of its own. Negative if it is nearer than that already. Nothing if the system does not say.
 // The larger the states are, the more is kept in reserve.
 [[nodiscard]] std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes);
+// How much of `wanted_bytes` this thread can take for a moment. Under `ulimit`, that includes what its
+// allocator has kept.
+[[nodiscard]] std::int64_t memory_for_a_moment(std::int64_t wanted_bytes);
 // `ulimit -v` and `-d` count addresses, of which new threads and some allocators take many at once. This
 // keeps so many more in reserve; at most 80 MiB under `-d`, which counts only the writable ones.
 void reserve_addresses(std::int64_t bytes);

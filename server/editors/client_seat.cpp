@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "server/editors/limits.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace weft {
@@ -54,6 +55,8 @@ client_seat::client_seat(const editor_output& to, std::optional<std::string_view
 void client_seat::admit(editor_admission given) {
     const bool joins = !admission_.room;
     WEFT_CHECK(given.room && (joins || given.room == admission_.room));
+    // The deletions in a reader's answer were dropped without a refusal.
+    is_stalled_ = is_stalled_ || (!admission_.why_read_only.empty() && given.why_read_only.empty());
     admission_ = std::move(given);
     send_scope();
     wants_retry_ = is_stalled_;
@@ -83,10 +86,16 @@ void client_seat::leave() {
 }
 
 void client_seat::refuse(const error& why) {
-    if (!is_hocuspocus() || !lasting_close_code(why.code)) return to_.close(why);
+    const bool may_pass = why.code == errc::over_budget || why.code == errc::disk_full;
+    if (!is_hocuspocus() || !(may_pass || lasting_close_code(why.code))) return to_.close(why);
+    wants_retry_ = wants_retry_ || may_pass;
     is_stalled_ = true;
     to_.report(why);
     send(leave_message(why.detail));
+}
+
+void client_seat::close(const error& why) {
+    lasting_close_code(why.code) ? refuse(why) : to_.close(why);
 }
 
 void client_seat::ask(const shared_bytes& question) {
@@ -96,14 +105,19 @@ void client_seat::ask(const shared_bytes& question) {
 void client_seat::tick() {
     if (--retry_in_s_ > 0 || !is_stalled_ || !wants_retry_ || !admission_.room) return;
     wants_retry_ = false;
-    pause_s_ *= 2;
+    constexpr std::size_t retried_bytes_per_s = 32U << 10U;
+    pause_s_ = std::min(2 * pause_s_,
+                        10 + static_cast<std::int64_t>(largest_bytes_ / retried_bytes_per_s));
     retry_in_s_ = pause_s_;
     send(admission_.room->question());
 }
 
 void client_seat::confirm(std::size_t number) {
     WEFT_CHECK(number <= counted_);
-    if (!is_stalled_) pause_s_ = 1;
+    if (!is_stalled_) {
+        pause_s_ = 1;
+        largest_bytes_ = 0;
+    }
     for (const shared_bytes saved = saved_message(true); confirmed_ < number; ++confirmed_)
         send(saved);
 }
@@ -119,6 +133,7 @@ void client_seat::take(editor_message kind, byte_reader& in,
         kind == editor_message::sync || (is_hocuspocus() && kind == editor_message::sync_reply);
     if (!is_sync && kind != editor_message::cursors) return;
     const auto step = is_sync ? sync_step{in.u8()} : sync_step{};
+    largest_bytes_ = std::max(largest_bytes_, in.left());
     result<byte_view> payload = in.raw(in.varint());
     if (step > sync_step::update) in.reject("an unknown step");
     if (!in.good()) payload = fail(errc::invalid_argument, "invalid message: " + in.problem());
@@ -129,14 +144,12 @@ void client_seat::take(editor_message kind, byte_reader& in,
         is_hocuspocus() && (step == sync_step::update ||
                             (step == sync_step::answer && std::exchange(counts_answer_, false)));
     if (is_counted) ++counted_;
+    if (!counts_answer_) had_.clear();
     is_stalled_ = is_stalled_ || !admission_.room;
     if (!payload) return refuse(payload.error());
     auto taken = step == sync_step::question ? take_question(*payload)
                                              : take_update(step, *payload, is_counted);
-    if (taken) return;
-    // A new connection would upload the same again, and find no more memory.
-    if (taken.error().code == errc::over_budget) taken.error().code = errc::over_limit;
-    refuse(taken.error());
+    if (!taken) refuse(taken.error());
 }
 
 void client_seat::take_cursors(const result<byte_view>& payload) {
@@ -151,9 +164,9 @@ result<void> client_seat::take_question(byte_view payload) {
     auto has = yjs::parse_vector(payload);
     if (!has) return fail(has.error());
     counts_answer_ = true;
-    may_have_backlog_ = !has->empty();
-    if (is_stalled_ || may_have_backlog_)
-        confirmed_ = counted_; // the provider begins to count anew
+    if (is_hocuspocus()) had_ = *has;
+    counted_before_queue_.reset();
+    if (is_stalled_ || !had_.empty()) confirmed_ = counted_; // the provider begins to count anew
     wants_retry_ = is_stalled_;
     if (admission_.room) admission_.room->answer(*this, std::move(*has));
     return {};
@@ -169,6 +182,7 @@ result<void> client_seat::take_update(sync_step step, byte_view payload, bool is
         take_from_reader(step, std::move(*update), is_counted);
         return {};
     }
+    if (is_counted) uncount_if_queued(*update);
     // A large update is written alone, so that its refusal hits nobody else.
     const bool is_large = payload.size() > limits::editor_piece_bytes_min;
     if (is_large) room.write();
@@ -176,14 +190,25 @@ result<void> client_seat::take_update(sync_step step, byte_view payload, bool is
         wants_retry_ = wants_retry_ || update->has_deletions();
         return {};
     }
-    // On a new socket Hocuspocus sends queued updates, but counts only its answer. Confirming one of them
-    // would say that all is saved.
-    const bool confirms = (is_counted || is_stalled_) && !(counts_answer_ && may_have_backlog_);
+    // Before the answer, any update may be a queued one. Confirming that would say that all is saved.
+    const bool confirms = (is_counted || is_stalled_) && had_.empty();
     auto taken =
         room.take(*this, std::move(*update), confirms ? std::optional(counted_) : std::nullopt);
     if (taken && std::exchange(is_stalled_, false)) send_scope();
     if (is_large) room.write();
     return taken;
+}
+
+// On a new socket, Hocuspocus sends the updates that it has queued, one after the other, and counts none of
+// them. Their items were in its question already. A mere deletion can be told only between two such updates.
+void client_seat::uncount_if_queued(const yjs::store& update) {
+    auto was_there = [this](const auto& row) {
+        auto had = had_.find(row.first);
+        return had != had_.end() && row.second.rbegin()->second.end() <= had->second;
+    };
+    if (!update.has_items() || !std::ranges::all_of(update.items(), was_there)) return;
+    counted_ = std::max(confirmed_, counted_before_queue_.value_or(counted_ - 1));
+    counted_before_queue_ = counted_;
 }
 
 // The answer of a client that never edits may have deletions: Yjs deletes replaced map entries.

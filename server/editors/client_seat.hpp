@@ -53,6 +53,7 @@ public:
     void ask(const shared_bytes& question) override;
     void confirm(std::size_t number) override;
     void refuse(const error& why) override;
+    void close(const error& why) override;
 
 private:
     [[nodiscard]] bool is_hocuspocus() const { return !head_.view.empty(); }
@@ -60,6 +61,7 @@ private:
     void take_cursors(const result<byte_view>& payload);
     [[nodiscard]] result<void> take_question(byte_view payload);
     [[nodiscard]] result<void> take_update(sync_step step, byte_view payload, bool is_counted);
+    void uncount_if_queued(const yjs::store& update);
     void take_from_reader(sync_step step, yjs::store update, bool is_counted);
 
     const editor_output& to_;
@@ -69,7 +71,9 @@ private:
     std::size_t counted_ = 0;
     std::size_t confirmed_ = 0;
     bool counts_answer_ = false;
-    bool may_have_backlog_ = false; // which that answer brings
+    yjs::state_vector had_; // at its question, until that answer comes
+    std::optional<std::size_t> counted_before_queue_;
+    std::size_t largest_bytes_ = 0; // of its updates since the last confirmation
     bool is_stalled_ = false;
     bool wants_retry_ = false;
     std::int64_t retry_in_s_ = 0;

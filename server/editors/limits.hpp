@@ -9,9 +9,8 @@ inline constexpr std::size_t editor_document_bytes_max = 7U << 20U;
 inline constexpr std::size_t editor_message_bytes_max = 8U << 20U;
 // A larger update is sent in pieces, because providers give up after 30 s without a whole message.
 inline constexpr std::size_t editor_piece_bytes_min = 128U << 10U;
-inline constexpr std::size_t editor_pieces_max =
-    16; // Yjs copies all earlier pieces for each new one
-inline constexpr std::size_t editor_updates_max = 256; // a document with more is merged
+inline constexpr std::size_t editor_piece_bytes_max = 768U << 10U; // of documents with many items
+inline constexpr std::size_t editor_updates_max = 256;             // a document with more is merged
 inline constexpr std::int64_t editor_batch_ms =
     2; // updates gather for so long while others are written
 inline constexpr std::size_t editor_cursor_bytes_max = 60U << 10U;

@@ -26,15 +26,24 @@ shared_bytes message_of(const std::vector<editor_cursor>& some) {
     return message_of(editor_message::cursors, {}, encode_cursors(some));
 }
 
+// For each piece, Yjs copies the items of all earlier ones. So there are few pieces where items are many.
+std::size_t piece_bytes_for(const yjs::store& all, std::size_t size) {
+    constexpr std::size_t many_items = 10'000;
+    constexpr std::size_t pieces_max = 16;
+    std::size_t items = 0;
+    for (const auto& [client, row] : all.items()) items += row.size();
+    return items > many_items ? limits::editor_piece_bytes_max
+                              : std::max(limits::editor_piece_bytes_min, size / pieces_max);
+}
+
 // What `has` lacks. Only the last message is of that step.
 std::vector<shared_bytes> messages_of(sync_step step, const yjs::store& all,
                                       const yjs::state_vector& has = {}) {
     std::vector<bytes> pieces;
     const std::size_t size = pieces.emplace_back(all.encode(has)).size();
-    if (size > limits::editor_piece_bytes_min) {
+    if (const std::size_t piece_bytes = piece_bytes_for(all, size); size > piece_bytes) {
         pieces.clear();
-        pieces = all.encode_pieces(
-            has, std::max(limits::editor_piece_bytes_min, size / limits::editor_pieces_max));
+        pieces = all.encode_pieces(has, piece_bytes);
     }
     std::vector<shared_bytes> out;
     out.reserve(pieces.size());
@@ -140,7 +149,7 @@ void editor_room::write() {
         for (const auto& [weak, number] : waiting) {
             if (auto seat = weak.lock())
                 durable ? seat->confirm(number)
-                        : seat->refuse({errc::timed_out, durable.error().detail});
+                        : seat->close({errc::timed_out, durable.error().detail});
         }
     };
     document_.when_durable([post = hub_.post, confirm](const result<void>& durable) {
@@ -157,7 +166,7 @@ void editor_room::follow() {
     auto changed = document_.follow();
     if (!changed) {
         unanswered_.clear();
-        for (editor_seat* one : seats_) one->refuse(changed.error());
+        for (editor_seat* one : seats_) one->close(changed.error());
         return;
     }
     send_update(changed->news);
@@ -179,7 +188,7 @@ void editor_room::send_answers() {
             continue;
         }
         if (!whole) {
-            for (editor_seat* one : seats) one->refuse(whole.error());
+            for (editor_seat* one : seats) one->close(whole.error());
             continue;
         }
         for (const shared_bytes& message : messages_of(sync_step::answer, whole->all, has)) {

@@ -32,7 +32,10 @@ public:
     virtual void ask(const shared_bytes& question) = 0;
     // Its updates up to that number are on the disk.
     virtual void confirm(std::size_t number) = 0;
+    // One of its updates is not stored.
     virtual void refuse(const error& why) = 0;
+    // The document cannot be served.
+    virtual void close(const error& why) = 0;
 };
 
 // An open document, and the clients that edit it. Their updates and cursors gather until the hub calls

@@ -174,19 +174,21 @@ private:
     // Why the message that is arriving cannot be taken, now that it has grown by `size`.
     [[nodiscard]] std::optional<error> check_arriving(std::size_t size) const {
         const std::size_t now = arriving_.size();
-        if (now > (session_->is_stranger() ? limits::editor_stranger_bytes_max
-                                           : limits::editor_message_bytes_max))
+        if (session_->is_stranger() && now > limits::editor_stranger_bytes_max)
+            return error{errc::over_limit, "a large message came before the login"};
+        if (now > limits::editor_message_bytes_max)
             return error{errc::over_limit,
                          "a message has more than " +
-                             std::to_string(limits::editor_message_bytes_max >> 20U) +
-                             " MiB, or a large one came before the login"};
+                             std::to_string(limits::editor_message_bytes_max >> 20U) + " MiB"};
         if (now / limits::editor_piece_bytes_min == (now - size) / limits::editor_piece_bytes_min)
             return std::nullopt;
         auto memory =
             claim_memory(std::min(2 * server_.buffered_bytes, 2 * limits::editor_message_bytes_max),
                          "a message");
-        return memory ? std::nullopt
-                      : std::optional(error{errc::over_limit, memory.error().detail});
+        if (memory) return std::nullopt;
+        const bool has_rivals =
+            server_.buffered_bytes - counted_bytes_ > limits::editor_piece_bytes_min;
+        return error{has_rivals ? errc::over_budget : memory.error().code, memory.error().detail};
     }
 
     net::awaitable<void> read() {

@@ -75,8 +75,8 @@ void editor_session::log_in(const std::string& name, std::string_view token) {
                                                      " documents"});
     auto given = admit(name.substr(0, name.find('\0')), token.empty() ? asked_.token : token);
     // Hocuspocus soon connects again after a close, but not after a refused login.
-    if (!given &&
-        (given.error().code == errc::not_here_yet || given.error().code == errc::not_held))
+    if (!given && (given.error().code == errc::not_here_yet ||
+                   given.error().code == errc::not_held || given.error().code == errc::over_budget))
         return to_.close(given.error());
     if (!is_stranger() || seats_.size() < seats_of_stranger_max) seats_[name] = seat;
     given ? seat->admit(std::move(*given)) : seat->lock_out(given.error());

@@ -382,8 +382,9 @@ stories.no_login_is_needed_without_a_token_and_a_wrong_one_stays_refused = async
 stories.a_queued_update_is_not_confirmed_before_the_answer = async () => {
     const a = await Node.start("a");
     const back = await bareHocuspocus(a);
-    back.say(0, 0, [1, 7, 5]);
-    back.say(0, 2, updateWith("queued"));
+    const queued = updateWith("queued");
+    back.say(0, 0, Y.encodeStateVectorFromUpdate(queued));
+    for (const update of [queued, [0, 0], queued, [0, 0]]) back.say(0, 2, update);
     const other = new Client(hocuspocus, a, "d");
     await other.reads("queued");
     other.text.insert(0, "later ");
@@ -391,6 +392,37 @@ stories.a_queued_update_is_not_confirmed_before_the_answer = async () => {
     assert.ok(!back.heard.includes("8 1"));
     back.say(0, 1, [0, 0]);
     await back.hears("8 1");
+    back.say(2, 0, Buffer.from("wrong"));
+    await back.hears("2 1");
+    assert.equal(back.heard.filter(one => one === "8 1").length, 2, "the answer, and the update behind the queue");
+};
+
+stories.a_deletion_of_a_reader_is_stored_once_it_may_write = async () => {
+    const a = await Node.start("a");
+    let token = "";
+    const client = new Client(hocuspocus, a, "doc", {token: () => token});
+    client.text.insert(0, "not so");
+    await saved(client);
+    client.leave();
+    client.text.delete(0, 4);
+    token = tokenOf(a, "r", "--role", "read");
+    client.connect(a);
+    await saved(client);
+    token = "";
+    await client.provider.sendToken();
+    await eventually("it is stored", () => a.text("doc") === "so");
+};
+
+stories.an_edit_waits_on_its_socket_until_the_state_has_room = async () => {
+    const a = await Node.start("a", "--state-bytes-max", "1000000");
+    fs.writeFileSync("large", "x".repeat(600_000));
+    for (const field of "abc") a.run("put", "large", field, "--file", "large");
+    const client = await new Client(hocuspocus, a, "doc").synced();
+    client.text.insert(0, "x".repeat(500_000));
+    await client.refused(/^1000 /);
+    a.do("delete", "large");
+    await saved(client);
+    assert.deepEqual([a.text("doc").length, client.line.dials], [500_000, 1]);
 };
 
 stories.a_refused_document_leaves_its_socket_open_and_heals = async () => {
@@ -473,12 +505,12 @@ stories.a_document_of_seven_mebibytes_is_stored_and_comes_in_pieces_that_show_to
 stories.a_document_of_many_items_is_refused_under_a_cap_on_memory = async () => {
     const a = await Node.start("a");
     const doc = new Y.Doc();
-    doc.getArray("a").push(Array.from({length: 30_000}, () => new Y.Map([..."ABCDEFGHIJ"].map(name => [name, 5]))));
+    doc.getArray("a").push(Array.from({length: 36_000}, () => new Y.Map([..."ABCDEFGHIJ"].map(name => [name, 5]))));
     const writer = new Client(hocuspocus, a, "sheet", {doc});
     await saved(writer);
     writer.leave();
     await a.end();
-    a.under = ["prlimit", `--data=${300 * 2 ** 20}`];
+    a.under = ["prlimit", `--data=${200 * 2 ** 20}`];
     await a.restart();
     assert.match(a.run("get", "sheet", "--yjs", "json").stderr, /needs \d+ MiB of memory/);
     const clients = [new Client(plain, a, "sheet"), new Client(hocuspocus, a, "copy", {doc})];
