@@ -242,6 +242,7 @@ std::vector<effect> core::close() {
 }
 
 std::vector<effect> core::end_step(std::vector<effect> spare) {
+    links.forks.pass_on_verdicts();
     data.arbiter.hand_out_audits();
     basics.subscribers.read_now(view());
     if (!is_area())

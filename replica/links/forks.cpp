@@ -102,7 +102,10 @@ bool forks::found(session& s, replica_id which, const error& why) {
     ask_again(s);
     fork_message evidence = evidence_for(s);
     bool has_verdict = evidence.verdicts.at(which) > 1;
-    if ((s.greeting.features & feature_forks) != 0) sessions_.send(s, std::move(evidence));
+    if ((s.greeting.features & feature_forks) != 0) {
+        told_verdicts_[s.id] = evidence.verdicts;
+        sessions_.send(s, std::move(evidence));
+    }
     step_.ask(mend{s.id});
     return has_verdict || stop_spreading(which, why);
 }
@@ -112,6 +115,18 @@ fork_message forks::evidence_for(const session& s) const {
     for (replica_id each : s.fork.origins)
         out.verdicts.set(each, 1 + verdict_on(history_.state(), each));
     return out;
+}
+
+void forks::tell_newer_verdicts() {
+    std::erase_if(told_verdicts_,
+                  [this](const auto& e) { return sessions_.find(e.first) == nullptr; });
+    for (auto& [id, told] : told_verdicts_) {
+        session& s = *sessions_.find(id);
+        fork_message evidence = evidence_for(s);
+        if (told.covers(evidence.verdicts)) continue;
+        told = evidence.verdicts;
+        sessions_.send(s, std::move(evidence));
+    }
 }
 
 // If the id is one of this replica, its forked changes stay here from now on.

@@ -6,6 +6,7 @@
 #include "replica/links/sessions.hpp"
 #include "replica/step/event.hpp"
 
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -48,6 +49,10 @@ public:
                                                bool of_device = false) const;
     // The verdicts that are known here on the forks of that session.
     [[nodiscard]] fork_message evidence_for(const session& s) const;
+    // Tells blocked peers of verdicts that came later: they may have no link with the member that was reset.
+    void pass_on_verdicts() {
+        if (!told_verdicts_.empty()) tell_newer_verdicts();
+    }
     // Answers compare_log. `stamps` are as in fork_message.
     void on_compared(const compare_log& asked, std::vector<finding> findings,
                      version_vector stamps);
@@ -78,6 +83,7 @@ private:
     [[nodiscard]] bool found_at(session& s, replica_id which);
     [[nodiscard]] bool stop_spreading(replica_id which, const error& why);
     void ask_again(session& s);
+    void tell_newer_verdicts();
     void lost_tail(const session& s, std::uint64_t theirs);
     [[nodiscard]] std::vector<finding> find_in_tail(std::span<const origin_state> points) const;
     [[nodiscard]] bool yields_rights(const session& s);
@@ -92,6 +98,7 @@ private:
     interests& interests_;
     session_teardown& teardown_;
 
+    std::map<session_id, version_vector> told_verdicts_; // of forked sessions
     bool mends_ = false;
     std::uint64_t void_changes_ = 0;
 };

@@ -1,5 +1,6 @@
 #include "tests/sim/area_scenario.hpp"
 
+#include <algorithm>
 #include <numeric>
 
 namespace weft::sim {
@@ -73,6 +74,23 @@ void draw_feature_steps(area_scenario& out, random_generator& random,
     }
 }
 
+// These steps are many, so they come in addition: most in busy times, and some in the pauses.
+void draw_workload_steps(area_scenario& out, random_generator& random,
+                         const world_options& options) {
+    const std::size_t others = out.steps.size();
+    for (std::size_t number = others; number < others + 90; ++number) {
+        const bool of_device = random.chance(0.7);
+        const std::int64_t at_us = random.chance(0.2) ? random.between(0, out.end_us)
+                                                      : out.steps[random.below(others)].at_us;
+        const area_step step{number, at_us,
+                             of_device ? area_step_kind::device : area_step_kind::attachment,
+                             random.next()};
+        if (options.has(of_device ? feature::devices : feature::attachments))
+            out.steps.push_back(step);
+    }
+    std::ranges::stable_sort(out.steps, {}, &area_step::at_us);
+}
+
 } // namespace
 
 area_scenario area_scenario::draw(const world_options& options) {
@@ -102,6 +120,7 @@ area_scenario area_scenario::draw(const world_options& options) {
     }
     draw_steps(out, random, options.one_disk_lost);
     draw_feature_steps(out, random, options);
+    draw_workload_steps(out, random, options);
     if (options.events) {
         std::erase_if(out.steps,
                       [&](const area_step& s) { return !options.events->contains(s.number); });

@@ -40,14 +40,18 @@ enum class area_step_kind : std::uint8_t {
     slow_clock,  // a gateway starts without links, and with a clock that is behind
     replace,
     roll_back,
+    attachment,
+    device,
 };
-inline constexpr std::array<std::string_view, 27> area_step_names = {
-    "write",           "joint write", "look",      "hold",          "release",
-    "snapshot",        "kill",        "power cut", "blackout",      "stop",
-    "I/O error",       "full disk",   "pause",     "partition",     "cut",
-    "trouble at news", "lost disk",   "put back",  "away",          "guarded write",
-    "announcement",    "backup",      "moment",    "failing store", "slow clock",
-    "replaced",        "rolled back"};
+inline constexpr std::array<std::string_view, 29> area_step_names = {
+    "write",           "joint write", "look",        "hold",
+    "release",         "snapshot",    "kill",        "power cut",
+    "blackout",        "stop",        "I/O error",   "full disk",
+    "pause",           "partition",   "cut",         "trouble at news",
+    "lost disk",       "put back",    "away",        "guarded write",
+    "announcement",    "backup",      "moment",      "failing store",
+    "slow clock",      "replaced",    "rolled back", "steps of attachments",
+    "steps of devices"};
 
 // Each step has a seed of its own, so it stays much the same when other steps are left out.
 struct area_step {

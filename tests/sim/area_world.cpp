@@ -78,6 +78,8 @@ void area_world::build() {
             h.is = h.ever ? tenure::held : tenure::none;
             if (h.ever && !h.durable) options.hold.push_back(model_.name(area));
         }
+        if (fresh.full && options_.has(feature::devices))
+            options.listen_devices = {"sim:" + options.name + "-door"};
         options.keep_alive_ms = 8'000; // a world has to settle within a minute
         fresh.machine = &cluster_.add(std::move(options));
         fresh.machine->set_sync_ms(0, drawn_.sync_ms_max);
@@ -230,6 +232,7 @@ void area_world::run_ms(std::int64_t ms) {
 
 void area_world::run() {
     stock_up();
+    begin_workloads();
     begin_ = cluster_.timeline().now();
     auto run_to = [&](std::int64_t at_us) {
         instant then{begin_.ns + 1'000 * at_us};
@@ -243,10 +246,11 @@ void area_world::run() {
     }
     if (problems_.empty()) run_to(drawn_.end_us);
     for (auto phase :
-         {&area_world::heal, &area_world::settle, &area_world::check_promises,
-          &area_world::check_rights, &area_world::check_expired, &area_world::check_archive,
-          &area_world::check_presence, &area_world::check_quiet, &area_world::check_last_writes,
-          &area_world::check_restarts, &area_world::check_events}) {
+         {&area_world::heal, &area_world::settle, &area_world::check_workloads,
+          &area_world::check_promises, &area_world::check_rights, &area_world::check_expired,
+          &area_world::check_archive, &area_world::check_presence, &area_world::check_quiet,
+          &area_world::check_last_writes, &area_world::check_restarts, &area_world::check_events,
+          &area_world::check_revert}) {
         if (problems_.empty()) (this->*phase)();
     }
 }
@@ -265,7 +269,7 @@ void area_world::perform(const area_step& step) {
     if (is_one_of({area_step_kind::put_back, area_step_kind::backup, area_step_kind::moment,
                    area_step_kind::replace}))
         index %= drawn_.full;
-    bool at_any_time = step.kind == area_step_kind::lose_disk;
+    bool at_any_time = is_one_of({area_step_kind::lose_disk, area_step_kind::device});
     if (members_[index].gone || (!at(index).active() && !at_any_time)) return;
     std::string name(area_step_names[static_cast<std::size_t>(step.kind)]);
     note("step " + std::to_string(step.number) + " at " + at(index).name() + ": " + name);
@@ -386,6 +390,7 @@ bool area_world::commit_parts(std::size_t index, const std::vector<area_write>& 
         model_.add(part);
         written_ms_.push_back(wall_ms());
         held(index, part.area).seen.set(part.number);
+        held(index, part.area).own.set(part.number);
         numbers.push_back(part.number);
         if (part.what == area_write::kind::give) note_gift(part);
     }

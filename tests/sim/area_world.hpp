@@ -5,6 +5,7 @@
 #include "tests/sim/area_scenario.hpp"
 #include "tests/sim/chatter.hpp"
 #include "tests/sim/checkers.hpp"
+#include "tests/sim/device_workload.hpp"
 
 #include <functional>
 #include <memory>
@@ -49,6 +50,7 @@ private:
         std::size_t since = 0; // how many writes there were when the member took the area
         write_set seen;        // this process has them
         write_set kept;        // the member has them after any crash, too
+        write_set own;         // the member made them, with this disk
         write_set wanted;      // every office had them when the member took the area
     };
     struct member_state {
@@ -93,6 +95,12 @@ private:
         write_set whole =
             {}; // changes in several areas with these parts are there whole or not at all
         std::int64_t wall_ms = 0; // of a time
+    };
+
+    struct restored_area {
+        std::string backup;
+        std::size_t area = 0;
+        area_content content;
     };
 
     // area_world.cpp: the cluster, and what people do.
@@ -172,6 +180,12 @@ private:
     [[nodiscard]] bool may_be_refused(const restore_point& point, const error& why) const;
     write_set check_restore(const restore_point& point); // returns what was restored
 
+    // area_world_workloads.cpp
+    void begin_workloads();
+    void check_uploaded(std::size_t index, std::size_t area);
+    void check_workloads();
+    void check_revert();
+
     // area_world_checks.cpp
     std::optional<area_content> look(std::size_t index, std::size_t area);
     void check_gate(std::size_t index, std::size_t area, replica& opened, const write_set& has);
@@ -242,6 +256,12 @@ private:
     std::set<std::string> fork_reports_; // that a rollback explains
     std::vector<restore_point> restore_points_;
     std::unique_ptr<store_contents> store_; // outlives the hosts
+    std::vector<restored_area> restored_backups_;
+    workload_setting setting_{cluster_, [this](const std::string& what) { note(what); },
+                              [this](const std::string& what) { ++counts_[what]; },
+                              [this](const std::string& what) { problem(what); }};
+    attachment_workload files_{setting_};
+    std::optional<device_workload> devices_;
     simulation cluster_;
     chatter chatter_{cluster_, options_.seed};
     std::vector<std::shared_ptr<area_watch>> watches_;

@@ -199,7 +199,9 @@ write_set area_world::check_restore(const restore_point& point) {
             wrong = model_.check_leases(opened, has.writes, {wall_ms() - 1, wall_ms() + 1});
         if (!wrong.empty()) return wrong_at(what + ", " + model_.title(area) + ": " + wrong);
         all |= has.writes;
+        if (point.name.starts_with("backup")) restored_backups_.push_back({point.name, area, has});
     }
+    files_.check_restore(apart, copy, *report, point.name == "latest");
     bool may_lack = !report->unknown_areas.empty() || !report->open.empty() || disks_lost() > 0;
     if (write_set lacks = point.least & ~all; lacks.any() && !(point.wall_ms != 0 && may_lack))
         return wrong_at(what + " lacks the writes " + tell_writes(lacks));

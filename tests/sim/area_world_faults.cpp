@@ -193,12 +193,13 @@ void area_world::on_news(std::size_t index) {
 void area_world::forget_disk(std::size_t index) {
     member_state& m = members_[index];
     losses_.push_back({index, std::nullopt});
+    setting_.losses.push_back({at(index).name(), cluster_.now_ms()});
     m.wiped = true;
     model_.doubt_renewals();
     for (std::size_t area = 0; area < model_.areas(); ++area) {
         rights_in_doubt_.insert(area);
         holding& h = m.areas[area];
-        h.seen = h.kept = h.wanted = {};
+        h.seen = h.kept = h.own = h.wanted = {};
         h.since = model_.size();
         if (!m.full && area > 0) {
             h.is = tenure::none;
@@ -223,6 +224,7 @@ void area_world::lose_disk(std::size_t index, random_generator& random) {
     take_down(index, true, random.between(0, 3'000));
     forget_disk(index);
     m.gone = options_.one_disk_lost && (!m.full || drawn_.full > 1) && random.chance(0.7);
+    if (m.gone) std::erase(setting_.offices, &one);
     note(one.name() + (m.gone ? " is gone for good" : " gets an empty disk"));
     one.replace_directory(std::make_unique<sim_directory>(fresh_facts(random.next()), one.name()));
     if (keeper_) one.options().join = {"sim:" + at(*keeper_).name()};
@@ -277,6 +279,7 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     take_down(index, true, 0);
     at(index).directory().restore_in_place(*snapshot);
     note(at(index).name() + " is rolled back");
+    setting_.losses.push_back({at(index).name(), cluster_.now_ms()});
     for (std::size_t area = 0; area < model_.areas(); ++area) {
         rights_in_doubt_.insert(area);
         holding& h = held(index, area);
@@ -342,17 +345,6 @@ void area_world::reset(std::size_t index, std::size_t keeper) {
         problem(place(index, area) +
                 " cannot be reset: " + (*answer ? to_string((*answer)->error()) : "no answer"));
     }
-    if (from == at(keeper).name()) return;
-    // A link that is blocked already does not tell of the reset, so an office that has no link with the reset
-    // member does not follow it. That is a known fault, and this is its remedy: docs/progress.md.
-    run_ms(3'000);
-    peers = at(keeper)->status().value().peers;
-    for (const peer_status& peer : peers) {
-        if (peer.state != peer_state::blocked) continue;
-        (void)at(keeper)->pause_peer(peer.name);
-        run_ms(100);
-        (void)at(keeper)->resume_peer(peer.name);
-    }
 }
 
 void area_world::heal() {
@@ -368,6 +360,7 @@ void area_world::heal() {
         members_[i].disk_full = false;
         start(i);
     }
+    if (devices_) devices_->start_all();
 }
 
 } // namespace weft::sim

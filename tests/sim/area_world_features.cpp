@@ -30,6 +30,12 @@ void area_world::perform_feature(area_step_kind kind, std::size_t index, random_
         case area_step_kind::slow_clock: return slow_down_clock(index, random);
         case area_step_kind::replace: return replace(index, random);
         case area_step_kind::roll_back: return roll_back(index, random);
+        case area_step_kind::attachment: {
+            const std::size_t area = draw_held(index, random);
+            check_uploaded(index, area);
+            return files_.step(at(index), model_.name(area), random);
+        }
+        case area_step_kind::device: return devices_.value().step(random);
         default: return;
     }
 }
@@ -130,8 +136,10 @@ void area_world::sleep_ms(std::int64_t ms) {
         }
         run_ms(std::min<std::int64_t>(left, 1'000));
     }
+    for (const auto& one : cluster_.all()) {
+        if (one->paused()) one->resume();
+    }
     for (member_state& m : members_) {
-        if (m.machine->paused()) m.machine->resume();
         if (m.full_until_ms >= began_ms) m.full_until_ms += ms;
     }
 }

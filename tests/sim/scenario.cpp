@@ -138,7 +138,8 @@ std::optional<feature_set> parse_features(std::string_view text) {
         }
         if (!known) return std::nullopt;
     }
-    if (out.contains(feature::replace)) out.insert(feature::archive);
+    if (out.contains(feature::replace) || out.contains(feature::revert))
+        out.insert(feature::archive);
     return out;
 }
 

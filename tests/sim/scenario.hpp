@@ -26,10 +26,13 @@ enum class feature : std::uint8_t {
     messages,  // a member writes, and then tells others of it
     metered,   // about half of the gateways have a metered line
     newcomers, // members join a cluster that has data, and clients write defaults at once; needs guards
+    attachments,
+    devices,
+    revert, // of one area to a backup, in the end; needs the archive
 };
-inline constexpr std::array<std::string_view, 10> feature_names = {
-    "documents", "expiry", "archive",  "replace", "rollback",
-    "majority",  "guards", "messages", "metered", "newcomers"};
+inline constexpr std::array<std::string_view, 13> feature_names = {
+    "documents", "expiry",  "archive",   "replace",     "rollback", "majority", "guards",
+    "messages",  "metered", "newcomers", "attachments", "devices",  "revert"};
 using feature_set = std::set<feature>;
 
 // "expiry,archive" or "all"; nothing if a name is unknown.

@@ -141,7 +141,7 @@ int usage(const char* wrong) {
         "  --one-disk-lost  the same, and exactly one disk is lost\n"
         "  --features LIST  areas with `all` or some of: "
         "documents,expiry,archive,replace,rollback,\n"
-        "                   majority,guards,messages,metered,newcomers\n"
+        "                   majority,guards,messages,metered,newcomers,attachments,devices,revert\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --devices        honest devices and a liar, with changing grants\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"

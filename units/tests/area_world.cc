@@ -8,3 +8,4 @@
 #include "tests/sim/area_world_features.cpp"
 #include "tests/sim/value_model.cpp"
 #include "tests/sim/value_world.cpp"
+#include "tests/sim/area_world_workloads.cpp"

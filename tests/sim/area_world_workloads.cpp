@@ -1,0 +1,84 @@
+#include "recovery/archive/revert.hpp"
+#include "tests/sim/area_world.hpp"
+
+#include <algorithm>
+
+// Where attachments, devices and a revert meet a world with areas.
+namespace weft::sim {
+
+void area_world::begin_workloads() {
+    for (std::size_t office = 0; office < drawn_.full; ++office)
+        setting_.offices.push_back(&at(office));
+    for (std::size_t area = 0; area < model_.areas(); ++area)
+        setting_.areas.push_back(model_.name(area));
+    if (!options_.has(feature::devices) || !problems_.empty()) return;
+    devices_.emplace(setting_, options_.has(feature::attachments) ? &files_ : nullptr);
+    devices_->build(options_, random_generator(drawn_.build_seed + 1));
+}
+
+// An office has each own write of a gateway that says so.
+void area_world::check_uploaded(std::size_t index, std::size_t area) {
+    auto is_sound = [](const host* office) { return office->active() && !office->disk_fault(); };
+    if (members_[index].full || !std::ranges::all_of(setting_.offices, is_sound) ||
+        (!setting_.losses.empty() && cluster_.now_ms() < calm_from_ms_) ||
+        !at(index)->pending().value_or(pending_status()).uploaded)
+        return;
+    ++counts_["uploaded"];
+    write_set lacking = held(index, area).seen & held(index, area).own;
+    for (std::size_t office = 0; office < drawn_.full; ++office) {
+        if (auto has = look(office, area)) lacking &= ~has->writes;
+    }
+    if (lacking.any())
+        problem(place(index, area) + " says uploaded, and no office has the writes " +
+                tell_writes(lacking));
+    files_.check_uploaded(at(index), model_.name(area));
+}
+
+void area_world::check_workloads() {
+    if (devices_) {
+        devices_->apply_remedies();
+        if (problems_.empty()) await_equal(false);
+        if (problems_.empty()) devices_->check_healed();
+    }
+    if (!options_.has(feature::attachments)) return;
+    for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
+        std::vector<host*> all;
+        for (std::size_t index : holders(area)) all.push_back(&at(index));
+        if (devices_)
+            std::ranges::copy(devices_->holders(model_.name(area)), std::back_inserter(all));
+        files_.check_healed(model_.name(area), all);
+    }
+}
+
+// It comes last, because the model knows no revert. The stock cannot go back, and of a conflict only one
+// value does.
+void area_world::check_revert() {
+    if (!options_.has(feature::revert) || restored_backups_.empty()) return;
+    const restored_area& then = restored_backups_[random_.below(restored_backups_.size())];
+    const std::vector<std::size_t> all = holders(then.area);
+    run_ms(10'000);
+    auto opened = at(all.front())->open_area(model_.name(then.area)).value();
+    auto done = awaited_in<revert_report>(cluster_, [&](const auto& answer) {
+        revert(*opened, {.all = true, .to = {then.backup}, .skip = true}, answer);
+    });
+    const std::string what = "the revert of " + model_.title(then.area) + " to " + then.backup;
+    if (!done && done.error().code == errc::timed_out) return problem(what + " does not end");
+    if (!done) return note(what + " is refused: " + to_string(done.error()));
+    ++counts_["reverted"];
+    area_content now = content_of(*opened);
+    if (now.writes != then.content.writes)
+        return problem(what + " differs from its restore in the writes " +
+                       tell_writes(now.writes ^ then.content.writes));
+    auto wanted = then.content.objects;
+    for (const auto& [key, text] : now.objects) wanted.try_emplace(key);
+    for (const auto& [key, text] : wanted) {
+        const std::string& read = now.objects[key];
+        if (read == text ||
+            (key.starts_with("note") && !read.empty() && text.find(read) != text.npos))
+            continue;
+        problem(what + ": " + key + " reads '" + read.substr(0, 80) + "', and in its restore '" +
+                text.substr(0, 80) + "'");
+    }
+}
+
+} // namespace weft::sim

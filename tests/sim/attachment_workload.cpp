@@ -1,0 +1,154 @@
+#include "tests/sim/attachment_workload.hpp"
+
+#include "base/sha256.hpp"
+#include "replica/runtime/engine_port.hpp"
+
+#include <algorithm>
+
+namespace weft::sim {
+namespace {
+
+constexpr std::size_t two_parts_bytes = (4U << 20U) + 100;
+constexpr std::int64_t fetched_ms_max = 300'000;
+
+bool has_bytes(host& at, const std::string& area, const attachment& what) {
+    return find_attachment(at->area(area), what.sha256).value_or(attachment_status{}).is_here;
+}
+
+result<void> read_whole(simulation& cluster, host& at, const std::string& area,
+                        const attachment& what) {
+    auto reader = attachment_reader::open(at->area(area), what);
+    if (!reader) return fail(reader.error());
+    bytes all;
+    while (all.size() < what.size) {
+        auto part = awaited_in<bytes>(cluster, [&](const auto& done) { reader->next(0, done); });
+        if (!part) return fail(part.error());
+        if (part->empty()) break;
+        all.insert(all.end(), part->begin(), part->end());
+    }
+    if (to_hex(sha256_of(all)) != what.sha256) return fail(errc::bad_message, "it has other bytes");
+    return {};
+}
+
+} // namespace
+
+void attachment_workload::step(host& at, const std::string& area, random_generator& random) {
+    std::vector<std::string> keys;
+    for (const file& one : files_) {
+        if (one.area == area) keys.push_back(one.key);
+    }
+    const std::uint64_t choice = keys.empty() ? 0 : random.below(10);
+    if (choice < 4) return attach(at, area, "file" + std::to_string(files_.size()), random);
+    const std::string key = keys[random.below(keys.size())];
+    if (choice < 6) return attach(at, area, key, random);
+    if (choice < 8 && at->area(area).remove(key)) {
+        in_.note(at.name() + " deletes " + key);
+        ++writes_[key];
+    }
+    if (choice == 6) return;
+    // Outside of its loop the call would block.
+    engine_port::of(*at).run().post([this, &at, area] {
+        auto done = collect_attachments(at->area(area), {.unused_ms = 0});
+        in_.note(at.name() + " collects in '" + area + "'");
+        if (done && done->freed > 0) in_.count("collected");
+    });
+}
+
+void attachment_workload::attach(host& at, const std::string& area, const std::string& key,
+                                 random_generator& random) {
+    bytes data(random.chance(0.01) ? two_parts_bytes : 4 + random.below(5'000));
+    const std::size_t number = files_.size();
+    store_u32(data.data(), static_cast<std::uint32_t>(number));
+    auto begun =
+        attachment_upload::begin(at->area(area), key, {.saves_memory = random.chance(0.3)});
+    if (!begun) return;
+    files_.push_back(
+        {area, key, at.name(), in_.cluster.now_ms(), {to_hex(sha256_of(data)), data.size()}});
+    in_.note(at.name() + " attaches " + key + " in '" + area + "': " + files_.back().what.text());
+    ++writes_[key];
+    begun->append(data, [this, &at, number, upload = *begun](const result<void>& stored) mutable {
+        if (!stored) return;
+        upload.finish([this, &at, number](const result<attached>& made) {
+            if (!made || !at.active()) return;
+            in_.count("attached");
+            await_kept(at, number);
+        });
+    });
+}
+
+void attachment_workload::await_kept(host& at, std::size_t number) {
+    when_kept(at->area(files_[number].area), files_[number].what, 1, 15'000,
+              [this, &at, number](const result<void>& kept) {
+                  if (!kept || !at.active()) return;
+                  file& one = files_[number];
+                  one.kept_by = find_attachment(at->area(one.area), one.what.sha256)
+                                    .value_or(attachment_status{})
+                                    .kept_by;
+                  in_.note(one.key + " is kept");
+                  in_.count("kept");
+              });
+}
+
+bool attachment_workload::names(host& at, const file& one) {
+    return attachment_at(at->area(one.area), one.key).value_or(attachment{}).sha256 ==
+           one.what.sha256;
+}
+
+// A lost disk may also take back the deletion after which a file was collected.
+bool attachment_workload::may_be_lost(const file& one) const {
+    auto has_lost = [&](const std::string& keeper) {
+        return in_.has_lost_disk(one.begun_ms, keeper);
+    };
+    return in_.has_lost_disk(one.begun_ms) &&
+           (writes_.at(one.key) > 1 || std::ranges::all_of(one.kept_by, has_lost));
+}
+
+void attachment_workload::check_uploaded(host& at, const std::string& area) {
+    for (const file& one : files_) {
+        if (one.area != area || one.by != at.name() || writes_.at(one.key) > 1 ||
+            !has_bytes(at, area, one.what))
+            continue;
+        if (std::ranges::none_of(in_.offices,
+                                 [&](host* office) { return has_bytes(*office, area, one.what); }))
+            in_.problem(at.name() + " says uploaded, and no office has the bytes of " + one.key);
+    }
+}
+
+void attachment_workload::check_healed(const std::string& area, const std::vector<host*>& holders) {
+    for (file& one : files_) {
+        if (one.area != area) continue;
+        if (!names(*holders.front(), one)) {
+            if (!one.kept_by.empty() && writes_.at(one.key) == 1 && !may_be_lost(one))
+                in_.problem("the reference of " + one.key + " is lost, which was kept");
+            continue;
+        }
+        auto has_it = [&](host* at) { return has_bytes(*at, area, one.what); };
+        if (may_be_lost(one) && std::ranges::none_of(holders, has_it)) continue;
+        for (std::int64_t ms = 0; ms < fetched_ms_max && !std::ranges::all_of(holders, has_it);
+             ms += 5'000)
+            in_.cluster.run_ms(5'000);
+        for (host* at : holders) {
+            if (auto read = read_whole(in_.cluster, *at, area, one.what); !read)
+                return in_.problem("in a healed world " + at->name() + " cannot read " + one.key +
+                                   ": " + to_string(read.error()));
+        }
+        one.is_in_healed_world = true;
+    }
+}
+
+void attachment_workload::check_restore(simulation& apart, host& copy, const restore_report& report,
+                                        bool is_whole) {
+    for (const file& one : files_) {
+        const bool is_needed = is_whole && one.is_in_healed_world;
+        if (!names(copy, one)) continue;
+        auto read = read_whole(apart, copy, one.area, one.what);
+        auto is_its_name = [&](const std::string& name) { return name.find(one.key) != name.npos; };
+        if (read || (!is_needed && std::ranges::any_of(report.lost_attachment_names, is_its_name)))
+            continue;
+        in_.problem("a restore lacks " + one.key +
+                    (is_needed ? ", which all holders have: " : ", and does not say so: ") +
+                    to_string(read.error()));
+    }
+}
+
+} // namespace weft::sim

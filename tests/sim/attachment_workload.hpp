@@ -1,0 +1,52 @@
+#pragma once
+#include "recovery/archive/restore.hpp"
+#include "replica/api/attachments.hpp"
+#include "tests/sim/workload_setting.hpp"
+
+#include <map>
+#include <string>
+#include <vector>
+
+namespace weft::sim {
+
+// Attaches, replaces, deletes and collects files in a world with areas. Each file has other bytes.
+//
+//   kept       a file that a key names can be read at every holder, unless all disks that kept it were lost
+//   uploaded   an office has each file of a replica that says so
+//   restore    it has each file that its keys name, or names it as left out
+class attachment_workload {
+public:
+    explicit attachment_workload(workload_setting& in) : in_(in) {}
+
+    // Takes no time: an upload goes on beside the next steps.
+    void step(host& at, const std::string& area, random_generator& random);
+    // All offices are active.
+    void check_uploaded(host& at, const std::string& area);
+    // In the healed world. The first holder is an office.
+    void check_healed(const std::string& area, const std::vector<host*>& holders);
+    // With `is_whole`, it must have all that check_healed has found.
+    void check_restore(simulation& apart, host& copy, const restore_report& report, bool is_whole);
+
+private:
+    struct file {
+        std::string area;
+        std::string key;
+        std::string by;
+        std::int64_t begun_ms = 0;
+        attachment what = {};
+        std::vector<std::string> kept_by = {}; // when that was confirmed
+        bool is_in_healed_world = false;
+    };
+
+    void attach(host& at, const std::string& area, const std::string& key,
+                random_generator& random);
+    void await_kept(host& at, std::size_t number);
+    [[nodiscard]] static bool names(host& at, const file& one);
+    [[nodiscard]] bool may_be_lost(const file& one) const;
+
+    workload_setting& in_;
+    std::vector<file> files_;
+    std::map<std::string, std::size_t> writes_; // by key: how often it was attached or deleted
+};
+
+} // namespace weft::sim

@@ -1,0 +1,340 @@
+#include "tests/sim/device_workload.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace weft::sim {
+namespace {
+
+constexpr std::int64_t devices_linked_ms = 60'000;
+
+std::string counter_of(std::size_t write) { return "sale" + std::to_string(write); }
+std::string row_of(std::size_t write) { return "row" + std::to_string(write); }
+
+// All members see grants, and gateways must not hear the names of areas. So a grant has only a prefix.
+std::string pattern_of(const std::string& area) { return area.substr(0, area.find(':') + 1) + "*"; }
+device_grants grants_for(const std::vector<std::string>& areas) {
+    device_grants out;
+    for (const std::string& area : areas) out.write.push_back(pattern_of(area));
+    return out;
+}
+
+// Nothing while the area cannot be read.
+std::optional<std::int64_t> times_at(host& at, const std::string& area, std::size_t write) {
+    auto read = at->area(area).counter(counter_of(write)).read();
+    return read ? std::optional(*read) : std::nullopt;
+}
+
+// The wait of that area, or of the whole device.
+std::optional<device_wait> wait_at(host& at, const std::string& area) {
+    const replica_status now = at->status().value();
+    for (const device_wait& one : now.device.value().waits) {
+        if (one.area.empty() || one.area == area) return one;
+    }
+    return std::nullopt;
+}
+
+} // namespace
+
+void device_workload::build(const world_options& options, random_generator random) {
+    for (std::size_t i = 0; device & one : devices_) {
+        replica_options how{.name = "tab" + std::to_string(i++)};
+        how.sync = random.chance(0.7) ? sync_policy::commit : sync_policy::interval;
+        how.dir_key = options.key_of(in_.cluster.all().size());
+        one.machine = &in_.cluster.add(std::move(how), false);
+        one.machine->on_event = [this, &one](const log_event& event) {
+            if (event.what == "session.active") one.linked_ms = in_.cluster.now_ms();
+        };
+        one.areas = {in_.areas[1], in_.areas[2 + random.below(in_.areas.size() - 2)]};
+        const std::size_t first = random.below(in_.offices.size());
+        one.doors = in_.offices[first]->options().listen_devices;
+        if (in_.offices.size() > 1 && random.chance(0.5))
+            one.doors.push_back(
+                in_.offices[(first + 1) % in_.offices.size()]->options().listen_devices.front());
+        invite(one);
+    }
+    in_.cluster.run_ms(3'000);
+    start_all();
+    in_.cluster.run_ms(3'000);
+    hold_all();
+    in_.cluster.run_ms(1'000);
+}
+
+void device_workload::invite(device& one) {
+    auto made =
+        (*in_.offices.front())->add_device(one.machine->name(), {grants_for(one.areas)}, one.doors);
+    if (!made)
+        return in_.problem(one.machine->name() + " cannot be added: " + to_string(made.error()));
+    one.machine->options().invitation = made->invitation;
+}
+
+void device_workload::start(host& at) {
+    if (at.up()) return;
+    in_.note(at.name() + " starts");
+    if (auto started = at.start(); !started)
+        in_.problem(at.name() + " does not start: " + to_string(started.error()));
+}
+
+void device_workload::start_all() {
+    for (const device& one : devices_) start(*one.machine);
+}
+
+void device_workload::hold_all() {
+    for (const device& one : devices_) {
+        for (const std::string& area : one.areas) {
+            if (one.machine->up()) (void)(*one.machine)->hold(area);
+        }
+    }
+}
+
+// ---- steps
+
+void device_workload::step(random_generator& random) {
+    const device& one = devices_.at(random.below(devices_.size()));
+    const std::string& area = one.areas[random.below(one.areas.size())];
+    host& at = *one.machine;
+    if (!at.active()) return;
+    (void)at->hold(area);
+    const std::uint64_t choice = random.below(100);
+    if (choice < 45) {
+        write_in(at, area, random);
+    } else if (choice < 60) {
+        if (files_ != nullptr) files_->step(at, area, random);
+    } else if (choice < 70) {
+        cause_trouble(at, random);
+    } else if (choice < 77) {
+        change_grant(one, area, random);
+    } else if (choice < 82) {
+        release(one, area);
+    } else if (choice < 92) {
+        reset_waiting(one);
+    }
+    if (at.active() && random.chance(0.5)) check_uploaded(one);
+}
+
+void device_workload::write_in(host& at, const std::string& area, random_generator& random) {
+    const std::size_t number = writes_.size();
+    write what{&at, area};
+    for (std::size_t earlier = 0; earlier < number; ++earlier) {
+        if (writes_[earlier].by == &at && random.chance(0.2) && times_at(at, area, earlier) == 1)
+            what.deletes = earlier;
+    }
+    const bool expires = random.chance(0.2);
+    const auto end_ms = static_cast<std::int64_t>(at->wall_ms()) + random.between(5'000, 60'000);
+    auto made = at->area(area).transact([&](transaction& t) {
+        (void)t.counter(counter_of(number)).increment();
+        (void)t.mv_register<std::int64_t>(at.name()).set(static_cast<std::int64_t>(number));
+        (void)(what.deletes ? t.remove(row_of(*what.deletes))
+                            : t.map(row_of(number)).put("by", at.name()));
+        if (!expires) return;
+        (void)t.map("visit" + std::to_string(number)).put("by", at.name());
+        (void)t.untyped("visit" + std::to_string(number)).expire_at(end_ms);
+    });
+    if (!made) return in_.note(at.name() + " is refused: " + to_string(made.error()));
+    in_.note(at.name() + " writes " + counter_of(number) + " in " + area);
+    in_.count("writes of devices");
+    writes_.push_back(std::move(what));
+    made->when(ack_level::disk(), 10'000, [this, number](const result<void>& done) {
+        writes_[number].is_acknowledged = done.has_value();
+    });
+}
+
+void device_workload::cause_trouble(host& at, random_generator& random) {
+    constexpr std::int64_t skew_ms_max = 3 * std::int64_t{3'600'000};
+    sim_timeline& timeline = in_.cluster.timeline();
+    const instant end =
+        timeline.now().after_ms(random.between(0, random.chance(0.2) ? 50'000 : 2'000));
+    if (random.chance(0.4)) {
+        in_.note(at.name() + " goes offline");
+        in_.cluster.partition(std::array{at.name()},
+                              random.chance(0.5) ? sim_partition::lose : sim_partition::stall);
+        timeline.at(end, [this, &at] {
+            for (const host* office : in_.offices) {
+                in_.cluster.network().heal(at.name(), office->name());
+                in_.cluster.network().heal(office->name(), at.name());
+            }
+        });
+        return;
+    }
+    const std::int64_t skew_ms = random.chance(0.5) ? random.between(-skew_ms_max, skew_ms_max) : 0;
+    in_.note(at.name() + " loses power, and its clock is off by " + std::to_string(skew_ms) +
+             " ms");
+    at.kill(true);
+    at.set_skew_ms(skew_ms);
+    timeline.at(end, [this, &at] { start(at); });
+}
+
+void device_workload::change_grant(const device& one, const std::string& area,
+                                   random_generator& random) {
+    host& office = *in_.offices[random.below(in_.offices.size())];
+    const std::uint64_t choice = random.below(3);
+    if (!office.active()) return;
+    in_.note(office.name() + " lets " + one.machine->name() +
+             std::array{" write ", " read ", " not use "}.at(choice) + area);
+    (void)office->change_device(one.machine->name(), [&](device_settings& to) {
+        to.grants = grants_for(one.areas);
+        if (choice > 0) std::erase(to.grants.write, pattern_of(area));
+        if (choice == 1) to.grants.read = {pattern_of(area)};
+    });
+}
+
+// A power cut can swallow the answer.
+void device_workload::release(const device& one, const std::string& area) {
+    std::vector<std::size_t> handed;
+    for (std::size_t i = 0; i < writes_.size(); ++i) {
+        if (writes_[i].by != one.machine || writes_[i].area != area || writes_[i].handed_over_ms)
+            continue;
+        writes_[i].handed_over_ms = one.linked_ms;
+        handed.push_back(i);
+    }
+    (*one.machine)->release(area, 5'000, [this, &one, area, handed](const result<void>& done) {
+        in_.note(one.machine->name() + (done ? " has released " : " keeps ") + area);
+        if (done) return in_.count("released by devices");
+        for (std::size_t i : handed) writes_[i].handed_over_ms.reset();
+    });
+}
+
+// Steps 2 and 3 of "After a restore".
+void device_workload::reset_waiting(const device& one) {
+    if (in_.losses.empty()) return;
+    for (host* office : in_.offices) {
+        if (office->active()) (void)(*office)->resume_devices();
+    }
+    for (const std::string& area : one.areas) {
+        const auto waits = wait_at(*one.machine, area);
+        if (!waits || waits->area.empty()) continue;
+        in_.note(one.machine->name() + " is reset in " + area + ": " + to_string(waits->why));
+        (*one.machine)
+            ->area(area)
+            .reset({.accept_loss = true, .write_again = true},
+                   [this](const result<reset_summary>& done) {
+                       done ? in_.count("resets of devices")
+                            : in_.note("the reset fails: " + to_string(done.error()));
+                   });
+    }
+}
+
+void device_workload::apply_remedies() {
+    in_.note("the remedies for devices");
+    for (device& one : devices_) {
+        host& at = *one.machine;
+        at.set_skew_ms(0);
+        auto known = (*in_.offices.front())->change_device(at.name(), [&](device_settings& to) {
+            to.grants = grants_for(one.areas);
+        });
+        if (known) continue;
+        if (in_.losses.empty())
+            return in_.problem(at.name() + " is not known: " + to_string(known.error()));
+        (void)at.stop();
+        const std::string before = at.options().invitation;
+        invite(one);
+        in_.count("invited again");
+        if (at.start()) continue;
+        at.options().invitation =
+            before; // members that have all lost their disks are another cluster
+        start(at);
+    }
+    auto is_done = [](const device& one) {
+        return (*one.machine)->pending().value().uploaded && !wait_at(*one.machine, one.areas[0]) &&
+               !wait_at(*one.machine, one.areas[1]);
+    };
+    for (int round = 0; round < 5; ++round) {
+        for (const device& one : devices_) {
+            for (const std::string& area : one.areas)
+                (*one.machine)->area(area).settle_void(void_action::retry, {}, [](const auto&) {});
+            reset_waiting(one);
+        }
+        in_.cluster.run_ms(devices_linked_ms);
+        hold_all();
+        in_.cluster.run_ms(15'000);
+        for (const device& one : devices_) check_uploaded(one);
+        if (std::ranges::all_of(devices_, is_done)) return;
+    }
+}
+
+// ---- checks
+
+void device_workload::check_uploaded(const device& one) {
+    host& at = *one.machine;
+    auto is_sound = [](const host* office) { return office->active() && !office->disk_fault(); };
+    if (!at->pending().value().uploaded || in_.has_lost_disk(one.linked_ms) ||
+        !std::ranges::all_of(in_.offices, is_sound))
+        return;
+    in_.count("uploaded");
+    for (std::size_t i = 0; i < writes_.size(); ++i) {
+        const std::string& area = writes_[i].area;
+        if (writes_[i].by != &at || writes_[i].handed_over_ms || times_at(at, area, i) != 1)
+            continue;
+        if (std::ranges::all_of(in_.offices,
+                                [&](host* office) { return times_at(*office, area, i) == 0; }))
+            return in_.problem(at.name() + " says uploaded, and no office has " + counter_of(i));
+    }
+    for (const std::string& area : one.areas) {
+        if (files_ != nullptr) files_->check_uploaded(at, area);
+    }
+}
+
+std::vector<host*> device_workload::holders(const std::string& area) const {
+    std::vector<host*> out;
+    for (const device& one : devices_) {
+        if (std::ranges::count(one.areas, area) > 0 && !wait_at(*one.machine, area))
+            out.push_back(one.machine);
+    }
+    return out;
+}
+
+void device_workload::check_healed() {
+    for (const device& one : devices_) {
+        for (const std::string& area : one.areas) check_area(*one.machine, area);
+        if (auto left = (*one.machine)->pending().value(); !left.uploaded && in_.losses.empty())
+            in_.problem("in a healed world " + one.machine->name() +
+                        " has not uploaded all: " + left.reason);
+    }
+}
+
+void device_workload::check_area(host& at, const std::string& area) {
+    host& office = *in_.offices.front();
+    const std::string place = area + " at " + at.name();
+    const auto waits = wait_at(at, area);
+    if (waits) {
+        in_.count("waits of devices");
+        (in_.losses.empty() ? in_.problem : in_.note)("in a healed world " + place +
+                                                      " waits: " + to_string(waits->why));
+    } else if (auto own = at->area(area).status();
+               !own || own->digest != office->area(area).status().value().digest) {
+        return in_.problem("in a healed world " + place +
+                           " differs from the office, and does not wait");
+    }
+    std::set<std::string> listed;
+    auto changes = awaited_in<std::vector<void_change>>(
+        in_.cluster, [&](const auto& done) { at->area(area).void_changes(done); });
+    for (const void_change& change : changes.value_or(std::vector<void_change>())) {
+        for (const object_change& object : change.objects) listed.insert(object.key);
+    }
+    std::optional<std::int64_t> last;
+    std::map<std::size_t, bool> has_row;
+    for (std::size_t i = 0; i < writes_.size(); ++i) {
+        const write& one = writes_[i];
+        if (one.by != &at || one.area != area) continue;
+        const std::int64_t times = times_at(office, area, i).value_or(0);
+        if (times > 1) return in_.problem(counter_of(i) + " of " + place + " counts twice");
+        if (times == 1) has_row[one.deletes.value_or(i)] = !one.deletes;
+        if (times == 1) last = static_cast<std::int64_t>(i);
+        const bool is_kept =
+            times == 1 || listed.contains(counter_of(i)) || (waits && times_at(at, area, i) != 0);
+        if (one.is_acknowledged && !is_kept &&
+            !(one.handed_over_ms && in_.has_lost_disk(*one.handed_over_ms)))
+            return in_.problem(counter_of(i) + " is lost, which " + place + " acknowledged");
+    }
+    if (last &&
+        std::ranges::count(office->area(area).mv_register<std::int64_t>(at.name()).get().value(),
+                           *last) == 0)
+        in_.problem("an earlier write of " + place + " has replaced its last one");
+    for (auto [write_number, is_there] : has_row) {
+        if (office->area(area).map(row_of(write_number)).names().value().empty() == is_there)
+            in_.problem(row_of(write_number) + " of " + place +
+                        (is_there ? " is missing" : " is back"));
+    }
+}
+
+} // namespace weft::sim
