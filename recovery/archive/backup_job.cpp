@@ -324,13 +324,19 @@ private:
         put_manifest();
     }
 
-    // The first mark that has all of the state says when that was.
+    // The first mark that has all of the state says when that was. A state that came from a peer adds nothing
+    // to the log, so marks at the same place of the log can be older.
     time_mark moment_of(const image_header& header, engine_port& engine) {
         time_mark out{engine.wall_ms(), clock_doubted_, header.at, heads_in(header), header.digest};
-        auto marks = engine.marks().read(header.at, 1);
-        if (marks && !marks->empty()) {
-            out.wall_ms = marks->front().wall_ms;
-            out.clock_doubted = marks->front().clock_doubted;
+        constexpr std::size_t searched_marks_max = 100;
+        const version_vector state = out.vector();
+        for (const time_mark& one : engine.marks()
+                                        .read(header.at, searched_marks_max)
+                                        .value_or(std::vector<time_mark>())) {
+            if (!one.vector().covers(state)) continue;
+            out.wall_ms = one.wall_ms;
+            out.clock_doubted = one.clock_doubted;
+            break;
         }
         // The common area may rest for weeks while the others change. The name must not say so.
         if (has_areas(engine)) out.wall_ms = std::max(out.wall_ms, status_.begun_ms);

@@ -135,7 +135,7 @@ void area_world::check_archive() {
     auto verified = verify_archive(*store_->open(), time, "");
     if (!verified) return problem("the archive cannot be verified: " + to_string(verified.error()));
     for (const verified_moment& one : *verified) {
-        if (one.problem)
+        if (one.problem && !files_.is_about_freed_file(*one.problem))
             problem("verify of '" + one.area + "' " + one.name + ": " + to_string(*one.problem));
     }
 }

@@ -13,6 +13,15 @@ void run_area_world(const world_options& options) {
     BOOST_TEST(world.converged(), wrong << "replay: ./dev sim " << command_line(options));
 }
 
+// The features are named, so that a seed stays the same world when `all` grows.
+world_options world_of_members(std::uint64_t seed, const std::set<std::size_t>& only_steps = {}) {
+    world_options out{.seed = seed, .areas = true};
+    out.features = *parse_features(
+        "documents,expiry,archive,replace,rollback,majority,guards,messages,metered,newcomers");
+    if (!only_steps.empty()) out.events = only_steps;
+    return out;
+}
+
 // Runs the seeds 1 to `all`. In parts it runs `few` of them, and others with each tests/seed.
 void run_area_worlds(world_options options, std::uint64_t all, std::uint64_t few) {
     std::uint64_t step = tests::in_parts ? all / few : 1;
@@ -108,7 +117,16 @@ BOOST_AUTO_TEST_CASE(changes_of_all_living_members_reach_the_office_after_a_disk
 BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_worlds({.areas = true, .features = *parse_features("all")}, 16, 4);
     // An area stayed blocked for a fork that had healed through another member.
-    run_area_world({.seed = 333, .areas = true, .features = *parse_features("all")});
+    run_area_world(world_of_members(333));
+}
+
+BOOST_AUTO_TEST_CASE(a_reset_reaches_a_member_over_links_that_are_blocked_already) {
+    run_area_world(world_of_members(1990125, {12}));
+    run_area_world(world_of_members(1990140, {25, 27}));
+}
+
+BOOST_AUTO_TEST_CASE(a_backup_after_a_state_transfer_is_not_dated_before_it) {
+    run_area_world(world_of_members(1990263, {2, 6, 18, 21, 60, 62, 113, 114, 116, 138}));
 }
 
 BOOST_AUTO_TEST_CASE(nothing_is_lost_in_encrypted_directories) {

@@ -9,7 +9,7 @@ namespace weft::sim {
 namespace {
 
 constexpr std::size_t two_parts_bytes = (4U << 20U) + 100;
-constexpr std::int64_t fetched_ms_max = 300'000;
+constexpr std::int64_t fetched_ms_max = 1'800'000; // some links buffer only 1 KiB
 
 bool has_bytes(host& at, const std::string& area, const attachment& what) {
     return find_attachment(at->area(area), what.sha256).value_or(attachment_status{}).is_here;
@@ -101,6 +101,13 @@ bool attachment_workload::may_be_lost(const file& one) const {
     };
     return in_.has_lost_disk(one.begun_ms) &&
            (writes_.at(one.key) > 1 || std::ranges::all_of(one.kept_by, has_lost));
+}
+
+bool attachment_workload::is_about_freed_file(const error& why) const {
+    return why.code == errc::not_found && std::ranges::any_of(files_, [&](const file& one) {
+               return writes_.at(one.key) > 1 &&
+                      why.detail.find(one.what.sha256.substr(0, 12)) != std::string::npos;
+           });
 }
 
 void attachment_workload::check_uploaded(host& at, const std::string& area) {

@@ -26,6 +26,8 @@ public:
     void check_healed(const std::string& area, const std::vector<host*>& holders);
     // With `is_whole`, it must have all that check_healed has found.
     void check_restore(simulation& apart, host& copy, const restore_report& report, bool is_whole);
+    // `collect --unused 0` frees a deleted file whatever the archive has, and `verify` rightly misses it.
+    [[nodiscard]] bool is_about_freed_file(const error& why) const;
 
 private:
     struct file {

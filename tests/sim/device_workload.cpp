@@ -119,8 +119,11 @@ void device_workload::write_in(host& at, const std::string& area, random_generat
         if (writes_[earlier].by == &at && random.chance(0.2) && times_at(at, area, earlier) == 1)
             what.deletes = earlier;
     }
+    what.passes_listed = at->pending().value().void_changes > 0;
     const bool expires = random.chance(0.2);
-    const auto end_ms = static_cast<std::int64_t>(at->wall_ms()) + random.between(5'000, 60'000);
+    const auto end_ms =
+        static_cast<std::int64_t>(sim_time(in_.cluster.timeline(), 0, 0).wall_ms()) +
+        random.between(5'000, 60'000);
     auto made = at->area(area).transact([&](transaction& t) {
         (void)t.counter(counter_of(number)).increment();
         (void)t.mv_register<std::int64_t>(at.name()).set(static_cast<std::int64_t>(number));

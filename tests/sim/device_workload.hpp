@@ -39,6 +39,7 @@ private:
         const host* by = nullptr;
         std::string area;
         std::optional<std::size_t> deletes = {}; // the row of that write; else it makes one
+        bool passes_listed = false;              // earlier changes were listed when it was made
         bool is_acknowledged = false;
         // Set once the device has begun to release the area: its last link before that.
         std::optional<std::int64_t> handed_over_ms = {};
