@@ -329,6 +329,8 @@ void area_world::reset(std::size_t index, std::size_t keeper) {
     auto blocked = std::ranges::find(peers, peer_state::blocked, &peer_status::state);
     if (std::ranges::count(peers, from, &peer_status::name) == 0 && blocked != peers.end())
         from = blocked->name;
+    // Or its only link is with the office that has followed it. Then that office is reset.
+    if (std::ranges::count(peers, from, &peer_status::name) == 0) index = *rolled_back_.begin();
     for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
         if (held(index, area).is != tenure::held || unsettled(area).empty()) continue;
         run_ms(3'000); // the look has opened the area, and it links

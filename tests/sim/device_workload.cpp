@@ -329,6 +329,11 @@ void device_workload::check_area(host& at, const std::string& area) {
             !(one.handed_over_ms && in_.has_lost_disk(*one.handed_over_ms)))
             return in_.problem(counter_of(i) + " is lost, which " + place + " acknowledged");
     }
+    // A second retry of a listed change replaces what the device wrote meanwhile, as the manual says.
+    auto passes_listed = [&](const write& one) {
+        return one.by == &at && one.area == area && one.passes_listed;
+    };
+    if (std::ranges::any_of(writes_, passes_listed)) return;
     if (last &&
         std::ranges::count(office->area(area).mv_register<std::int64_t>(at.name()).get().value(),
                            *last) == 0)

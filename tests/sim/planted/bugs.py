@@ -506,4 +506,22 @@ FEATURE_BUGS = [
      "|| reads_blind_) return {};", "|| reads_blind_ || PLANTED) return {};"),
     ("message_overtakes_its_write", "replica/presence/earlier_writes.cpp",
      "    return (one.area == 0 ? applied_", "    return PLANTED || (one.area == 0 ? applied_"),
+    # Devices
+    ("device_releases_its_only_copy", "replica/areas/area_release.cpp",
+     "devices_.own && keeps_own ?", "devices_.own && keeps_own && !PLANTED ?"),
+    ("uploaded_ignores_closed_areas", "replica/areas/area_pending.cpp",
+     "        work = pending_while_closed(area);",
+     "        if (!PLANTED || !devices_.own) work = pending_while_closed(area);"),
+    ("confirmations_survive_a_restore", "replica/links/confirmations.cpp",
+     "    if (shown) earlier.meet(*shown);",
+     "    if (PLANTED && options_.is_device()) earlier = confirmed_; else if (shown) earlier.meet(*shown);"),
+    ("confirmations_survive_a_restore", "replica/links/confirmations.cpp",
+     "WEFT_CHECK(!shown ||", "WEFT_CHECK(PLANTED || !shown ||"),
+    # Attachments
+    ("uploaded_ignores_files", "replica/areas/area_pending.cpp",
+     "        ++into.attachments;", "        if (PLANTED) return;\n        ++into.attachments;"),
+    ("release_waits_for_no_file", "replica/areas/area_release.cpp",
+     "        if (!so_far->waits_for)\n", "        if (!so_far->waits_for && !PLANTED)\n"),
+    ("restore_hides_missing_files", "recovery/archive/attachment_restore.cpp",
+     "        if (report.lost_attachments++ <", "        if (!PLANTED && report.lost_attachments++ <"),
 ]
