@@ -162,7 +162,10 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.acks.tick();
     links.holders.of_full().tick();
     links.claims.tick();
+    const bool takes_state = data.transfer.incoming().has_value();
     links.exchange.tick();
+    // A state adds nothing to the log, so no mark would be due.
+    if (takes_state && !data.transfer.incoming() && !applied().empty()) data.marks.mark_now();
     if (area) area->area_holders.check_initial_sync();
     links.digests.tick();
     data.indexes.tick();

@@ -328,11 +328,9 @@ private:
     // to the log, so marks at the same place of the log can be older.
     time_mark moment_of(const image_header& header, engine_port& engine) {
         time_mark out{engine.wall_ms(), clock_doubted_, header.at, heads_in(header), header.digest};
-        constexpr std::size_t searched_marks_max = 100;
         const version_vector state = out.vector();
-        for (const time_mark& one : engine.marks()
-                                        .read(header.at, searched_marks_max)
-                                        .value_or(std::vector<time_mark>())) {
+        for (const time_mark& one :
+             engine.marks().read(header.at, SIZE_MAX).value_or(std::vector<time_mark>())) {
             if (!one.vector().covers(state)) continue;
             out.wall_ms = one.wall_ms;
             out.clock_doubted = one.clock_doubted;

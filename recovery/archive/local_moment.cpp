@@ -37,9 +37,20 @@ result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
     return best;
 }
 
+// A state or a difference adds nothing to the log, so later marks at the same place can have more.
 result<std::optional<time_mark>> newest_mark(mark_store& marks, log_index end,
                                              std::uint64_t wall_ms) {
-    return newest_mark(marks, end, [&](const time_mark& one) { return one.wall_ms > wall_ms; });
+    constexpr std::size_t marks_at_one_place_max = 1'000;
+    auto best =
+        newest_mark(marks, end, [&](const time_mark& one) { return one.wall_ms > wall_ms; });
+    if (!best || !*best) return best;
+    auto later = marks.read((*best)->at, marks_at_one_place_max);
+    if (!later) return fail(later.error());
+    for (time_mark& one : *later) {
+        if (one.at != (*best)->at || one.wall_ms > wall_ms) break;
+        if (!one.clock_doubted) *best = std::move(one);
+    }
+    return best;
 }
 
 // Whether some mark up to that time was made after the clock had been set back.
@@ -83,7 +94,7 @@ void local_moment::find(callback done) {
     done_ = std::move(done);
     auto engine = engine_.lock();
     if (!engine) return;
-    if (!engine->area().empty()) refuse_before_state(*engine);
+    if (!engine->area().empty() || wanted_.before.empty()) refuse_before_state(*engine);
     if (!wanted_.before.empty()) {
         auto change = parse_dot(wanted_.before);
         if (!change) return done_(fail(not_a_change(wanted_.before)));
@@ -116,8 +127,9 @@ void local_moment::refuse_before_state(engine_port& engine) {
             return of_others.at(e.replica) > 0;
         });
         if (found->change && had_area) return done(std::move(found));
-        done(fail(errc::not_found, "this member got area '" + area +
-                                       "' only after that moment, or has since taken a state or a "
+        done(fail(errc::not_found, "this member got " +
+                                       (area.empty() ? "its data" : "area '" + area + "'") +
+                                       " only after that moment, or has since taken a state or a "
                                        "difference in place of its changes"));
     };
 }

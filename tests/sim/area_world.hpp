@@ -98,9 +98,10 @@ private:
     };
 
     struct restored_area {
-        std::string backup;
+        std::string moment;
         std::size_t area = 0;
         area_content content;
+        std::string keys; // as lasting_keys gives them
     };
 
     // area_world.cpp: the cluster, and what people do.
@@ -184,7 +185,9 @@ private:
     void begin_workloads();
     void check_uploaded(std::size_t index, std::size_t area);
     void check_workloads();
+    [[nodiscard]] static std::string lasting_keys(replica& area);
     void check_revert();
+    void revert_to(std::size_t index, const restored_area& then);
 
     // area_world_checks.cpp
     std::optional<area_content> look(std::size_t index, std::size_t area);

@@ -94,6 +94,7 @@ void area_world::replace(std::size_t index, random_generator& random) {
             draw_write(writer, random.chance(0.7) ? 0 : draw_held(writer, random), false, random);
         if (part) part->number = model_.size();
         if (part) (void)commit_parts(writer, {*part}, random);
+        if (devices_) devices_->work(random);
         run_ms(random.between(1, 500));
     }
     run_ms(random.between(0, 2'500));
@@ -199,9 +200,11 @@ write_set area_world::check_restore(const restore_point& point) {
             wrong = model_.check_leases(opened, has.writes, {wall_ms() - 1, wall_ms() + 1});
         if (!wrong.empty()) return wrong_at(what + ", " + model_.title(area) + ": " + wrong);
         all |= has.writes;
-        if (point.name.starts_with("backup")) restored_backups_.push_back({point.name, area, has});
+        if (point.name.starts_with("backup"))
+            restored_backups_.push_back({point.name, area, has, lasting_keys(opened)});
     }
     files_.check_restore(apart, copy, *report, point.name == "latest");
+    if (devices_) devices_->check_restore(copy, point.name == "latest");
     bool may_lack = !report->unknown_areas.empty() || !report->open.empty() || disks_lost() > 0;
     if (write_set lacks = point.least & ~all; lacks.any() && !(point.wall_ms != 0 && may_lack))
         return wrong_at(what + " lacks the writes " + tell_writes(lacks));

@@ -453,7 +453,8 @@ void area_world::check_restarts() {
 void area_world::check_events() {
     for (std::string& wrong : check_reports(cluster_.all())) {
         // The workload judges what devices wait for.
-        if (wrong.starts_with("tab") && wrong.find("digest.mismatch") == wrong.npos) continue;
+        if (wrong.starts_with("tab") && wrong.find(" reported session.blocked") != wrong.npos)
+            continue;
         if (!fork_reports_.contains(wrong)) problem(std::move(wrong));
     }
 }

@@ -193,7 +193,7 @@ void area_world::on_news(std::size_t index) {
 void area_world::forget_disk(std::size_t index) {
     member_state& m = members_[index];
     losses_.push_back({index, std::nullopt});
-    setting_.losses.push_back({at(index).name(), cluster_.now_ms()});
+    setting_.losses.push_back({at(index).name(), cluster_.now_ms(), members_[index].full});
     m.wiped = true;
     model_.doubt_renewals();
     for (std::size_t area = 0; area < model_.areas(); ++area) {
@@ -236,6 +236,10 @@ void area_world::lose_disk(std::size_t index, random_generator& random) {
 
 void area_world::put_back(std::size_t index, std::int64_t after) {
     std::shared_ptr<sim_directory> old = at(index).directory().copy(fresh_facts(random_.next()));
+    for (std::int64_t turn = 0; devices_ && turn < 6; ++turn)
+        after_ms(turn * after / 6, [this] {
+            if (!healed_) devices_->work(random_);
+        });
     after_ms(after, [this, index, old] {
         if (healed_) return;
         note(at(index).name() + " is put back to an older copy");
@@ -279,7 +283,7 @@ void area_world::roll_back(std::size_t index, random_generator& random) {
     take_down(index, true, 0);
     at(index).directory().restore_in_place(*snapshot);
     note(at(index).name() + " is rolled back");
-    setting_.losses.push_back({at(index).name(), cluster_.now_ms()});
+    setting_.losses.push_back({at(index).name(), cluster_.now_ms(), members_[index].full});
     for (std::size_t area = 0; area < model_.areas(); ++area) {
         rights_in_doubt_.insert(area);
         holding& h = held(index, area);

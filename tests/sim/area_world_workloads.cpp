@@ -1,3 +1,4 @@
+#include "clock/time_text.hpp"
 #include "recovery/archive/revert.hpp"
 #include "tests/sim/area_world.hpp"
 
@@ -50,24 +51,67 @@ void area_world::check_workloads() {
     }
 }
 
-// It comes last, because the model knows no revert. The stock cannot go back, and of a conflict only one
-// value does.
+// Those of the workloads that do not expire.
+std::string area_world::lasting_keys(replica& area) {
+    std::string out;
+    for (const char* prefix : {"file", "row", "sale"}) {
+        for (const std::string& key : area.keys(prefix).value_or(std::vector<std::string>()))
+            out += key + " ";
+    }
+    return out;
+}
+
+// It comes last, because the model knows no revert. Before a time, the member was away, and may have taken a
+// state.
 void area_world::check_revert() {
-    if (!options_.has(feature::revert) || restored_backups_.empty()) return;
-    const restored_area& then = restored_backups_[random_.below(restored_backups_.size())];
-    const std::vector<std::size_t> all = holders(then.area);
+    if (!options_.has(feature::revert)) return;
     run_ms(10'000);
-    auto opened = at(all.front())->open_area(model_.name(then.area)).value();
+    if (!restored_backups_.empty() && random_.chance(0.5)) {
+        const restored_area& then = restored_backups_[random_.below(restored_backups_.size())];
+        return revert_to(holders(then.area).front(), then);
+    }
+    const std::size_t area = random_.below(model_.areas());
+    const std::vector<std::size_t> all = holders(area);
+    const std::size_t index = all[random_.below(all.size())];
+    auto write_some = [&] {
+        for (int left = 20; left > 0; --left) {
+            const std::size_t writer = all[random_.below(all.size())];
+            auto part = draw_write(writer, area, false, random_);
+            if (part) part->number = model_.size();
+            if (part) (void)commit_parts(writer, {*part}, random_);
+            run_ms(100);
+        }
+    };
+    stop(index);
+    write_some();
+    start(index);
+    await_equal(false);
+    run_ms(15'000);
+    replica opened = at(index)->area(model_.name(area));
+    const restored_area then{time_text(static_cast<std::uint64_t>(wall_ms())), area,
+                             content_of(opened), lasting_keys(opened)};
+    run_ms(15'000);
+    write_some();
+    await_equal(false);
+    if (problems_.empty()) revert_to(index, then);
+}
+
+// The stock cannot go back, and of a conflict only one value does.
+void area_world::revert_to(std::size_t index, const restored_area& then) {
+    auto opened = at(index)->open_area(model_.name(then.area)).value();
     auto done = awaited_in<revert_report>(cluster_, [&](const auto& answer) {
-        revert(*opened, {.all = true, .to = {then.backup}, .skip = true}, answer);
+        revert(*opened, {.all = true, .to = {then.moment}, .skip = true}, answer);
     });
-    const std::string what = "the revert of " + model_.title(then.area) + " to " + then.backup;
-    if (!done && done.error().code == errc::timed_out) return problem(what + " does not end");
+    const std::string what = "the revert of " + model_.title(then.area) + " to " + then.moment;
+    if (!done && done.error().code != errc::not_found && done.error().code != errc::dot_reused)
+        return problem(what + " fails: " + to_string(done.error()));
     if (!done) return note(what + " is refused: " + to_string(done.error()));
     ++counts_["reverted"];
+    if (lasting_keys(*opened) != then.keys)
+        return problem(what + " leaves the keys " + lasting_keys(*opened) + "and not " + then.keys);
     area_content now = content_of(*opened);
     if (now.writes != then.content.writes)
-        return problem(what + " differs from its restore in the writes " +
+        return problem(what + " differs from that moment in the writes " +
                        tell_writes(now.writes ^ then.content.writes));
     auto wanted = then.content.objects;
     for (const auto& [key, text] : now.objects) wanted.try_emplace(key);
@@ -76,7 +120,7 @@ void area_world::check_revert() {
         if (read == text ||
             (key.starts_with("note") && !read.empty() && text.find(read) != text.npos))
             continue;
-        problem(what + ": " + key + " reads '" + read.substr(0, 80) + "', and in its restore '" +
+        problem(what + ": " + key + " reads '" + read.substr(0, 80) + "', and then '" +
                 text.substr(0, 80) + "'");
     }
 }

@@ -43,7 +43,7 @@ void attachment_workload::step(host& at, const std::string& area, random_generat
     if (choice < 6) return attach(at, area, key, random);
     if (choice < 8 && at->area(area).remove(key)) {
         in_.note(at.name() + " deletes " + key);
-        ++writes_[key];
+        note_write(key);
     }
     if (choice == 6) return;
     // Outside of its loop the call would block.
@@ -62,10 +62,11 @@ void attachment_workload::attach(host& at, const std::string& area, const std::s
     auto begun =
         attachment_upload::begin(at->area(area), key, {.saves_memory = random.chance(0.3)});
     if (!begun) return;
+    const bool has_rival = note_write(key);
     files_.push_back(
         {area, key, at.name(), in_.cluster.now_ms(), {to_hex(sha256_of(data)), data.size()}});
+    files_.back().has_rival = has_rival;
     in_.note(at.name() + " attaches " + key + " in '" + area + "': " + files_.back().what.text());
-    ++writes_[key];
     begun->append(data, [this, &at, number, upload = *begun](const result<void>& stored) mutable {
         if (!stored) return;
         upload.finish([this, &at, number](const result<attached>& made) {
@@ -74,6 +75,11 @@ void attachment_workload::attach(host& at, const std::string& area, const std::s
             await_kept(at, number);
         });
     });
+}
+
+bool attachment_workload::note_write(const std::string& key) {
+    for (file& one : files_) one.may_be_replaced = one.may_be_replaced || one.key == key;
+    return std::ranges::count(files_, key, &file::key) > 0;
 }
 
 void attachment_workload::await_kept(host& at, std::size_t number) {
@@ -99,20 +105,24 @@ bool attachment_workload::may_be_lost(const file& one) const {
     auto has_lost = [&](const std::string& keeper) {
         return in_.has_lost_disk(one.begun_ms, keeper);
     };
-    return in_.has_lost_disk(one.begun_ms) &&
-           (writes_.at(one.key) > 1 || std::ranges::all_of(one.kept_by, has_lost));
+    if (one.may_be_replaced) return in_.has_lost_disk(one.begun_ms);
+    if (!one.kept_by.empty()) return std::ranges::all_of(one.kept_by, has_lost);
+    // Its author may have released the area, and so left the only copy to an office.
+    return has_lost(one.by) || std::ranges::any_of(in_.losses, [&](const auto& loss) {
+               return loss.is_of_office && loss.at_ms >= one.begun_ms;
+           });
 }
 
 bool attachment_workload::is_about_freed_file(const error& why) const {
     return why.code == errc::not_found && std::ranges::any_of(files_, [&](const file& one) {
-               return writes_.at(one.key) > 1 &&
+               return one.may_be_replaced && !one.is_in_healed_world &&
                       why.detail.find(one.what.sha256.substr(0, 12)) != std::string::npos;
            });
 }
 
 void attachment_workload::check_uploaded(host& at, const std::string& area) {
     for (const file& one : files_) {
-        if (one.area != area || one.by != at.name() || writes_.at(one.key) > 1 ||
+        if (one.area != area || one.by != at.name() || one.may_be_replaced ||
             !has_bytes(at, area, one.what))
             continue;
         if (std::ranges::none_of(in_.offices,
@@ -125,7 +135,7 @@ void attachment_workload::check_healed(const std::string& area, const std::vecto
     for (file& one : files_) {
         if (one.area != area) continue;
         if (!names(*holders.front(), one)) {
-            if (!one.kept_by.empty() && writes_.at(one.key) == 1 && !may_be_lost(one))
+            if (!one.kept_by.empty() && !one.may_be_replaced && !one.has_rival && !may_be_lost(one))
                 in_.problem("the reference of " + one.key + " is lost, which was kept");
             continue;
         }
@@ -147,9 +157,11 @@ void attachment_workload::check_restore(simulation& apart, host& copy, const res
                                         bool is_whole) {
     for (const file& one : files_) {
         const bool is_needed = is_whole && one.is_in_healed_world;
-        if (!names(copy, one)) continue;
+        if (!names(copy, one) && (!is_needed || one.may_be_replaced || one.has_rival)) continue;
         auto read = read_whole(apart, copy, one.area, one.what);
-        auto is_its_name = [&](const std::string& name) { return name.find(one.key) != name.npos; };
+        auto is_its_name = [&](const std::string& name) {
+            return name.find(one.what.sha256.substr(0, 12)) != name.npos;
+        };
         if (read || (!is_needed && std::ranges::any_of(report.lost_attachment_names, is_its_name)))
             continue;
         in_.problem("a restore lacks " + one.key +

@@ -3,7 +3,6 @@
 #include "replica/api/attachments.hpp"
 #include "tests/sim/workload_setting.hpp"
 
-#include <map>
 #include <string>
 #include <vector>
 
@@ -37,18 +36,20 @@ private:
         std::int64_t begun_ms = 0;
         attachment what = {};
         std::vector<std::string> kept_by = {}; // when that was confirmed
+        bool has_rival = false;                // an earlier file of its key, which may win
+        bool may_be_replaced = false;          // or deleted
         bool is_in_healed_world = false;
     };
 
     void attach(host& at, const std::string& area, const std::string& key,
                 random_generator& random);
+    bool note_write(const std::string& key); // whether the key had a file
     void await_kept(host& at, std::size_t number);
     [[nodiscard]] static bool names(host& at, const file& one);
     [[nodiscard]] bool may_be_lost(const file& one) const;
 
     workload_setting& in_;
     std::vector<file> files_;
-    std::map<std::string, std::size_t> writes_; // by key: how often it was attached or deleted
 };
 
 } // namespace weft::sim

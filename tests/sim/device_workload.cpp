@@ -90,7 +90,7 @@ void device_workload::hold_all() {
 // ---- steps
 
 void device_workload::step(random_generator& random) {
-    const device& one = devices_.at(random.below(devices_.size()));
+    device& one = devices_.at(random.below(devices_.size()));
     const std::string& area = one.areas[random.below(one.areas.size())];
     host& at = *one.machine;
     if (!at.active()) return;
@@ -110,6 +110,14 @@ void device_workload::step(random_generator& random) {
         reset_waiting(one);
     }
     if (at.active() && random.chance(0.5)) check_uploaded(one);
+}
+
+void device_workload::work(random_generator& random) {
+    const device& one = devices_.at(random.below(devices_.size()));
+    if (!one.machine->active()) return;
+    write_in(*one.machine, one.areas.front(), random);
+    if (files_ != nullptr && random.chance(0.5))
+        files_->step(*one.machine, one.areas.front(), random);
 }
 
 void device_workload::write_in(host& at, const std::string& area, random_generator& random) {
@@ -198,8 +206,9 @@ void device_workload::release(const device& one, const std::string& area) {
 }
 
 // Steps 2 and 3 of "After a restore".
-void device_workload::reset_waiting(const device& one) {
+void device_workload::reset_waiting(device& one) {
     if (in_.losses.empty()) return;
+    check_uploaded(one);
     for (host* office : in_.offices) {
         if (office->active()) (void)(*office)->resume_devices();
     }
@@ -210,7 +219,10 @@ void device_workload::reset_waiting(const device& one) {
         (*one.machine)
             ->area(area)
             .reset({.accept_loss = true, .write_again = true},
-                   [this](const result<reset_summary>& done) {
+                   [this, &one](const result<reset_summary>& done) {
+                       if (!done &&
+                           done.error().detail.find("--accept-own-loss") != std::string::npos)
+                           one.may_wait = true;
                        done ? in_.count("resets of devices")
                             : in_.note("the reset fails: " + to_string(done.error()));
                    });
@@ -233,6 +245,7 @@ void device_workload::apply_remedies() {
         invite(one);
         in_.count("invited again");
         if (at.start()) continue;
+        one.may_wait = true;
         at.options().invitation =
             before; // members that have all lost their disks are another cluster
         start(at);
@@ -242,7 +255,7 @@ void device_workload::apply_remedies() {
                !wait_at(*one.machine, one.areas[1]);
     };
     for (int round = 0; round < 5; ++round) {
-        for (const device& one : devices_) {
+        for (device& one : devices_) {
             for (const std::string& area : one.areas)
                 (*one.machine)->area(area).settle_void(void_action::retry, {}, [](const auto&) {});
             reset_waiting(one);
@@ -288,21 +301,31 @@ std::vector<host*> device_workload::holders(const std::string& area) const {
 
 void device_workload::check_healed() {
     for (const device& one : devices_) {
-        for (const std::string& area : one.areas) check_area(*one.machine, area);
-        if (auto left = (*one.machine)->pending().value(); !left.uploaded && in_.losses.empty())
+        for (const std::string& area : one.areas) check_area(one, area);
+        if (auto left = (*one.machine)->pending().value(); !left.uploaded && !one.may_wait)
             in_.problem("in a healed world " + one.machine->name() +
                         " has not uploaded all: " + left.reason);
     }
 }
 
-void device_workload::check_area(host& at, const std::string& area) {
+void device_workload::check_restore(host& copy, bool is_whole) {
+    for (std::size_t i = 0; i < writes_.size(); ++i) {
+        const std::int64_t times = times_at(copy, writes_[i].area, i).value_or(0);
+        if (times > 1) return in_.problem("a restore counts " + counter_of(i) + " twice");
+        if (is_whole && times == 0 && times_at(*in_.offices.front(), writes_[i].area, i) == 1)
+            return in_.problem("a restore lacks " + counter_of(i) + ", which the offices have");
+    }
+}
+
+void device_workload::check_area(const device& of, const std::string& area) {
+    host& at = *of.machine;
     host& office = *in_.offices.front();
     const std::string place = area + " at " + at.name();
     const auto waits = wait_at(at, area);
     if (waits) {
         in_.count("waits of devices");
-        (in_.losses.empty() ? in_.problem : in_.note)("in a healed world " + place +
-                                                      " waits: " + to_string(waits->why));
+        (of.may_wait ? in_.note : in_.problem)("in a healed world " + place +
+                                               " waits: " + to_string(waits->why));
     } else if (auto own = at->area(area).status();
                !own || own->digest != office->area(area).status().value().digest) {
         return in_.problem("in a healed world " + place +
@@ -324,7 +347,7 @@ void device_workload::check_area(host& at, const std::string& area) {
         if (times == 1) has_row[one.deletes.value_or(i)] = !one.deletes;
         if (times == 1) last = static_cast<std::int64_t>(i);
         const bool is_kept =
-            times == 1 || listed.contains(counter_of(i)) || (waits && times_at(at, area, i) != 0);
+            times == 1 || listed.contains(counter_of(i)) || (waits && times_at(at, area, i) == 1);
         if (one.is_acknowledged && !is_kept &&
             !(one.handed_over_ms && in_.has_lost_disk(*one.handed_over_ms)))
             return in_.problem(counter_of(i) + " is lost, which " + place + " acknowledged");

@@ -21,10 +21,13 @@ public:
 
     void build(const world_options& options, random_generator random);
     void step(random_generator& random); // takes no time
+    void work(random_generator& random); // one writes, and may attach a file
     void start_all();
     // These need a healed world.
     void apply_remedies();
     void check_healed();
+    // With `is_whole`, it must have all that the offices have.
+    void check_restore(host& copy, bool is_whole);
     [[nodiscard]] std::vector<host*> holders(const std::string& area) const; // that do not wait
 
 private:
@@ -33,6 +36,9 @@ private:
         std::vector<std::string> areas;
         std::vector<std::string> doors;
         std::int64_t linked_ms = 0; // when its last link began
+        // The manual has no remedy that loses nothing: the cluster is another one, or own changes have left
+        // the log.
+        bool may_wait = false;
     };
     // Each increments a counter of its own, and sets the device's register to its number.
     struct write {
@@ -52,9 +58,9 @@ private:
     void cause_trouble(host& at, random_generator& random);
     void change_grant(const device& one, const std::string& area, random_generator& random);
     void release(const device& one, const std::string& area);
-    void reset_waiting(const device& one);
+    void reset_waiting(device& one);
     void check_uploaded(const device& one);
-    void check_area(host& at, const std::string& area);
+    void check_area(const device& of, const std::string& area);
 
     workload_setting& in_;
     attachment_workload* files_;

@@ -1,4 +1,5 @@
 // A member without an archive reverts its own changes, though it has taken differences since.
+#include "clock/time_text.hpp"
 #include "recovery/archive/revert.hpp"
 #include "tests/sim/archiving_office.hpp"
 
@@ -87,6 +88,19 @@ BOOST_DATA_TEST_CASE(a_deletion_is_undone_after_many_differences_and_a_restart,
     BOOST_TEST(s.office->area(s.area).status()->snapshots.size() <= limits::snapshots_kept);
     must_be(s.revert_prices(mistake, true));
     BOOST_TEST(s.has("price:1"));
+}
+
+BOOST_DATA_TEST_CASE(a_time_after_a_difference_has_it_and_a_time_before_is_refused,
+                     boost::unit_test::data::xrange(2), in_named_area) {
+    office_of_a_van s(in_named_area == 1);
+    const std::string before = time_text(s.office->wall_ms());
+    s.take_difference("price:3");
+    const std::string after = time_text(s.office->wall_ms());
+    s.run_ms(5'000);
+    (void)s.remove_price();
+    BOOST_TEST(!s.run_revert({.all = true, .to = {before}}));
+    must_be(s.run_revert({.all = true, .to = {after}}));
+    BOOST_TEST((s.has("price:1") && s.has("price:3")));
 }
 
 BOOST_DATA_TEST_CASE(what_came_in_a_difference_before_the_change_stays,

@@ -14,6 +14,7 @@ struct workload_setting {
     struct disk_loss {
         std::string member;
         std::int64_t at_ms = 0;
+        bool is_of_office = false;
     };
 
     simulation& cluster;
