@@ -95,6 +95,10 @@ void device_workload::step(random_generator& random) {
     host& at = *one.machine;
     if (!at.active()) return;
     (void)at->hold(area);
+    // New work would hide that a device takes lost work for uploaded. So one of them rests after a loss.
+    if (&one == &devices_.front() &&
+        std::ranges::any_of(in_.losses, &workload_setting::disk_loss::is_of_office))
+        return reset_waiting(one);
     const std::uint64_t choice = random.below(100);
     if (choice < 45) {
         write_in(at, area, random);
