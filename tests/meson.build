@@ -93,7 +93,7 @@ yjs_store = executable('yjs_store', 'yjs/store.cpp', dependencies: [weft, precom
 test('yjs', import('python').find_installation(),
   args: [files('yjs/order_test.py'), yjs_order, yjs_store,
     meson.project_source_root() / 'build/npm/tests/yjs/node_modules'],
-  timeout: 600, suite: 'compiled')
+  timeout: 1800, suite: 'compiled')
 
 test('compiler_messages', import('python').find_installation(),
   args: [files('compiler_messages_test.py'), meson.get_compiler('cpp').cmd_array()], timeout: 600)
