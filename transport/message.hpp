@@ -287,9 +287,15 @@ struct fork_message {
     version_vector stamps = {};
     std::uint32_t number = 0;
     bool knows_all_holders = false;
+    version_vector archived = {};
+    bool archive_unknown = false;
+    std::vector<std::string> writers = {};
 
     bool operator==(const fork_message&) const = default;
 };
+
+// How many fork_message::writers there may be.
+inline constexpr std::size_t fork_writers_max = 64;
 
 // The longest notice_message::detail.
 inline constexpr std::size_t notice_bytes_max = 1024;

@@ -559,8 +559,17 @@ struct Fork {
   # release that does not number them.
 
   knowsAllHolders @6 :Bool;
-  # Of a member's answer to a device: all holders of the area are linked with the sender, and none of them has
-  # a change of that device beyond `points`.
+  # Of a member's answer to a device: all holders of the area are linked with the sender, and neither they nor
+  # their archives have a change of that device beyond `points`.
+
+  archived @7 :List(Entry);
+  # Of an answer to a member's question without points: where the sender's archive has more than the sender.
+
+  archiveUnknown @8 :Bool;
+  # Of such an answer: the sender has yet to look into its archive.  The question may be repeated.
+
+  writers @9 :List(Text);
+  # Of a device's question: the members of which it has changes that the reader lacks.  At most 64.
 }
 
 struct Notice {

@@ -350,6 +350,11 @@ message read(wire::Fork::Reader from, reading_rules& rules) {
     }
     m.stamps = rules.vector(from.getStamps(), "fork: stamps");
     m.knows_all_holders = from.getKnowsAllHolders();
+    m.archived = rules.vector(from.getArchived(), "fork: archived");
+    m.archive_unknown = from.getArchiveUnknown();
+    m.writers.resize(rules.bounded(from.getWriters().size(), fork_writers_max, "fork: writers"));
+    for (capnp::uint i = 0; i < m.writers.size(); ++i)
+        m.writers[i] = rules.text(from.getWriters()[i], limits::name_bytes_max, "fork: a writer");
     m.number = from.getNumber();
     return m;
 }

@@ -355,6 +355,13 @@ void write(wire::Message::Builder out, const preface_message& m) {
 void write(wire::Message::Builder out, const fork_message& m) {
     auto to = out.initFork();
     to.setKnowsAllHolders(m.knows_all_holders);
+    to.setArchiveUnknown(m.archive_unknown);
+    if (!m.archived.empty())
+        write_entries(to.initArchived(count(m.archived.size())), m.archived.entries());
+    if (!m.writers.empty()) {
+        auto writers = to.initWriters(count(m.writers.size()));
+        for (capnp::uint i = 0; i < writers.size(); ++i) writers.set(i, text_of(m.writers[i]));
+    }
     to.setNumber(m.number);
     to.setWhat(static_cast<std::uint8_t>(m.what));
     write_entries(to.initVerdicts(count(m.verdicts.size())), m.verdicts.entries());

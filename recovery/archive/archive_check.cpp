@@ -71,6 +71,26 @@ void archive_check::request_check(const std::string& area, const found_forks& fo
     there.rests_at.reset();
 }
 
+void archive_check::list_for(const std::string& area) {
+    if (std::ranges::count(listed_, area) > 0) return;
+    listed_.push_back(area);
+    archive_.run<version_vector>(
+        [area](repository& in) -> result<version_vector> {
+            auto found = survey_archive(in.store(), area, {}, {}, {});
+            if (!found) return fail(found.error());
+            return found->newest;
+        },
+        *this, &archive_check::take_listing);
+}
+
+void archive_check::take_listing(engine_port& member, const result<version_vector>& newest) {
+    const std::string area = std::move(listed_.front());
+    listed_.pop_front();
+    if (member.take_archive_listing(area, newest ? std::optional(*newest) : std::nullopt) &&
+        !findings_.contains(area))
+        open_.try_emplace(area);
+}
+
 void archive_check::tick(engine_port& member, const std::set<std::string>& silent) {
     silent_ = silent;
     if (busy_ || member.finishing()) return;

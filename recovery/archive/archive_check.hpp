@@ -2,6 +2,7 @@
 #include "recovery/archive/archive_survey.hpp"
 #include "recovery/archive/archive_worker.hpp"
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -34,6 +35,8 @@ public:
 
     // The empty name is the common area.
     void request_check(const std::string& area, const found_forks& forks = {});
+    // Tells that open area what the archive has of it, and has the rest fetched.
+    void list_for(const std::string& area);
     // After each round that succeeded, or found a fork. `silent` members have archived nothing lately.
     void tick(engine_port& member, const std::set<std::string>& silent);
     // Fills in `missing`, `gaps` and `only_there`.
@@ -64,6 +67,7 @@ private:
     };
     using names = std::vector<std::string>;
 
+    void take_listing(engine_port& member, const result<version_vector>& newest);
     void take_areas(engine_port& member, const result<names>& archived);
     void send_request(engine_port& member);
     void take_request(engine_port& member, const result<void>& sent);
@@ -91,6 +95,7 @@ private:
     std::map<std::string, findings> findings_; // by area; only of those that have some
     std::vector<missing_runs> wanted_;         // for the next request
     std::set<replica_id> reported_removed_; // ids of removed members of which the archive has more
+    std::deque<std::string> listed_;        // areas, in the order of their jobs
     std::set<std::string> silent_;
     instant request_ends_; // an earlier process may have left one
 

@@ -79,6 +79,9 @@ public:
             if (auto self = weak.lock()) self->tick();
         });
         publish_status();
+        engine->set_archive_lister([weak = std::weak_ptr(check_)](const std::string& area) {
+            if (auto check = weak.lock()) check->list_for(area);
+        });
         engine->before_close([weak = weak_from_this()](std::function<void()> over) {
             if (auto self = weak.lock()) self->finish(std::move(over));
         });

@@ -158,18 +158,22 @@ void area_set::on_refused_for_restore() {
     if (!std::exchange(devices_.fears_restore, true)) write_restore_note();
 }
 
+void area_set::take_back_confirmations(const std::string& name) {
+    if (open_.size() > limits::areas_open_max) close_idle(now());
+    auto area = open_area(name);
+    if (member_ == nullptr || finishing_ || !area) return;
+    (*area)->open->engine->with_core([](core& c) { c.links.holders.of_full().take_back(); });
+    store_confirmations(*(*area)->open->engine);
+}
+
 // A restore may have lost an area together with its grant, and then no channel shows that. So all areas
 // have to be confirmed anew.
 void area_set::on_served(std::uint64_t restored_ms) {
     if (restored_ms <= devices_.restored_ms && !devices_.fears_restore) return;
     for (const std::string& name :
          restored_ms > devices_.restored_ms ? names() : std::vector<std::string>()) {
-        if (open_.size() > limits::areas_open_max) close_idle(now());
-        auto area = open_area(name);
+        take_back_confirmations(name);
         if (member_ == nullptr || finishing_) return;
-        if (!area) continue;
-        (*area)->open->engine->with_core([](core& c) { c.links.holders.of_full().take_back(); });
-        store_confirmations(*(*area)->open->engine);
     }
     devices_.restored_ms = std::max(devices_.restored_ms, restored_ms);
     devices_.fears_restore = false;

@@ -110,9 +110,13 @@ std::uint64_t area_set::state_hash_of(const std::string& name) {
         [](core& c) { return area_hash(c.data.history.seen(), c.state().digest()); });
 }
 
-bool area_set::opens_for_devices(const std::string& name) {
+result<void> area_set::open_for_devices(const std::string& name) {
     auto area = open_area(name);
-    return area && !(*area)->open->closing && !(*area)->open->last.awaits;
+    if (!area || (*area)->open->last.awaits)
+        return fail(errc::not_held,
+                    "the member does not have this area's state now; 'weft areas' there says why");
+    if ((*area)->open->closing) return fail(errc::closed, "the area is closing");
+    return {};
 }
 
 void area_set::shut_out(const std::string& device, const std::string& why) {
@@ -199,8 +203,11 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
     if (!devices_.own) return;
     const std::string& member = offers_.find(from)->name;
     event_sink& events = member_->environment().events;
+    std::vector<std::string> lacked; // no channel shows that the member has lost them
     for (const std::vector<device_wait> known = devices_.own->status().waits;
          const device_wait& one : terms.waits) {
+        if (one.why.code == errc::not_held && std::ranges::count(known, one) == 0)
+            lacked.push_back(one.area);
         if (std::ranges::count(known, one.area, &device_wait::area) == 0)
             events.on({severity::warning, "device.waits",
                        "at '" + member + "', area '" + one.area + "' waits: " + one.why.detail});
@@ -208,6 +215,9 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
     devices_.waits->look_soon();
     const bool has_new_settings = devices_.own->take(from, terms);
     on_served(terms.restored_ms);
+    for (const std::string& name : lacked) {
+        if (member_ != nullptr && held_.contains(name)) take_back_confirmations(name);
+    }
     if (has_new_settings && member_ != nullptr) follow_settings();
 }
 

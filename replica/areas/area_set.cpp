@@ -393,6 +393,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (devices_.door && (glance.operations != before.operations || glance.awaits != before.awaits))
         devices_.door->on_area_changed(area->name);
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
+    if (glance.wants_archive_listing) member_->port().ask_for_archive_listing(area->name);
     if (glance.wants_links && !open.linked) link(*area, false);
     if (before.awaits && !glance.awaits) {
         engine.ties().awaits = false;

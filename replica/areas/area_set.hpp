@@ -218,8 +218,8 @@ public:
     [[nodiscard]] std::uint64_t state_hash_of(const std::string& name);
     // What this member says when it closes a channel of that area.
     [[nodiscard]] channel_close closing_of(const std::string& name);
-    // Opens the area. False if it cannot be opened, or awaits its first state.
-    [[nodiscard]] bool opens_for_devices(const std::string& name);
+    // Opens the area. not_held if it cannot be opened, or awaits its first state.
+    [[nodiscard]] result<void> open_for_devices(const std::string& name);
     // Gives the channel to the open area, once the area's files are durable. `device` is as in link_up.
     void adopt_channel(const std::string& name, std::unique_ptr<weft::link> channel,
                        std::shared_ptr<device_account> device = {});
@@ -314,6 +314,7 @@ private:
     void read_restore_note();
     void write_restore_note();
     void on_refused_for_restore();
+    void take_back_confirmations(const std::string& name);
     void on_served(std::uint64_t restored_ms);
     [[nodiscard]] std::optional<std::string> why_not_confirmed(held_area& area);
 

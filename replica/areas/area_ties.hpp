@@ -38,11 +38,12 @@ struct core_glance {
     std::uint64_t operations = 0; // that are applied
     bool caught_up = false; // every channel has brought and taken what there was when it opened
     bool stopped = false;
-    bool has_lag = false;           // a linked peer has not acknowledged all
-    bool expires = false;           // some object has an expiry
-    bool has_moved = false;         // as in expiry_holds
-    bool is_to_be_released = false; // somebody has removed the area
-    bool wants_links = false;       // for presence, messages or a report of expiry
+    bool has_lag = false;               // a linked peer has not acknowledged all
+    bool expires = false;               // some object has an expiry
+    bool has_moved = false;             // as in expiry_holds
+    bool is_to_be_released = false;     // somebody has removed the area
+    bool wants_links = false;           // for presence, messages or a report of expiry
+    bool wants_archive_listing = false; // as in `forks`
     // Of all.
     bool has_confirmation_news = false; // that has to be stored
     bool has_taken_back = false;        // a confirmation

@@ -43,6 +43,7 @@ void device_channels::add_link(session_id id, std::string url,
     offers_.add_link(id, account->name, false);
     account->has_offered = false;
     account->ahead_in.clear();
+    std::erase_if(account->waits, [](const auto& e) { return e.second.code == errc::not_held; });
     accounts_[id] = std::move(account);
 }
 
@@ -78,6 +79,7 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
         if (offered->ends != offers_end::more) accounts_.at(from)->has_offered = true;
     } else if (const auto* gone = std::get_if<area_withdrawal>(&frame)) {
         accounts_.at(from)->ahead_in.erase(gone->area);
+        accounts_.at(from)->waits.erase(gone->area);
         withdraw(from, gone->area);
     } else {
         return fail(errc::forbidden, "it sent a frame about areas that a device may not send");
@@ -119,8 +121,10 @@ void device_channels::on_changed(const std::string& area) {
 
 bool device_channels::open(session_id id, const std::string& area) {
     std::shared_ptr<device_account> account = accounts_.at(id);
-    if (!account->may_ask(now_) || !areas_.opens_for_devices(area) || !accounts_.contains(id))
-        return false;
+    if (!account->may_ask(now_)) return false;
+    auto opened = areas_.open_for_devices(area);
+    if (!opened && opened.error().code == errc::not_held) account->waits[area] = opened.error();
+    if (!opened || !accounts_.contains(id)) return false;
     // The new session finds at once what still holds, but for changes that the member lacks.
     std::erase_if(account->waits, [&](const auto& e) {
         return e.first == area && e.second.code != errc::outdated;

@@ -34,6 +34,16 @@ std::uint64_t agreed_ms_of(driver& member) {
         member.unlocked_core().basics.clocks.median_ms(member.wall_ms()));
 }
 
+std::set<std::string> known_members_of(const core& common) {
+    std::set<std::string> out;
+    const catalogue& list = common.links.membership.listed();
+    for (const listed_member& one : list.members) out.insert(one.what.name);
+    for (const removal& one : list.removals) out.insert(one.member);
+    for (const auto& e : common.applied().entries())
+        out.insert(common.data.history.member_of(e.replica));
+    return out;
+}
+
 } // namespace
 
 bool pauses_devices(core& common) {
@@ -391,6 +401,8 @@ void device_door::look_at_member() {
     commons_->why_all_wait.reset();
     commons_->takes_removals = false;
     restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
+    if (is_list_stale_ || commons_->known_members.empty())
+        commons_->known_members = member_.with_core([](core& c) { return known_members_of(c); });
     commons_->may_lack_holders = restored_ms_ > 0 && areas_.lacks_offers();
     // A grant to write shows that all members were new enough, even if a restore has lost their levels.
     auto has_older = [](core& c) {

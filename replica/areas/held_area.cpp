@@ -55,6 +55,7 @@ core_glance glance_at(const core& decisions) {
     out.has_moved = decisions.links.expiry.holds().has_moved();
     out.stopped = why_stopped(decisions).has_value();
     out.is_to_be_released = is_asked_to_release(decisions.data.history.objects(), decisions.name());
+    out.wants_archive_listing = decisions.links.forks.wants_archive_listing();
     out.wants_links = decisions.links.presence_channel.wants_links() ||
                       decisions.links.expiry.outlook().needs_link ||
                       (decisions.links.devices && decisions.links.devices->wants_holders());

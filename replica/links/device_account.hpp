@@ -52,6 +52,7 @@ struct device_commons {
     bool has_room_for_areas = true;
     bool may_lack_holders =
         false; // after a restore, some partial member has not said which areas it holds
+    std::set<std::string> known_members = {}; // also former ones
 };
 
 // What a member knows of one device, over all its areas. It outlives the device's links, so that a new link

@@ -85,8 +85,10 @@ public:
         switch (said.what) {
             case step::found: return fork_message{.what = said.what, .verdicts = said.verdicts};
             case step::ask:
-                return fork_message{
-                    .what = said.what, .points = said.points, .number = said.number};
+                return fork_message{.what = said.what,
+                                    .points = said.points,
+                                    .number = said.number,
+                                    .writers = said.writers};
             case step::wants_state:
             case step::takes_state: return fork_message{step::wants_state}; // it cannot insist
             case step::answer:

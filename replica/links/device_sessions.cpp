@@ -12,8 +12,7 @@ constexpr std::int64_t device_look_ms = 100;       // while something is on its 
 constexpr std::int64_t device_snapshot_ms = 1'000; // between two snapshots that devices cause
 constexpr std::int64_t lacked_ms =
     10'000; // without a run, before the device is told that it is ahead
-constexpr std::int64_t holders_link_ms = 2'000; // for which a question waits for their channels
-constexpr std::size_t forked_origins_max = 64;  // that one session keeps
+constexpr std::size_t forked_origins_max = 64; // that one session keeps
 
 // Whether serving it may take a search of the log, a snapshot or a frozen state.
 bool is_costly(const message& what) {
@@ -28,20 +27,19 @@ bool is_costly(const message& what) {
 device_sessions::device_sessions(const replica_options& options, step_context& step,
                                  const member_formats& formats, own_ids& ids,
                                  durability& durability, history& history, snapshots& snapshots,
-                                 membership& membership, peers& peers, const sessions& of_members,
-                                 expiry& expiry, const forks& forks, old_members& old_members,
+                                 membership& membership, peers& peers, sessions& of_members,
+                                 expiry& expiry, forks& forks, old_members& old_members,
                                  heartbeats& heartbeats, const handshake& handshake)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
-      snapshots_(snapshots), of_members_(of_members), expiry_(expiry), forks_(forks),
-      heartbeats_(heartbeats), handshake_(handshake),
-      table_(options, step, durability, history, peers),
+      snapshots_(snapshots), expiry_(expiry), forks_(forks), heartbeats_(heartbeats),
+      handshake_(handshake), table_(options, step, durability, history, peers),
       sender_(options, step, formats, ids, durability, history, snapshots, membership, table_,
               forks, old_members, heartbeats),
       differences_(options, step, ids, durability, history, table_),
       giver_(options, step, ids, durability, history, snapshots, table_, forks, old_members,
              differences_),
       intake_(options, step, durability, history, forks, expiry.holds(), table_),
-      greeted_as_(ids.id()) {}
+      roll_call_(options, step, history, of_members, expiry, forks), greeted_as_(ids.id()) {}
 
 // ---- beginning and ending
 
@@ -69,6 +67,7 @@ void device_sessions::on_link_up(const link_up& up) {
 
 void device_sessions::forget(session_id id) {
     held_.erase(id);
+    roll_call_.forget(id);
     if (const session* s = table_.find(id)) intake_.forget(*s);
     (void)table_.remove(id);
     only_ = id;
@@ -127,13 +126,12 @@ void device_sessions::on_received(const received& got) {
 
 // One costly request at a time, and at the device's pace.
 bool device_sessions::must_wait(session& s, const message& what) {
+    if (!is_costly(what)) return false;
+    if (s.fork.compares > 0) return true;
     const auto* said = std::get_if<fork_message>(&what);
-    if (said != nullptr && said->what == fork_message::step::ask && !knows_all_holders(s)) {
-        if (step_.now >= asks_holders_until_.after_ms(holders_link_ms))
-            asks_holders_until_ = step_.now.after_ms(holders_link_ms);
-        if (wants_holders()) return true;
-    }
-    return is_costly(what) && (s.fork.compares > 0 || !s.device->may_ask(step_.now));
+    if (said != nullptr && said->what == fork_message::step::ask && roll_call_.delays(s, *said))
+        return true;
+    return !s.device->may_ask(step_.now);
 }
 
 result<void> device_sessions::deliver(session& s, const message& what) {
@@ -150,6 +148,8 @@ result<void> device_sessions::deliver(session& s, const message& what) {
         step_.report_rate_limited(severity::warning, "device.notice", s.name,
                                   "it reports " + std::string(to_string(notice->code)) +
                                       "; its own status says more");
+        // A fork below both logs shows only in the state that the device fetches.
+        if (notice->code == errc::dot_reused && s.open) stop_for_fork(s);
     }
     return {};
 }
@@ -247,13 +247,17 @@ void device_sessions::tell_of_forks(session& s, const std::vector<replica_id>& o
         if (s.fork.origins.size() < forked_origins_max) s.fork.origins.insert(origin);
     }
     if (s.fork.origins.size() == known) return;
+    stop_for_fork(s);
+    table_.send(s, forks_.evidence_for(s));
+}
+
+void device_sessions::stop_for_fork(session& s) {
     s.forked = true;
     s.blocked = error{errc::dot_reused,
                       "the device has another history of this area than the member. Unless it "
                       "starts afresh by itself, run 'weft reset' on the device"};
     s.device->waits[options_.area] = *s.blocked;
     step_.report_rate_limited(severity::warning, "device.forked", s.name, s.blocked->detail);
-    table_.send(s, forks_.evidence_for(s));
 }
 
 result<void> device_sessions::on_fork(session& s, const fork_message& said) {
@@ -273,22 +277,6 @@ result<void> device_sessions::on_fork(session& s, const fork_message& said) {
     return {};
 }
 
-// As in fork_message. An id that is not known here may be the device's.
-bool device_sessions::knows_all_holders(const session& asker) {
-    std::set<std::string> heard{options_.name};
-    for (const auto& [id, s] : of_members_) {
-        if (!s.open || s.stands_still()) return false;
-        for (const auto& e : s.their_applied.above(history_.applied())) {
-            const std::string writer = history_.member_of(e.replica);
-            if (writer.empty() || writer == asker.name) return false;
-        }
-        heard.insert(s.name);
-    }
-    return !asker.device->commons->may_lack_holders &&
-           std::ranges::all_of(expiry_.holders(),
-                               [&](const std::string& name) { return heard.contains(name); });
-}
-
 void device_sessions::on_compared(const compare_log& asked, std::vector<finding> findings,
                                   version_vector stamps) {
     session& s = table_.at(asked.session);
@@ -301,7 +289,7 @@ void device_sessions::on_compared(const compare_log& asked, std::vector<finding>
                                            std::move(findings),
                                            std::move(stamps),
                                            asked.number,
-                                           knows_all_holders(s)});
+                                           !roll_call_.end(s)});
     }
     std::vector<replica_id> forked;
     for (std::size_t i = 0; i < findings.size(); ++i) {
@@ -426,6 +414,7 @@ bool device_sessions::is_busy() const {
 void device_sessions::check_invariants() const {
     table_.check_invariants();
     intake_.check_invariants();
+    roll_call_.check_invariants(table_);
 }
 
 // The log behind a snapshot is kept with it. So a slow device must not keep a snapshot for ever.

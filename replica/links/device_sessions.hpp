@@ -3,6 +3,7 @@
 #include "replica/links/device_intake.hpp"
 #include "replica/links/expiry.hpp"
 #include "replica/links/handshake.hpp"
+#include "replica/links/holder_roll_call.hpp"
 #include "replica/links/sender.hpp"
 #include "replica/links/state_giver.hpp"
 
@@ -22,8 +23,8 @@ public:
     device_sessions(const replica_options& options, step_context& step,
                     const member_formats& formats, own_ids& ids, durability& durability,
                     history& history, snapshots& snapshots, membership& membership, peers& peers,
-                    const sessions& of_members, expiry& expiry, const forks& forks,
-                    old_members& old_members, heartbeats& heartbeats, const handshake& handshake);
+                    sessions& of_members, expiry& expiry, forks& forks, old_members& old_members,
+                    heartbeats& heartbeats, const handshake& handshake);
 
     [[nodiscard]] sessions& table() { return table_; }
     [[nodiscard]] const sessions& table() const { return table_; }
@@ -48,7 +49,7 @@ public:
     // Whether a device is fetching that snapshot, which is then kept for a while.
     [[nodiscard]] bool is_fetched(log_index snapshot) const;
     // Whether a device waits to hear what the other holders have, so that they need channels.
-    [[nodiscard]] bool wants_holders() const { return step_.now < asks_holders_until_; }
+    [[nodiscard]] bool wants_holders() const { return roll_call_.is_under_way(); }
     // Whether something is on its way to a device.
     [[nodiscard]] bool is_busy() const;
     void check_invariants() const;
@@ -69,8 +70,8 @@ private:
     void on_heartbeat(session& s, const heartbeat_message& beat);
     [[nodiscard]] result<void> on_fork(session& s, const fork_message& said);
     void on_state_request(session& s, const state_request& asked);
+    void stop_for_fork(session& s);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
-    [[nodiscard]] bool knows_all_holders(const session& asker);
     void note_what_is_lacked(session& s);
     void await_backlog(const session& s);
     void look_at(session& s, bool acknowledges);
@@ -84,7 +85,6 @@ private:
     durability& durability_;
     history& history_;
     const snapshots& snapshots_;
-    const sessions& of_members_;
     expiry& expiry_;
     const forks& forks_;
     heartbeats& heartbeats_;
@@ -95,6 +95,7 @@ private:
     differences_out differences_;
     state_giver giver_;
     device_intake intake_;
+    holder_roll_call roll_call_;
 
     replica_id greeted_as_;
     std::map<session_id, std::deque<message>> held_; // behind a request that has to wait
@@ -102,7 +103,6 @@ private:
     standing looked_at_;
     instant next_look_ = instant::never();
     instant next_acks_ = instant::never();
-    instant asks_holders_until_{INT64_MIN};
     // When a snapshot was last taken for a device, and where the log ended then.
     std::optional<std::pair<instant, log_index>> forced_;
     std::map<log_index, std::uint64_t> first_served_; // snapshots, with history::logged_bytes then

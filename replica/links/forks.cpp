@@ -169,7 +169,16 @@ void forks::on_message(session& s, const fork_message& evidence) {
             ++s.fork.compares;
             ask_again(s);
             return step_.ask(compare_log{s.id, evidence.points, compare_log::kind::verdicts});
-        case step::answer: return step_.ask(mend{s.id, evidence});
+        case step::answer:
+            if (session_roll& roll = s.fork.roll;
+                roll.question != 0 && evidence.number == roll.question) {
+                roll.question = 0;
+                if (!evidence.archive_unknown)
+                    roll = {0, roll.asked, roll.asked, vector_of(evidence.points),
+                            evidence.archived};
+                return;
+            }
+            return step_.ask(mend{s.id, evidence});
         case step::wants_state:
         case step::takes_state:
             history_.seal();
@@ -185,12 +194,15 @@ void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
     session* s = sessions_.find(asked.session);
     if (s == nullptr) return;
     if (asked.of == compare_log::kind::question) {
-        return sessions_.send(*s, fork_message{fork_message::step::answer,
-                                               {},
-                                               history_.heads(),
-                                               std::move(findings),
-                                               std::move(stamps),
-                                               asked.number});
+        fork_message answer{fork_message::step::answer, {},
+                            history_.heads(),           std::move(findings),
+                            std::move(stamps),          asked.number};
+        const auto there =
+            asked.points.empty() && !options_.is_common() ? archived() : version_vector();
+        answer.archive_unknown = !there;
+        for (const auto& e : there.value_or(version_vector()).above(history_.applied()))
+            answer.archived.advance(e.replica, e.counter);
+        return sessions_.send(*s, std::move(answer));
     }
     finding shows_fork = asked.of == compare_log::kind::hello ? finding::differs : finding::same;
     for (std::size_t i = 0; i < findings.size(); ++i) {
@@ -198,6 +210,20 @@ void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
     }
     --s->fork.compares;
     ask_again(*s);
+}
+
+// A member that has linked since the listing may have lost its disk, and archived more before that.
+std::optional<version_vector> forks::archived() {
+    constexpr std::int64_t listing_holds_ms = 30'000;
+    constexpr std::int64_t failure_holds_ms = 5'000;
+    if (options_.archive.url.empty()) return version_vector();
+    auto is_newer = [this](const auto& e) { return e.second.opened > *listing_.made; };
+    if (listing_.made && std::ranges::none_of(sessions_, is_newer) &&
+        step_.now.ms_since(*listing_.made) <
+            (listing_.newest ? listing_holds_ms : failure_holds_ms))
+        return listing_.newest;
+    if (!std::exchange(listing_.is_wanted, true)) step_.again();
+    return std::nullopt;
 }
 
 // ---- what a Hello says

@@ -75,6 +75,14 @@ public:
     // While the replica starts afresh, it takes and gives no run and no state.
     [[nodiscard]] bool mends() const { return mends_; }
     void set_mends(bool now) { mends_ = now; }
+    // What this member's archive had of the area a moment ago; empty without an archive. If that is not
+    // known, it gives nothing, and asks for a listing.
+    [[nodiscard]] std::optional<version_vector> archived();
+    [[nodiscard]] bool wants_archive_listing() const { return listing_.is_wanted; }
+    // Nothing: the archive could not be read.
+    void on_archive_listing(std::optional<version_vector> newest, instant now) {
+        listing_ = {false, now, std::move(newest)};
+    }
     // How many void changes are listed.
     [[nodiscard]] std::uint64_t void_changes() const { return void_changes_; }
     void set_void_changes(std::uint64_t count) { void_changes_ = count; }
@@ -99,6 +107,11 @@ private:
     session_teardown& teardown_;
 
     std::map<session_id, version_vector> told_verdicts_; // of forked sessions
+    struct {
+        bool is_wanted = false;
+        std::optional<instant> made;
+        std::optional<version_vector> newest;
+    } listing_;
     bool mends_ = false;
     std::uint64_t void_changes_ = 0;
 };

@@ -84,6 +84,15 @@ struct session_sending {
     log_index unread_end{};
 };
 
+// What a member has said that it has, when a device wanted to know. Of `holder_roll_call`.
+struct session_roll {
+    std::uint32_t question = 0; // that has no answer yet
+    std::optional<instant> asked;
+    std::optional<instant> answered_as_of;
+    version_vector applied;
+    version_vector archived;
+};
+
 // Whether the two sides have one history. Of `forks`.
 struct session_fork {
     bool holds = false;         // some of our runs may be withheld from the peer
@@ -97,6 +106,7 @@ struct session_fork {
     bool doubted = false;
     bool judged = false;      // this replica cannot mend that by itself
     bool gives_state = false; // the peer replaces its state by ours
+    session_roll roll;
 };
 
 // Differences, in both directions. Of `differences_in` and `differences_out`.

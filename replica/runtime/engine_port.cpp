@@ -268,6 +268,15 @@ std::optional<archived_part> engine_port::archived() {
     return driver_.with_core([](core& c) { return c.data.marks.archived(); });
 }
 
+bool engine_port::take_archive_listing(const std::string& area,
+                                       const std::optional<version_vector>& newest) {
+    std::shared_ptr<driver> engine = driver_.ties().all->engine_of(area);
+    return engine && engine->with_core([&](core& c) {
+        c.links.forks.on_archive_listing(newest, now());
+        return newest && !c.applied().covers(*newest);
+    });
+}
+
 void engine_port::adopt(std::unique_ptr<link> accepted) {
     driver_.adopt(std::move(accepted), std::nullopt);
 }

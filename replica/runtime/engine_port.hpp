@@ -243,6 +243,16 @@ public:
     [[nodiscard]] bool awaits_data();
     void begins_backup(); // a restored member may get the area's changes from there
     [[nodiscard]] std::optional<archived_part> archived();
+    // For the port of the common area. A device's reset needs to know what the archive has of an area.
+    // `lister` is asked after each step of that area, until it has answered. Nothing: it cannot be read.
+    void set_archive_lister(std::function<void(const std::string& area)> lister) {
+        archive_lister_ = std::move(lister);
+    }
+    void ask_for_archive_listing(const std::string& area) const {
+        if (archive_lister_) archive_lister_(area);
+    }
+    // True if the archive has more than the open area.
+    bool take_archive_listing(const std::string& area, const std::optional<version_vector>& newest);
     // The newest backup of this area. From any thread.
     void set_backup(std::optional<backup_status> status);
     [[nodiscard]] std::optional<backup_status> backup() const;
@@ -311,6 +321,7 @@ private:
     void lock_state(const std::function<void(locked_state&)>& use);
 
     driver& driver_;
+    std::function<void(const std::string&)> archive_lister_;
     mutable checked_mutex mutex_;
     std::optional<backup_status> backup_ WEFT_GUARDED_BY(mutex_);
 };

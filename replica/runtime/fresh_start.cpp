@@ -40,6 +40,17 @@ bool is_of_member(const core& c, replica_id origin) {
            std::ranges::find(past, origin) != past.end();
 }
 
+// As fork_message::writers.
+std::vector<std::string> lacked_writers(const core& c, const session& giver) {
+    std::set<std::string> out;
+    for (const auto& e : c.applied().above(giver.their_applied)) {
+        std::string name = c.data.history.member_of(e.replica);
+        if (!name.empty() && !is_device_name(name) && out.size() < fork_writers_max)
+            out.insert(std::move(name));
+    }
+    return {out.begin(), out.end()};
+}
+
 bool shows_fork(core& c, const state_image& given) {
     c.data.history.seal();
     (void)c.state(); // applies what is pending
@@ -177,7 +188,9 @@ result<void> fresh_start::ask(core& c) {
     question_ = ++s.fork.questions;
     c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
                                           .points = std::move(points),
-                                          .number = question_});
+                                          .number = question_,
+                                          .writers = order_.gives_up ? lacked_writers(c, s)
+                                                                     : std::vector<std::string>()});
     return {};
 }
 

@@ -373,14 +373,22 @@ void mender::retry(std::vector<dot> which, retry_callback done) {
         return std::ranges::any_of(
             file.second.refused, [](const auto& e) { return e.second.starts_with(doubted_mark); });
     });
+    std::vector<std::string> writers;
+    for (const auto& [number, all] : aside_) {
+        for (const void_branch& one : all.branches) {
+            if (!is_device_name(one.member) && writers.size() < fork_writers_max)
+                writers.push_back(one.member);
+        }
+    }
     engine_.with_core([&](core& c) {
         for (auto& [id, s] : c.links.sessions) {
             if (!has_doubts || !s.open || asked.question != 0) continue;
             asked.link = id;
             asked.question = ++s.fork.questions;
             asked.until = engine_.now().after_ms(retry_answer_ms);
-            c.links.sessions.send(
-                s, fork_message{.what = fork_message::step::ask, .number = asked.question});
+            c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
+                                                  .number = asked.question,
+                                                  .writers = writers});
         }
     });
     if (asked.question == 0) return asked.done(retry_now(asked));
@@ -401,9 +409,10 @@ void mender::end_retry() {
 bool mender::settle_doubts(const core& c, const std::set<dot>& wanted,
                            const std::optional<fork_message>& answer) {
     const version_vector coming = answer ? vector_of(answer->points) : version_vector();
-    const std::string warning = std::string(doubted_mark) +
-                                ", and is away. Retry it when all members are back or removed. A "
-                                "second retry writes it all the same, and then it may count twice";
+    const std::string warning =
+        std::string(doubted_mark) +
+        ", and is away, or the archive has it. Retry it when all members are back or removed. A "
+        "second retry writes it all the same, and then it may count twice";
     bool out = true;
     for (auto& [number, all] : aside_) {
         for (auto& [id, why] : all.refused) {

@@ -391,7 +391,7 @@ void area_world::check_quiet() {
         if (members_[index].gone) continue;
         auto listed = at(index)->areas();
         for (const area_status& area : *listed) {
-            if (area.open)
+            if (area.open && !(devices_ && devices_->waits_in(area.name)))
                 problem(at(index).name() + " keeps " + area.name + " open, which is idle");
         }
     }

@@ -129,6 +129,16 @@ BOOST_AUTO_TEST_CASE(a_backup_after_a_state_transfer_is_not_dated_before_it) {
     run_area_world(world_of_members(1990263, {2, 6, 18, 21, 60, 62, 113, 114, 116, 138}));
 }
 
+BOOST_AUTO_TEST_CASE(devices_are_right_about_an_office_with_an_empty_disk) {
+    // The archive has the original; it has it behind a hole; the office awaits the area; only a state shows a
+    // fork.
+    for (std::uint64_t seed : {39001557U, 39001633U, 39001360U, 39001653U}) {
+        world_options options = world_of_members(seed);
+        options.features.insert({feature::attachments, feature::devices, feature::revert});
+        run_area_world(options);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(nothing_is_lost_in_encrypted_directories) {
     run_area_worlds({.areas = true, .encrypted = true}, 40, 2);
     run_area_worlds(

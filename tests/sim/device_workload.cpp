@@ -259,8 +259,17 @@ void device_workload::apply_remedies() {
                !wait_at(*one.machine, one.areas[1]);
     };
     for (int round = 0; round < 5; ++round) {
+        const bool archive_has_more = std::ranges::any_of(in_.offices, [](host* office) {
+            return !(*office)
+                        ->status()
+                        .value()
+                        .archive.value_or(archive_status())
+                        .only_there.empty();
+        });
         for (device& one : devices_) {
-            for (const std::string& area : one.areas)
+            one.may_wait = one.may_wait || archive_has_more; // a second retry would count twice
+            for (const std::string& area :
+                 archive_has_more ? std::vector<std::string>() : one.areas)
                 (*one.machine)->area(area).settle_void(void_action::retry, {}, [](const auto&) {});
             reset_waiting(one);
         }
@@ -301,6 +310,11 @@ std::vector<host*> device_workload::holders(const std::string& area) const {
             out.push_back(one.machine);
     }
     return out;
+}
+
+bool device_workload::waits_in(const std::string& area) const {
+    return std::ranges::any_of(
+        devices_, [&](const device& one) { return one.may_wait && wait_at(*one.machine, area); });
 }
 
 void device_workload::check_healed() {

@@ -29,6 +29,7 @@ public:
     // With `is_whole`, it must have all that the offices have.
     void check_restore(host& copy, bool is_whole);
     [[nodiscard]] std::vector<host*> holders(const std::string& area) const; // that do not wait
+    [[nodiscard]] bool waits_in(const std::string& area) const; // then members keep it open
 
 private:
     struct device {
@@ -36,8 +37,8 @@ private:
         std::vector<std::string> areas;
         std::vector<std::string> doors;
         std::int64_t linked_ms = 0; // when its last link began
-        // The manual has no remedy that loses nothing: the cluster is another one, or own changes have left
-        // the log.
+        // The manual has no remedy that loses nothing: the cluster is another one, own changes have left the
+        // log, or they lie behind a hole of the archive.
         bool may_wait = false;
     };
     // Each increments a counter of its own, and sets the device's register to its number.

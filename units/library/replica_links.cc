@@ -17,6 +17,7 @@
 #include "replica/links/heartbeats.cpp"
 #include "replica/links/idle_cuts.cpp"
 #include "replica/links/hello_verdict.cpp"
+#include "replica/links/holder_roll_call.cpp"
 #include "replica/links/holders.cpp"
 #include "replica/links/inbox.cpp"
 #include "replica/links/interests.cpp"

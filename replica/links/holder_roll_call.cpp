@@ -1,0 +1,117 @@
+#include "replica/links/holder_roll_call.hpp"
+
+#include "base/check.hpp"
+#include "base/file_owner.hpp"
+#include "base/one_line.hpp"
+#include "replica/links/device_account.hpp"
+
+#include <algorithm>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t holders_link_ms = 2'000;
+constexpr std::int64_t holders_answer_ms = 15'000;
+constexpr std::int64_t roll_call_pause_ms = 300; // so one call serves many devices
+
+} // namespace
+
+bool holder_roll_call::delays(const session& asker, const fork_message& question) {
+    const call& asked =
+        calls_.try_emplace(asker.id, call{step_.now, question.writers}).first->second;
+    ask_members(asked.began);
+    const std::optional<doubt> found = find_doubt(asker, asked);
+    return found && step_.now.ms_since(asked.began) < found->patience_ms;
+}
+
+std::optional<std::string> holder_roll_call::end(const session& asker) {
+    auto asked = calls_.extract(asker.id);
+    WEFT_CHECK(!asked.empty());
+    const std::optional<doubt> found = find_doubt(asker, asked.mapped());
+    return found ? std::optional(found->why) : std::nullopt;
+}
+
+// A quiet link may be dead, and its last news old. So only an answer counts.
+void holder_roll_call::ask_members(instant since) {
+    for (auto& [id, s] : of_members_) {
+        session_roll& roll = s.fork.roll;
+        if (!s.open || !s.has(feature_forks) || roll.question != 0 ||
+            roll.answered_as_of >= since ||
+            (roll.asked && step_.now.ms_since(*roll.asked) < roll_call_pause_ms))
+            continue;
+        roll.asked = step_.now;
+        roll.question = ++s.fork.questions;
+        of_members_.send(s, fork_message{.what = fork_message::step::ask, .number = roll.question});
+    }
+}
+
+// An id that is not known here may be the device's.
+bool holder_roll_call::has_changes_of(const session& asker, const version_vector& there) const {
+    return std::ranges::any_of(there.above(history_.applied()), [&](const auto& e) {
+        const std::string writer = history_.member_of(e.replica);
+        return writer.empty() || writer == asker.name;
+    });
+}
+
+std::optional<holder_roll_call::doubt> holder_roll_call::find_absent(const session& asker,
+                                                                     const call& asked) {
+    const device_commons& all = *asker.device->commons;
+    std::set<std::string> heard{options_.name};
+    for (const auto& [id, s] : of_members_) {
+        if (!s.open || s.stands_still())
+            return doubt{"no changes pass between this member and '" + s.name + "'",
+                         holders_link_ms};
+        heard.insert(s.name);
+    }
+    for (const std::string& name : expiry_.holders()) {
+        if (!heard.contains(name))
+            return doubt{
+                "'" + name +
+                    "' is not linked with this member. Link them, or run 'weft member remove " +
+                    word_for_shell(name) + "' if it is gone",
+                holders_link_ms};
+    }
+    if (all.may_lack_holders)
+        return doubt{"a partial member has not linked since this one started. Start it, or remove "
+                     "it; 'weft members' shows it",
+                     holders_link_ms};
+    for (const std::string& name : asked.writers) {
+        if (heard.contains(name) || all.known_members.contains(name)) continue;
+        const std::string shown = presentable(one_line(name), limits::name_bytes_max);
+        return doubt{"the device knows a member '" + shown +
+                     "', which joined after the backup. Start it"};
+    }
+    return std::nullopt;
+}
+
+std::optional<holder_roll_call::doubt> holder_roll_call::find_doubt(const session& asker,
+                                                                    const call& asked) {
+    if (auto absent = find_absent(asker, asked)) return absent;
+    std::optional<version_vector> archived = forks_.archived();
+    if (!archived) return doubt{"the archive could not be read", holders_answer_ms};
+    for (const auto& [id, s] : of_members_) {
+        const session_roll& roll = s.fork.roll;
+        if (roll.answered_as_of < asked.began)
+            return doubt{"'" + s.name + "' has not said what it and its archive have",
+                         holders_answer_ms};
+        // A member that has their causes may yet admit changes of the device.
+        version_vector shared = roll.applied;
+        shared.meet(asker.their_applied);
+        if (!history_.applied().covers(shared) || has_changes_of(asker, roll.applied) ||
+            has_changes_of(asker, s.their_applied))
+            return doubt{"'" + s.name + "' has changes that have not come here yet",
+                         holders_link_ms};
+        archived->join(roll.archived);
+    }
+    if (!has_changes_of(asker, *archived)) return std::nullopt;
+    return doubt{"the archive has changes that this member lacks. Members fetch them; 'weft "
+                 "status' says if they cannot"};
+}
+
+void holder_roll_call::check_invariants(const sessions& of_devices) const {
+    for (const auto& [id, asked] : calls_)
+        WEFT_CHECK(std::ranges::any_of(of_devices,
+                                       [asker = id](const auto& e) { return e.first == asker; }));
+}
+
+} // namespace weft
