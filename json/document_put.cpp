@@ -56,9 +56,9 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
     if (!old) return fail(old.error());
     const type_kind held = old->type.value_or(type_id{}).kind;
     auto assign = [&](const value& content, json_as how, bool replaces) {
-        writes_.emplace_back([=] {
+        writes_.emplace_back([=, key_field = key_field_] {
             auto gone = replaces ? field.remove() : result<void>();
-            return gone ? field.set(content, how) : gone;
+            return gone ? field.set(content, how, key_field) : gone;
         });
     };
     if (given.is_object()) {
@@ -78,6 +78,10 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
     if (makes_maps_ &&
         std::ranges::all_of(elements, [](const value& one) { return bracket_of(one) == '{'; })) {
         assign(wanted, json_as::maps, old->type && (is_register(held) || held == type_kind::map));
+        return true;
+    }
+    if (held == type_kind::list && !key_field_.empty()) {
+        assign(wanted, json_as::neighbours, false);
         return true;
     }
     if (held == type_kind::mv_register) return wanted == old->content; // it reads as an array

@@ -114,12 +114,12 @@ result<place_below> find_below(const object_scope& in, std::string_view key,
     return allowed ? out : fail(allowed.error());
 }
 
-result<void> place_below::set(value content, json_as how) const {
+result<void> place_below::set(value content, json_as how, std::string_view key_field) const {
     const bool is_map = position && !is_value &&
                         type_in_object_name(at.name()) == static_cast<std::uint8_t>(type_kind::map);
     if (position && (is_value || (is_map && bracket_of(as_json_object(content)) == '{')))
-        return list.replace(*position, content, how);
-    return at.set(std::move(content), how);
+        return list.replace(*position, content, how, key_field);
+    return at.set(std::move(content), how, key_field);
 }
 
 result<void> place_below::remove() const {

@@ -17,7 +17,8 @@ struct place_below {
     bool is_value = false;
 
     // As in untyped_handle, also for an element of a list.
-    [[nodiscard]] result<void> set(value content, json_as how = json_as::neighbours) const;
+    [[nodiscard]] result<void> set(value content, json_as how = json_as::neighbours,
+                                   std::string_view key_field = {}) const;
     [[nodiscard]] result<void> remove() const;
 };
 

@@ -50,7 +50,7 @@ result<std::optional<type_id>> type_of(const json::object& operation) {
 // Checks the name of the operation, and the names of its fields.
 result<void> check_names(std::string_view what, const json::object& operation) {
     static const std::map<std::string_view, std::vector<std::string_view>> own_fields = {
-        {"set", {"value", "as"}},
+        {"set", {"value", "as", "key_field"}},
         {"incr", {"by", "at_least", "at_most"}},
         {"transfer", {"amount", "to"}},
         {"add", {"members"}},
@@ -60,7 +60,7 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"reverse", {}},
         {"convert", {}},
         {"edit", {"items", "changes"}},
-        {"put", {"value", "as"}},
+        {"put", {"value", "as", "key_field"}},
         {"delete", {}},
         {"expect", {"value"}},
         {"expire", {"expires_at_ms"}},
@@ -353,12 +353,28 @@ result<void> move_in_list(const untyped_handle& list, const json::object& operat
     return list.move(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*to));
 }
 
+// Empty if the operation names none. A mistyped name must not fall back to guessing.
+result<std::string_view> key_field_of(const json::object& operation) {
+    if (!operation.contains("key_field")) return std::string_view();
+    auto name = text_at(operation, "key_field");
+    if (!name) return name;
+    auto content = parse_json(to_text(operation.at("value")));
+    const std::string text = content ? json::serialize(*content) : "";
+    if (text.find("[{") == text.npos ||
+        text.find(json::serialize(json::value(*name)) + ":") != text.npos)
+        return name;
+    return bad("no element has the key field '" + std::string(*name) + "'");
+}
+
 result<void> set_value(const place_below& to, const json::object& operation) {
     auto content = value_of(operation.at("value"));
     if (!content) return failure_at(to.at, content.error());
     const json::value* as = operation.if_contains("as");
     if (as != nullptr && *as != "map") return bad("\"as\" of a \"set\" can only be \"map\"");
-    return to.set(std::move(*content), as == nullptr ? json_as::neighbours : json_as::maps);
+    auto key_field = key_field_of(operation);
+    if (!key_field) return fail(key_field.error());
+    return to.set(std::move(*content), as == nullptr ? json_as::neighbours : json_as::maps,
+                  *key_field);
 }
 
 } // namespace
@@ -443,7 +459,9 @@ result<void> json_writer::put_document(std::string_view key, const json::object&
     auto parsed = parse_json(content == nullptr ? "null" : to_text(*content), verbatim::arrays);
     if (!parsed || !parsed->is_object())
         return bad("a remove_wins_map must be given as an object, {\"field\": value}");
-    document_put special(as != nullptr);
+    auto key_field = key_field_of(operation);
+    if (!key_field) return fail(key_field.error());
+    document_put special(as != nullptr, *key_field);
     auto taken = special.take_from(change_.untyped(key), parsed->get_object());
     if (!taken) return taken;
     auto put = put_fields(key, parsed->get_object(), false, true);

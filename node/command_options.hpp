@@ -93,6 +93,7 @@ void add_log_options(CLI::App& serve, log_settings& into);
 void type_option(CLI::App& to, std::string& type);
 // For commands that write to one object: KEY, --type, --document, --dir, --area, --ack and --timeout.
 void one_key_options(CLI::App& to, write_options& how);
+void key_field_option(CLI::App& to, write_options& how);
 // The same without KEY and --document.
 void many_keys_options(CLI::App& to, write_options& how);
 // --yes, for a command that asks before it acts.

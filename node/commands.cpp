@@ -3,7 +3,9 @@
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
+#include "base/sha256.hpp"
 #include "clock/time_text.hpp"
+#include "crdt/sequence/object_name.hpp"
 #include "json/values.hpp"
 #include "node/client.hpp"
 #include "node/terminal.hpp"
@@ -135,10 +137,25 @@ std::string plain_list(const json::value& array, const char* separator) {
     return out;
 }
 
+namespace {
+
+// An element's internal name says nothing to people, but two elements must look different.
+std::string element_label(std::string_view name) {
+    constexpr std::size_t digits = 4;
+    return "element#" + sha256_hex(name).substr(0, digits);
+}
+
+} // namespace
+
 std::string conflict_place(const json::object& conflict) {
     std::string out = plain(conflict.at("key"));
     if (const json::value* fields = conflict.if_contains("field")) {
-        for (const json::value& field : fields->as_array()) out += "/" + plain(field);
+        for (const json::value& field : fields->as_array()) {
+            const std::string name = plain(field);
+            out += "/" + (field.is_string() && is_object_name(field.get_string())
+                              ? element_label(field.get_string())
+                              : name);
+        }
     }
     return out;
 }
@@ -278,6 +295,7 @@ result<json::value> commit_operation(const write_options& to, std::string_view o
 }
 
 int run_operation(const write_options& to, std::string_view op, json::object operation) {
+    if (!to.key_field.empty()) operation["key_field"] = to.key_field;
     auto outcome = commit_operation(to, op, std::move(operation));
     return outcome ? done : complain(outcome.error());
 }

@@ -418,6 +418,7 @@ void command_line::describe_writing() {
         field_option(set, args.to.fields);
         value_or_file(set, args.value, args.to);
         as_string_or_json(set, args.to);
+        key_field_option(set, args.to);
         expire_option(set, args.to.expire_ms);
     }
     {
@@ -488,6 +489,7 @@ void command_line::describe_writing() {
             ->required();
         value_or_file(put, args.value, args.to);
         as_string_or_json(put, args.to);
+        key_field_option(put, args.to);
         expire_option(put, args.to.expire_ms);
     }
     {

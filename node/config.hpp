@@ -90,6 +90,7 @@ struct write_options {
     std::string file;           // that holds the value; "-" for standard input
     bool in_document = false;   // the key must be a remove_wins_map that is there
     std::int64_t expire_ms = 0; // the object's life from now on; 0: its expiry stays as it is
+    std::string key_field = {}; // set and put
 };
 
 struct expire_command {
@@ -449,7 +450,8 @@ struct device_command {
     std::optional<std::uint64_t> max_bytes_per_s;
     std::optional<double> for_s;
     bool allow = false;
-    std::string file; // for the invitation; empty: standard output
+    resume_options decided; // resume
+    std::string file;       // for the invitation; empty: standard output
     bool json = false;
 };
 

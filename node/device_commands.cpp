@@ -60,6 +60,8 @@ void add_device_options(CLI::App& serve, replica_options& into) {
                     "run as a device, with the file that 'weft device add' wrote; the directory "
                     "remembers it")
         ->type_name("FILE");
+    serve.add_flag("--manual-reset", into.manual_reset,
+                   "on a device: after a restore, wait for 'weft reset' instead of healing");
 }
 
 void describe_devices(CLI::App& app, const chosen_command& chosen) {
@@ -72,11 +74,25 @@ void describe_devices(CLI::App& app, const chosen_command& chosen) {
         ->type_name("TEXT");
     list.add_flag("--json", shown.json, "one JSON object");
     list.footer("Example:\n  weft devices\n  weft devices tab7 --json\n  weft devices resume");
-    list.add_subcommand("resume", "serve devices again after a restore")
-        ->fallthrough()
+    CLI::App& resume = *list.add_subcommand("resume", "serve devices again after a restore");
+    resume.fallthrough()
         ->footer(
             "A backup knows nothing of later revocations. So revoke those devices again first.")
         ->parse_complete_callback([&to = shown] { to.asked = what::resume; });
+    CLI::Option* accepts = resume.add_flag(
+        "--accept-loss", shown.decided.accept_loss,
+        "let devices drop what others wrote and the cluster has lost; they keep their own work");
+    resume
+        .add_option("--device", shown.decided.devices,
+                    "accept the loss only on this device, or on PREFIX*. May be repeated")
+        ->type_name("NAME")
+        ->needs(accepts);
+    resume
+        .add_option(
+            "--gone", shown.decided.gone,
+            "a member that joined after the backup, and will never come back. May be repeated")
+        ->type_name("MEMBER")
+        ->needs(accepts);
 
     CLI::App& device = *app.add_subcommand(
         "device", "invite, change and revoke devices: replicas that are not trusted");

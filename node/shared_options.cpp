@@ -61,6 +61,12 @@ void type_option(CLI::App& to, std::string& type) {
         ->check(check_type);
 }
 
+void key_field_option(CLI::App& to, write_options& how) {
+    to.add_option("--key-field", how.key_field,
+                  "in a list of maps: the field that tells the elements apart; by default 'id'")
+        ->type_name("NAME");
+}
+
 void one_key_options(CLI::App& to, write_options& how) {
     node_and_area(to, how.dir, how.area);
     to.add_option("KEY", how.key, "the object's key")->required();

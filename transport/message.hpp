@@ -279,7 +279,15 @@ enum class finding : std::uint8_t {
 // About two histories under one replica id. wire.capnp says which step uses which field.
 struct fork_message {
     // What the sender reports or asks for.
-    enum class step : std::uint8_t { found, ask, answer, wants_state, takes_state, void_runs };
+    enum class step : std::uint8_t {
+        found,
+        ask,
+        answer,
+        wants_state,
+        takes_state,
+        void_runs,
+        cannot_heal
+    };
     step what{};
     version_vector verdicts = {};
     std::vector<origin_state> points = {};

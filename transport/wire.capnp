@@ -536,6 +536,7 @@ struct Fork {
   #   its state, too.
   # 5 voidRuns: verdicts name the runs that end at these `points`, and the sender cannot tell whether the
   #   reader has them.  A reader that has one says `found`.
+  # 6 cannotHeal: a device tells a member why it does not heal the area; `number` is a `heal_obstacle`.
   # A reader passes another one over.
 
   verdicts @1 :List(Entry);

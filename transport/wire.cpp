@@ -331,7 +331,7 @@ message read(wire::Difference::Reader from, const shared_bytes& body, reading_ru
 }
 
 message read(wire::Fork::Reader from, reading_rules& rules) {
-    if (from.getWhat() > static_cast<std::uint8_t>(fork_message::step::void_runs))
+    if (from.getWhat() > static_cast<std::uint8_t>(fork_message::step::cannot_heal))
         return unknown_message{static_cast<std::uint16_t>(wire::Message::FORK), false};
     fork_message m{fork_message::step{from.getWhat()},
                    rules.vector(from.getVerdicts(), "fork: verdicts")};

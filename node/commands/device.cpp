@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 
 namespace weft {
 namespace json = boost::json;
@@ -55,6 +56,19 @@ void print_devices(const json::array& all) {
     }
     print_table(table, 4);
     for (const std::string& line : troubles) print_line(line);
+}
+
+void print_recovery(const json::array& all) {
+    std::map<std::string, std::size_t> counts;
+    for (const json::value& one : all) {
+        const json::value* how_far = one.as_object().if_contains("recovery");
+        if (how_far != nullptr && how_far->is_string()) ++counts[plain(*how_far)];
+    }
+    if (counts.empty()) return;
+    print_line("since the restore: " + std::to_string(counts["healed"]) + " healed, " +
+               std::to_string(counts["catching_up"]) + " catching up, " +
+               std::to_string(counts["waits"]) + " waiting, " + std::to_string(counts["unheard"]) +
+               " not heard by this member since its start");
 }
 
 void print_device(const json::value& one) {
@@ -167,6 +181,7 @@ int list_devices(client& node, const device_command& args) {
         return done;
     }
     print_devices(all);
+    print_recovery(all);
     if (auto status = node.ask("GET", target_of({"status"}));
         status && status->at("devices").at("paused") == true)
         print_line("PAUSED since a restore. Revoke the devices that were revoked after the backup, "
@@ -175,12 +190,25 @@ int list_devices(client& node, const device_command& args) {
 }
 
 int resume_devices(client& node, const device_command& args) {
-    auto answer = node.ask("POST", target_of({"resume", "devices"}));
+    const auto& [accept_loss, devices, gone] = args.decided;
+    if (accept_loss && !(args.name.empty() && args.prefix.empty())) {
+        print_error("weft: name the devices with --device NAME or --device 'PREFIX*'");
+        return wrong_usage;
+    }
+    const json::object body{{"accept_loss", accept_loss},
+                            {"devices", json::array(devices.begin(), devices.end())},
+                            {"gone", json::array(gone.begin(), gone.end())}};
+    auto answer = node.ask("POST", target_of({"resume", "devices"}),
+                           accept_loss ? json::serialize(body) : "");
     if (!answer) return complain(answer.error());
     if (args.json) {
         print_content(to_text(*answer));
     } else {
         print_line("devices are served again");
+        if (accept_loss)
+            print_line((devices.empty() ? "all devices" : plain_list(body.at("devices"))) +
+                       " may drop what others wrote and the cluster has lost. 'weft devices' shows "
+                       "how many have healed");
     }
     return done;
 }

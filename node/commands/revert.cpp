@@ -46,6 +46,7 @@ void print_keys(const json::object& plan, std::size_t most) {
         std::string would = way == nullptr      ? "-"
                             : *way == "returns" ? "come back"
                             : *way == "goes"    ? "be deleted"
+                            : *way == "expired" ? "stay expired"
                                                 : "change";
         table.push_back({plain(one.at("key")), would, who.empty() ? "-" : who,
                          plain_or_dash(one.at("change")), plain_or_dash(one.at("changed"))});
@@ -106,6 +107,11 @@ void print_end(const json::object& done, const revert_request& asked) {
     }
     print_skipped(done, asked.dry_run);
     print_attachments(done);
+    if (const std::uint64_t expired = number_in(done, "expired"); expired > 0) {
+        print_line(counted(expired, "key") + " cannot come back: expired meanwhile");
+        keys -= expired;
+        if (keys == 0) return;
+    }
     if (keys == 0 && number_in(done, "skipped") + number_in(done, "returned_attachments") > 0)
         return print_line("nothing else to do");
     if (keys == 0 && asked.deleted) return print_line("nothing to do: nothing was deleted since");

@@ -30,6 +30,7 @@ class Device:
     shut_out: str | None
     linked: bool
     waits: list[Wait]
+    recovery: str | None = None  # after a restore: "unheard", "catching_up", "waits" or "healed"
 
 
 @dataclass(frozen=True)
@@ -48,7 +49,7 @@ def waits_from(answer: Mapping[str, Any]) -> list[Wait]:
 def device_from(answer: Mapping[str, Any]) -> Device:
     until = answer["until_ms"] and datetime.fromtimestamp(answer["until_ms"] / 1000, timezone.utc)
     return Device(answer["name"], answer["read"], answer["write"], until, answer["shut_out"], answer["linked"],
-                  waits_from(answer))
+                  waits_from(answer), answer["recovery"])
 
 
 def device_body(lists: Mapping[str, str | Iterable[str] | None], lifetime: float | timedelta | None,

@@ -74,13 +74,13 @@ def assignment(store: Store | Pending, path: Path, value: Any) -> Iterator[Write
         yield from whole_assignment(path, value)
 
 
-def whole_assignment(path: Path, value: Any) -> Iterator[Write]:
+def whole_assignment(path: Path, value: Any, **more: str) -> Iterator[Write]:
     """The same for a list, or for an element of a list: weft compares it with what is stored."""
-    if not needs_maps(value):
+    if not more and not needs_maps(value):
         yield SET, path, encode(value)
         return
     sets: list[Path] = []
-    yield operation("set", path, value=for_maps(value, path, sets), **{"as": "map"})
+    yield operation("set", path, value=for_maps(value, path, sets), **{"as": "map"}, **more)
     yield from (operation("convert", one, type="set") for one in sets)
 
 
@@ -284,6 +284,10 @@ class List(Place, MutableSequence[Any]):
         if isinstance(index, slice):
             return frozen(self.read())[index]
         return frozen(_native.get(self._store.handle, self._at(self._positions(index)[0])))
+
+    def assign(self, values: Iterable[Any], *, key_field: str) -> None:
+        """Makes the list read as `values`. A dict stays the same element as long as its `key_field` stays."""
+        self._store.write(*whole_assignment(self._path, list(values), key_field=key_field))
 
     def __setitem__(self, index: int | slice, value: Any) -> None:
         def write() -> None:

@@ -12,7 +12,7 @@ from typing import Any
 from . import _events, _native
 from ._area import Area, open_stores
 from ._devices import Device, Wait, device_body, device_from, waits_from
-from ._errors import Closed, Error, Forbidden, Locked, NotFound, NotHeld, exiting
+from ._errors import Closed, Error, Forbidden, InvalidArgument, Locked, NotFound, NotHeld, exiting
 from ._pending import Pending, pending_from
 from ._sql import Connection
 from ._store import Store, checked_ack
@@ -84,9 +84,16 @@ class Replica(Area):
             out += map(device_from, page["devices"])
         return out
 
-    def resume_devices(self) -> None:
-        """Serves devices again after a restore. First revoke those that were revoked after the backup."""
-        self.ask("POST", "resume", "devices")
+    def resume_devices(self, *, accept_loss: bool = False, devices: str | Iterable[str] | None = None,
+                       gone: str | Iterable[str] | None = None) -> None:
+        """Serves devices again after a restore. First revoke those that were revoked after the backup.
+
+        With `accept_loss`, all devices, or the named `devices`, may drop what others wrote and the cluster has
+        lost. `gone` names members that joined after the backup, and will never come back."""
+        body = device_body({"devices": devices, "gone": gone}, None, {"accept_loss": accept_loss})
+        if body.get("devices") == []:  # the request would mean all
+            raise InvalidArgument("devices is empty: leave it out to name all devices")
+        self.ask("POST", "resume", "devices", body=body)
 
     def waits(self) -> list[Wait]:
         """On a device: why its changes wait. Empty at a member."""

@@ -80,6 +80,19 @@ bool may_have_been_away(engine_port& member, std::uint64_t wall_ms) {
     return !is_linked;
 }
 
+// Up to when the links that are younger than that time may have brought older changes; 0 if there is none.
+std::uint64_t end_of_catching_up_ms(engine_port& member, std::uint64_t wall_ms) {
+    constexpr std::uint64_t catching_up_ms = 10'000;
+    std::uint64_t out = 0;
+    for (const peer_session& s : member.sessions()) {
+        const std::uint64_t opened_ms =
+            member.wall_ms() - static_cast<std::uint64_t>(member.now().ms_since(s.opened));
+        if (!s.is_partial && opened_ms > wall_ms)
+            out = std::max(out, (s.caught_up ? opened_ms : member.wall_ms()) + catching_up_ms);
+    }
+    return out;
+}
+
 error cannot_date(dot change, std::uint64_t wall_ms) {
     return {errc::not_found,
             "this member has not been linked with the others ever since " + time_text(wall_ms) +
@@ -127,10 +140,11 @@ void local_moment::refuse_before_state(engine_port& engine) {
             return of_others.at(e.replica) > 0;
         });
         if (found->change && had_area) return done(std::move(found));
-        done(fail(errc::not_found, "this member got " +
-                                       (area.empty() ? "its data" : "area '" + area + "'") +
-                                       " only after that moment, or has since taken a state or a "
-                                       "difference in place of its changes"));
+        done(fail(
+            errc::not_found,
+            "this member got " + (area.empty() ? "its data" : "area '" + area + "'") +
+                " only after that moment, or has since taken a state or a "
+                "difference in place of its changes. Revert at another member, or with --archive"));
     };
 }
 
@@ -169,6 +183,13 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         if (trust.was_linked) trust.last = came_soon.at(id);
     }
     // The stamp of a device dates nothing, but it may show that this member's marks are too late.
+    // So may its arrival with a new link, whatever its stamp says.
+    version_vector came_with_link;
+    if (const std::uint64_t end_ms = end_of_catching_up_ms(*engine.member(), wall_ms); end_ms > 0) {
+        auto then = newest_mark(engine.marks(), engine.log().end(), end_ms);
+        came_with_link = then && *then && end_ms < engine.wall_ms() ? (*then)->vector()
+                                                                    : engine.position().applied;
+    }
     auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
     if (may_have_been_away(*engine.member(), wall_ms)) {
         done_ = [done = std::move(done_), doubted, wall_ms](result<moment> found) {
@@ -180,11 +201,12 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         };
     }
     scan(
-        [this, trusts, of_devices, doubted](const run_header& header,
-                                            const shared_bytes& run) mutable -> result<bool> {
+        [this, trusts, of_devices, doubted, came_with_link](
+            const run_header& header, const shared_bytes& run) mutable -> result<bool> {
             if (header.who && is_device_name(header.who->member)) of_devices.insert(header.origin);
             if (of_devices.contains(header.origin)) {
-                if (header.oldest.ms() + contact_slack_ms < found_.wall_ms)
+                if (header.oldest.ms() + contact_slack_ms < found_.wall_ms ||
+                    came_with_link.covers({header.origin, header.first}))
                     (*doubted)[header.origin] = header.first;
                 return false;
             }

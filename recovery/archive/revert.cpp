@@ -9,6 +9,7 @@
 #include "recovery/archive/local_past.hpp"
 #include "recovery/archive/revert_deeds.hpp"
 #include "recovery/archive/revert_history.hpp"
+#include "recovery/archive/revert_keys.hpp"
 #include "recovery/archive/revert_obstacles.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revert_request.hpp"
@@ -310,6 +311,13 @@ private:
         way what = !is_there(then_, key)    ? way::goes
                    : !is_there(begun_, key) ? way::returns
                                             : way::changes;
+        if (what == way::returns && then_.moment_of(key) <= started_ms_) what = way::expired;
+        auto outlives = [&](locked_state& now) {
+            return has_writes_beyond(now.objects(), begun_, key);
+        };
+        if (what == way::goes && undoes() && engine_.lock()->with_state(outlives))
+            what = way::changes;
+        report_.expired += what == way::expired ? 1 : 0;
         report_.returning += what == way::returns ? 1 : 0;
         report_.going += what == way::goes ? 1 : 0;
         if (request_.dry_run && report_.list.size() < limits::reverted_keys_listed_max)
@@ -320,21 +328,10 @@ private:
         if (!earlier_.is_complete && (undoes() || is_there(begun_, key)))
             obstacles_.note_doubted(key);
     }
-    static bool is_there(const keyspace& in, const std::string& key) {
-        const auto& children = in.root().children();
-        auto at = children.lower_bound(child_ref{key, before_all_types});
-        while (at != children.end() && at->key.name() == key && !at->value.live()) ++at;
-        return at != children.end() && at->key.name() == key;
-    }
 
     bool is_removed(const std::string& key) { // and not only hidden
-        return engine_.lock()->with_state([&](locked_state& locked) {
-            const auto& children = locked.objects().root().children();
-            auto at = children.lower_bound(child_ref{key, before_all_types});
-            while (at != children.end() && at->key.name() == key && !at->value.unhidden().live())
-                ++at;
-            return at == children.end() || at->key.name() != key;
-        });
+        return engine_.lock()->with_state(
+            [&](locked_state& locked) { return stored_objects_at(locked.objects(), key).empty(); });
     }
 
     void compared() {

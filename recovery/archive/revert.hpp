@@ -41,8 +41,9 @@ struct revert_request {
 
 // A key that was different at the moment, and the members that changed it since, according to the log.
 struct reverted_key {
-    // What the revert does to a key: it changes the key, brings it back, or removes it.
-    enum class way : std::uint8_t { changes, returns, goes };
+    // What the revert does to a key: it changes the key, brings it back, or removes it. An `expired` key
+    // stays away.
+    enum class way : std::uint8_t { changes, returns, goes, expired };
     std::string key;
     std::vector<std::string> members = {};
     dot last = {};             // the newest change of the key
@@ -87,6 +88,8 @@ struct revert_report {
     std::uint64_t returned_attachments = 0;
     std::uint64_t lost_attachments = 0;
     std::vector<std::string> lost_attachment_names = {};
+    std::uint64_t expired =
+        0; // of `keys`: those that stay away, because they have expired meanwhile
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

@@ -123,6 +123,9 @@ result<std::shared_ptr<replica>> replica::open_area(std::string_view name) const
 
 replica replica::area(std::string_view name) const {
     auto opened = open_area(name);
+    if (!opened && opened.error().code == errc::not_held)
+        opened.error().detail += ". Handles and live results that were made before `hold` keep "
+                                 "failing: call `area` again";
     std::shared_ptr<replica> kept =
         opened ? std::move(*opened) : view_of(driver::refusing(member(), name, opened.error()));
     // Handles of the common area borrow the replica that was opened, as its own handles do.

@@ -90,6 +90,36 @@ result<void> check_new_writes(core& c, const device_grants& before, const device
     return std::ranges::any_of(devices_in(c.state(), {}), writes) ? result<void>() : readable;
 }
 
+access_writes writes_of_decision(core& c, resume_options scope, std::uint64_t wall_ms) {
+    if (c.data.initial_sync.awaits())
+        return fail(errc::not_here_yet, why_awaited(c.basics.options));
+    for (std::string& entry : scope.devices) {
+        if (is_device_name(entry)) entry.erase(0, device_name_prefix.size());
+        const auto found = entry.ends_with('*')
+                               ? devices_in(c.state(), {entry.substr(0, entry.size() - 1), {}, 1})
+                               : devices_named(c.state(), entry);
+        if (found.empty())
+            return fail(errc::not_found, "no device '" + entry + "'; 'weft devices' lists them");
+    }
+    const catalogue& list = c.links.membership.listed();
+    for (const std::string& name : scope.gone) {
+        if (name.empty() || name.find('\n') != name.npos)
+            return fail(errc::invalid_argument, "--gone needs a member's name");
+        if (list.find(name) != nullptr)
+            return fail(errc::invalid_argument,
+                        "'" + name + "' is a known member: take it out with 'weft member remove'");
+    }
+    std::vector<replica_id> ids{c.data.ids.id()};
+    for (const auto& e : c.applied().entries()) {
+        const listed_member* writer = list.find(c.data.history.member_of(e.replica));
+        if (writer != nullptr && !writer->what.partial && writer->what.name != c.name())
+            ids.push_back(e.replica);
+    }
+    const auto now_ms =
+        std::max(wall_ms, static_cast<std::uint64_t>(c.basics.clocks.median_ms(wall_ms)));
+    return writes_of_accepted_loss(c.state(), {std::move(scope), now_ms}, ids);
+}
+
 result<std::vector<device_status>> described_devices(
     driver& common,
     const std::function<result<std::vector<listed_device>>(const keyspace&)>& choose) {
@@ -194,10 +224,19 @@ result<commit> replica::revoke_device(std::string_view name) {
     });
 }
 
-result<commit> replica::resume_devices() {
+result<commit> replica::resume_devices() { return resume_devices({}); }
+
+result<commit> replica::resume_devices(const resume_options& decided) {
     if (auto may = check_not_device(*driver_); !may) return fail(may.error());
-    return change_access([](core& c) -> access_writes {
+    if (!decided.accept_loss && !(decided.devices.empty() && decided.gone.empty()))
+        return fail(errc::invalid_argument,
+                    "devices and members can be named only with --accept-loss");
+    return change_access([&](core& c) -> access_writes {
+        auto writes = decided.accept_loss ? writes_of_decision(c, decided, member()->wall_ms())
+                                          : access_writes();
+        if (!writes) return writes;
         std::vector<catalogue_write> out = writes_of_resume(c.state());
+        std::ranges::move(*writes, std::back_inserter(out));
         if (!out.empty()) return out;
         return fail(errc::not_found, "devices are not paused: only a restore pauses them");
     });

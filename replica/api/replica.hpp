@@ -471,6 +471,8 @@ public:
     // A restore may bring back devices that were revoked, so members then serve none. This ends that pause.
     // not_found if there is none.
     result<commit> resume_devices();
+    // The same, with a decision for devices that cannot heal without one. That needs no pause.
+    result<commit> resume_devices(const resume_options& decided);
     // On a device: calls back when changes begin to wait, when the reason changes, and when they go on. The
     // first call comes at once if something waits. `reset` gives such changes up.
     [[nodiscard]] result<subscription_id> on_waiting(waiting_callback callback);

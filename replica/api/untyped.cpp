@@ -36,10 +36,10 @@ result<void> write_one(store_access& all, path_names path, type_id type, action 
 
 // A multi-value register reads as an array, and is assigned one value.
 result<void> write_value(store_access& all, path_names path, type_id type, value content,
-                         json_as how = json_as::neighbours) {
+                         json_as how = json_as::neighbours, std::string_view key_field = {}) {
     if (is_register(type.kind) || !takes(type, write_kind::assignment))
         return write_one(all, path, type, action::write, std::move(content));
-    return write_content(all, path, type, content, how);
+    return write_content(all, path, type, content, how, key_field);
 }
 
 result<void> write_members(store_access& all, path_names path, type_id type, action what,
@@ -159,13 +159,14 @@ result<untyped_handle> untyped_handle::only(type_id type) const {
     return as(type);
 }
 
-result<void> untyped_handle::set(value content, json_as how) const {
+result<void> untyped_handle::set(value content, json_as how, std::string_view key_field) const {
     return access_->together([&](store_access& all) -> result<void> {
         constexpr type_kind list = type_kind::list;
         auto type = how == json_as::maps ? choose(all, {&list, 1}, {list})
                                          : choose(all, kinds_taking(write_kind::assignment), {});
         if (type)
-            return write_value(all, object_path::parts(path_), *type, std::move(content), how);
+            return write_value(all, object_path::parts(path_), *type, std::move(content), how,
+                               key_field);
         return counts(all, content) ? result<void>() : fail(type.error());
     });
 }
@@ -277,13 +278,14 @@ result<untyped_handle> untyped_handle::insert_object(std::optional<std::uint64_t
     return field(name);
 }
 
-result<void> untyped_handle::replace(std::uint64_t at, const value& what, json_as how) const {
+result<void> untyped_handle::replace(std::uint64_t at, const value& what, json_as how,
+                                     std::string_view key_field) const {
     return access_->together([&](store_access& all) -> result<void> {
         constexpr type_kind list = type_kind::list;
         auto type = choose(all, {&list, 1}, {list});
         if (!type) return fail(type.error());
         if (type->kind != list) return fail(type_refusal(object_path::parts(path_), *type, {list}));
-        return splice_list(all, object_path::parts(path_), {at, 1}, {&what, 1}, how);
+        return splice_list(all, object_path::parts(path_), {at, 1}, {&what, 1}, how, key_field);
     });
 }
 

@@ -65,14 +65,16 @@ public:
     // Writes a register, or a flag if `content` is true or false. An existing text takes a text, and an
     // existing list takes a JSON array; only the differences are written, also into the objects of the list.
     // A counter takes its present value, and nothing is written. With json_as::maps it writes only a list.
-    result<void> set(value content, json_as how = json_as::neighbours) const;
+    // Elements that have the field `key_field` are known by it, and others by `id`.
+    result<void> set(value content, json_as how = json_as::neighbours,
+                     std::string_view key_field = {}) const;
     // Inserts elements into a list, or text into a text; at the end if no position is given. Where nothing
     // is, a list is made. The fields of a new map get the types that its neighbours have.
     result<void> insert(std::optional<std::uint64_t> at, std::span<const value> what,
                         json_as how = json_as::neighbours) const;
     // Replaces the element at a position of a list. A map that resembles `what` is edited instead.
-    result<void> replace(std::uint64_t at, const value& what,
-                         json_as how = json_as::neighbours) const;
+    result<void> replace(std::uint64_t at, const value& what, json_as how = json_as::neighbours,
+                         std::string_view key_field = {}) const;
     // As list_handle::move.
     result<void> move(std::uint64_t from, std::uint64_t to) const;
     // Puts a list in the opposite order. Its objects move, and its values are written again.

@@ -10,12 +10,14 @@
 #include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/mender.hpp"
 #include "replica/state/device_pause.hpp"
 
 namespace weft {
 namespace {
 
 constexpr std::string_view device_clock_file = "clock.weft";
+constexpr std::string_view backlogs_file = "backlogs.weft";
 
 } // namespace
 
@@ -70,6 +72,23 @@ std::vector<std::string> area_set::unheard_devices(const std::string& name) {
         return devices_.door && devices_.door->has_all_of(one, name);
     });
     return out;
+}
+
+void area_set::read_backlogs(driver& engine) {
+    auto stored = read_file(engine.files(), backlogs_file);
+    if (!stored) return;
+    engine.with_core([&](core& c) {
+        c.links.expiry.holds().load_backlogs(*stored, engine.now(),
+                                             static_cast<std::int64_t>(engine.wall_ms()));
+    });
+}
+
+// The store reports a failure to its listener.
+void area_set::store_backlogs(driver& engine) {
+    const bytes content =
+        engine.with_core([](core& c) { return c.links.expiry.holds().encode_backlogs(); });
+    (void)(content.empty() ? engine.files().remove(backlogs_file)
+                           : write_whole(engine.files(), backlogs_file, content));
 }
 
 // Moves the pause that a restore has left into the common area, so that it holds at members that join, too.
@@ -167,6 +186,14 @@ own_device_status area_set::status_of_device(driver& common) {
     return out;
 }
 
+std::optional<heal_offer> area_set::offer_to_heal(const std::string& area) const {
+    return devices_.own ? devices_.own->offer_to_heal(area) : std::nullopt;
+}
+
+bool area_set::lets_heal(const std::string& member) const {
+    return devices_.own->lets_heal(member);
+}
+
 bool area_set::may_read(const std::string& name) const {
     return !devices_.own || devices_.own->check_read(name);
 }
@@ -213,7 +240,11 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
                        "at '" + member + "', area '" + one.area + "' waits: " + one.why.detail});
     }
     devices_.waits->look_soon();
-    const bool has_new_settings = devices_.own->take(from, terms);
+    const bool has_new_settings = devices_.own->take(from, member, terms);
+    for (const device_wait& one : terms.waits) {
+        if (auto engine = engine_of(one.area); engine && engine->mending())
+            engine->mending()->on_terms();
+    }
     on_served(terms.restored_ms);
     for (const std::string& name : lacked) {
         if (member_ != nullptr && held_.contains(name)) take_back_confirmations(name);

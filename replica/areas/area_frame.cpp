@@ -48,7 +48,8 @@ void write_fields(byte_writer& out, const device_terms& what) {
         out.u8(static_cast<std::uint8_t>(one.why.code));
         out.text(std::string_view(one.why.detail).substr(0, notice_bytes_max));
     }
-    if (what.restored_ms > 0) out.varint(what.restored_ms);
+    if (what.restored_ms > 0 || what.accepted_loss_ms) out.varint(what.restored_ms);
+    if (what.accepted_loss_ms) out.varint(*what.accepted_loss_ms);
 }
 void write_fields(byte_writer& out, const part_frame& what) {
     constexpr std::size_t fields_bytes_max = 48;
@@ -100,6 +101,7 @@ device_terms read_device_terms(byte_reader& in) {
              {is_known ? errc{code} : errc::incompatible, std::string(in.text(notice_bytes_max))}});
     }
     if (in.good() && !in.at_end()) out.restored_ms = in.varint();
+    if (in.good() && !in.at_end()) out.accepted_loss_ms = in.varint();
     return out;
 }
 

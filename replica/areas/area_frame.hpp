@@ -5,6 +5,7 @@
 #include "replica/attachments/part_link.hpp"
 #include "replica/types/devices.hpp"
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -81,6 +82,9 @@ struct device_terms {
     std::string settings; // as text_of_settings writes them
     std::vector<device_wait> waits;
     std::uint64_t restored_ms = 0; // when a member of the cluster was last restored; 0 for never
+    // When an operator gave up what the cluster has lost, for this device; 0 if none has. Nothing: the
+    // member's release does not let devices heal.
+    std::optional<std::uint64_t> accepted_loss_ms = {};
     bool operator==(const device_terms&) const = default;
 };
 

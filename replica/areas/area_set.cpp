@@ -240,6 +240,7 @@ result<void> area_set::open_area(held_area& area) {
     }
     open_.insert(area.name);
     count_closed(area, 0);
+    if (!member_->options().listen_devices.empty()) read_backlogs(**engine);
     read_confirmations(**engine, was_confirmed && devices_.own);
     // The store reports a failure to its listener.
     (void)write_summary(*(deferred ? deferred->directory() : store_->directory(area.name)),
@@ -393,6 +394,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (devices_.door && (glance.operations != before.operations || glance.awaits != before.awaits))
         devices_.door->on_area_changed(area->name);
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
+    if (glance.backlogs != before.backlogs) store_backlogs(engine);
     if (glance.wants_archive_listing) member_->port().ask_for_archive_listing(area->name);
     if (glance.wants_links && !open.linked) link(*area, false);
     if (before.awaits && !glance.awaits) {

@@ -30,6 +30,7 @@ class pending_watch;
 class transport_registry;
 class wait_watch;
 struct device_account;
+struct heal_offer;
 
 // The transports of a member's listeners for devices, and the pin of their key.
 struct device_entrance {
@@ -131,6 +132,9 @@ public:
     [[nodiscard]] device_door* door() const { return devices_.door.get(); }
     // Null unless this replica is a device.
     [[nodiscard]] const own_device* device() const { return devices_.own.get(); }
+    // Nothing at a member. The second call is for a device, and asks for that member's release.
+    [[nodiscard]] std::optional<heal_offer> offer_to_heal(const std::string& area) const;
+    [[nodiscard]] bool lets_heal(const std::string& member) const;
     // On a device: forbidden unless it may write in that area.
     [[nodiscard]] result<void> check_write(std::string_view area) const;
 
@@ -295,6 +299,8 @@ private:
     [[nodiscard]] result<void> start_devices(device_entrance entrance);
     [[nodiscard]] result<void> take_pause();
     [[nodiscard]] result<void> check_hold(const std::string& name) const;
+    static void read_backlogs(driver& engine);
+    static void store_backlogs(driver& engine);
     void hold_granted();
     void on_terms(session_id from, const device_terms& terms);
     void forget_terms(const std::vector<session_id>& ended);

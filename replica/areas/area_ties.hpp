@@ -44,6 +44,7 @@ struct core_glance {
     bool is_to_be_released = false;     // somebody has removed the area
     bool wants_links = false;           // for presence, messages or a report of expiry
     bool wants_archive_listing = false; // as in `forks`
+    std::uint64_t backlogs = 0;         // expiry_holds::mark_of_backlogs
     // Of all.
     bool has_confirmation_news = false; // that has to be stored
     bool has_taken_back = false;        // a confirmation

@@ -133,6 +133,10 @@ void attachment_keeper::add_device(session_id id, const std::shared_ptr<device_a
         std::move(line));
 }
 
+bool attachment_keeper::fetches_from_device(session_id id) const {
+    return fetcher_.has_work_for(link_of_device(id));
+}
+
 void attachment_keeper::remove_device(session_id id) { remove_link(link_of_device(id)); }
 
 void attachment_keeper::on_member_changed() {

@@ -43,6 +43,8 @@ void device_channels::add_link(session_id id, std::string url,
     offers_.add_link(id, account->name, false);
     account->has_offered = false;
     account->ahead_in.clear();
+    std::erase_if(account->healing,
+                  [&](const auto& e) { return !account->waits.contains(e.first); });
     std::erase_if(account->waits, [](const auto& e) { return e.second.code == errc::not_held; });
     accounts_[id] = std::move(account);
 }
@@ -80,6 +82,7 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
     } else if (const auto* gone = std::get_if<area_withdrawal>(&frame)) {
         accounts_.at(from)->ahead_in.erase(gone->area);
         accounts_.at(from)->waits.erase(gone->area);
+        accounts_.at(from)->healing.erase(gone->area);
         withdraw(from, gone->area);
     } else {
         return fail(errc::forbidden, "it sent a frame about areas that a device may not send");

@@ -44,13 +44,34 @@ std::set<std::string> known_members_of(const core& common) {
     return out;
 }
 
+std::function<bool(replica_id)> ids_of_directory(const core& common) {
+    return [&ids = common.data.ids](replica_id id) {
+        return id == ids.id() || std::ranges::count(ids.past(), id) > 0;
+    };
+}
+
+// Only an operator may read the names of members.
+std::vector<device_wait> waits_of(const device_account& account, bool is_for_operator) {
+    std::vector<device_wait> out;
+    for (const auto& [area, why] : account.waits) {
+        out.push_back({area, why});
+        auto found = account.healing.find(area);
+        if (found == account.healing.end() || !is_wait_for_lost_changes(why)) continue;
+        const auto& [obstacle, doubt] = found->second;
+        std::string& text = out.back().why.detail;
+        if (obstacle)
+            text += ". The device does not heal by itself, because " +
+                    std::string(reason_of(*obstacle));
+        if (obstacle == heal_obstacle::may_be_elsewhere && doubt)
+            text += is_for_operator ? ": " + *doubt : ". 'weft devices' at the member says more";
+    }
+    return out;
+}
+
 } // namespace
 
 bool pauses_devices(core& common) {
-    const own_ids& ids = common.data.ids;
-    return are_devices_paused(common.state(), common.name(), [&](replica_id id) {
-        return id == ids.id() || std::ranges::count(ids.past(), id) > 0;
-    });
+    return are_devices_paused(common.state(), common.name(), ids_of_directory(common));
 }
 
 device_door::device_door(area_set& areas, driver& member, transport_registry& transports,
@@ -130,6 +151,7 @@ void device_door::forget(session_id id, const error& why) {
     auto gone = guests_.extract(id);
     if (gone.empty() || gone.mapped().device == nullptr) return;
     known_device& device = *gone.mapped().device;
+    follow_recovery(device);
     device.link.reset();
     device.heard = gone.mapped().heard;
     count([&](device_totals& all) {
@@ -336,10 +358,11 @@ void device_door::send_terms(session_id id) {
         all.waiting -= found->second.told_waits.empty() ? 0 : 1;
         all.waiting += account.waits.empty() ? 0 : 1;
     });
-    found->second.told_waits = account.waits;
-    device_terms terms{text_of_settings(account.settings), {}, restored_ms_};
-    for (const auto& [area, why] : account.waits) terms.waits.push_back({area, why});
-    channels_.send(id, terms);
+    guest& one = found->second;
+    one.told_waits = waits_of(account, false);
+    one.told_loss_ms = accepted_loss_ms_of(account);
+    channels_.send(id, device_terms{text_of_settings(account.settings), one.told_waits,
+                                    restored_ms_, one.told_loss_ms});
 }
 
 void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
@@ -391,7 +414,9 @@ void device_door::watch(session_id id, instant now, bool rereads) {
     }
     bool pings = one.keep_alive_ms == 0 && now.ms_since(one.pinged) >= door_ping_ms;
     if (pings) one.pinged = now;
-    if (one.told_waits != account.waits) send_terms(id);
+    if (one.told_waits != waits_of(account, false) ||
+        (rereads && one.told_loss_ms != accepted_loss_ms_of(account)))
+        send_terms(id);
     if (pings) send_heartbeat(id, 0);
 }
 
@@ -402,7 +427,7 @@ void device_door::look_at_member() {
     commons_->takes_removals = false;
     restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
     if (is_list_stale_ || commons_->known_members.empty())
-        commons_->known_members = member_.with_core([](core& c) { return known_members_of(c); });
+        member_.with_core([this](core& c) { read_decisions(c); });
     commons_->may_lack_holders = restored_ms_ > 0 && areas_.lacks_offers();
     // A grant to write shows that all members were new enough, even if a restore has lost their levels.
     auto has_older = [](core& c) {
@@ -423,6 +448,33 @@ void device_door::look_at_member() {
         all.why_all_wait = commons_->why_all_wait.value_or(error{}).detail;
     });
     commons_->has_room_for_areas = areas_.held_count() < limits::areas_max / 4 * 3;
+}
+
+void device_door::read_decisions(core& common) {
+    accepted_losses_ = accepted_losses_in(common.state(), ids_of_directory(common));
+    commons_->known_members = known_members_of(common);
+    for (const accepted_loss& one : accepted_losses_)
+        commons_->known_members.insert(one.scope.gone.begin(), one.scope.gone.end());
+}
+
+std::uint64_t device_door::accepted_loss_ms_of(const device_account& account) const {
+    return accepted_loss_ms(accepted_losses_,
+                            std::string_view(account.name).substr(device_name_prefix.size()));
+}
+
+// New work on its way does not undo `healed`.
+void device_door::follow_recovery(known_device& device) {
+    using enum device_recovery;
+    if (std::exchange(device.restored_ms, restored_ms_) != restored_ms_) device.recovery = unheard;
+    if (!device.link || restored_ms_ == 0) return;
+    const device_account& account = *device.account;
+    if (!account.waits.empty()) {
+        device.recovery = waits;
+    } else if (device.recovery != healed) {
+        const bool is_level = account.has_offered && account.ahead_in.empty() &&
+                              !areas_.attachments().fetches_from_device(*device.link);
+        device.recovery = is_level ? healed : catching_up;
+    }
 }
 
 // The more areas the devices hold, the rarer the look.
@@ -468,7 +520,10 @@ void device_door::tick() {
         if (now >= next_quota_look_) look_at_quotas(now);
         bool rereads = std::exchange(is_list_stale_, false);
         std::vector<session_id> all;
-        for (const auto& [id, one] : guests_) all.push_back(id);
+        for (const auto& [id, one] : guests_) {
+            all.push_back(id);
+            if (one.device != nullptr) follow_recovery(*one.device);
+        }
         for (session_id id : all) {
             if (guests_.contains(id)) watch(id, now, rereads);
         }
@@ -511,17 +566,24 @@ void device_door::describe(std::vector<device_status>& all) {
                 lacked[s.name] += s.open ? c.applied().operations_beyond(s.their_applied) : 0;
         });
     }
+    constexpr std::uint64_t recovery_shown_ms = 30 * std::uint64_t{86'400'000};
+    look_at_member();
+    const bool recovers = restored_ms_ > 0 && member_.wall_ms() < restored_ms_ + recovery_shown_ms;
     for (device_status& one : all) {
+        one.accepts_loss = accepted_loss_ms(accepted_losses_, one.name) > 0;
+        if (recovers) one.recovery = device_recovery::unheard;
         auto found = known_.find(std::string(device_name_prefix) + one.name);
         if (found == known_.end() || found->second.url.empty()) continue;
-        const known_device& device = found->second;
+        known_device& device = found->second;
+        follow_recovery(device);
+        if (recovers) one.recovery = device.recovery;
         one.linked = device.link.has_value();
         one.url = device.url;
         one.heard_ms =
             member_.now().ms_since(device.link ? guests_.at(*device.link).heard : device.heard);
         one.areas = device.link ? channels_.held_on(*device.link).size() : 0;
         one.lacked_operations = lacked[found->first];
-        for (const auto& [area, why] : device.account->waits) one.waits.push_back({area, why});
+        one.waits = waits_of(*device.account, true);
     }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/areas/device_channels.hpp"
 #include "replica/runtime/connections.hpp"
+#include "replica/state/accepted_losses.hpp"
 #include "transport/registry.hpp"
 
 #include <map>
@@ -60,6 +61,9 @@ private:
         instant heard = {};
         instant refused_until = {};       // after an offence
         std::uint64_t replaced_nonce = 0; // of the process that has lost its link to another one
+        // How far it has come since the restore of that time.
+        device_recovery recovery = device_recovery::unheard;
+        std::uint64_t restored_ms = 0;
     };
     struct guest {
         std::string url;
@@ -71,7 +75,8 @@ private:
         std::uint64_t nonce = 0;
         std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
         instant pinged = {};
-        std::map<std::string, error> told_waits = {};
+        std::vector<device_wait> told_waits = {};
+        std::uint64_t told_loss_ms = 0;
     };
 
     void on_link(std::unique_ptr<link> fresh);
@@ -89,6 +94,9 @@ private:
     void report(severity level, std::string what, const std::string& where,
                 const std::string& text);
     void look_at_member();
+    void read_decisions(core& common);
+    [[nodiscard]] std::uint64_t accepted_loss_ms_of(const device_account& account) const;
+    void follow_recovery(known_device& device);
     void look_at_quotas(instant now);
     template <class Change>
     void count(Change change) {
@@ -112,6 +120,7 @@ private:
     device_totals totals_;
     std::uint64_t nonce_;
     std::uint64_t restored_ms_ = 0; // as in device_terms
+    std::vector<accepted_loss> accepted_losses_;
     std::unique_ptr<timer> timer_;
     instant next_watch_;
     instant next_quota_look_;

@@ -37,6 +37,12 @@ device_wait wait_for_refusal(const error& heard) {
 
 } // namespace
 
+std::string_view to_string(device_recovery how_far) {
+    constexpr std::array<std::string_view, 5> names{"none", "unheard", "catching_up", "waits",
+                                                    "healed"};
+    return names.at(static_cast<std::size_t>(how_far));
+}
+
 std::string_view to_string(device_refusal why) {
     return refusal_forms.at(static_cast<std::size_t>(why)).name;
 }

@@ -52,6 +52,7 @@ core_glance glance_at(const core& decisions) {
     out.caught_up = channels_caught_up(decisions);
     for (const auto& [id, s] : decisions.links.sessions) out.has_lag = out.has_lag || s.lag.probing;
     out.expires = decisions.data.history.objects().expiries().size() > 0;
+    out.backlogs = decisions.links.expiry.holds().mark_of_backlogs();
     out.has_moved = decisions.links.expiry.holds().has_moved();
     out.stopped = why_stopped(decisions).has_value();
     out.is_to_be_released = is_asked_to_release(decisions.data.history.objects(), decisions.name());

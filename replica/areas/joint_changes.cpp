@@ -248,7 +248,15 @@ bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, insta
     if (areas_.is_partial() && !known_.at(number).all_held && parts.size() < change.parts) {
         if (now >= change.next_question && areas_.ask_for_parts(number))
             change.next_question = now.after_ms(parts_question_ms);
-        whole = now >= change.next_question; // no full member is linked
+        // A link may have ended only for a moment. So the first change of an outage waits for it.
+        const bool has_asked = now < change.next_question;
+        unaided_since_ = has_asked ? instant::never() : std::min(unaided_since_, now);
+        whole = !has_asked && now.ms_since(unaided_since_) >= limits::parts_wait_ms;
+        if (whole)
+            areas_.report_rate_limited(
+                "change.part_missing",
+                "no full member is linked that could say whether a change has more parts in the "
+                "areas that are held here. Such parts are applied when they come");
     }
     for (const part_place& one : parts)
         whole = (change.ready.contains(one.area) || !is_awaited(one)) && whole;

@@ -106,7 +106,8 @@ private:
     std::size_t entries_in_file_ = 0;
 
     std::map<std::uint64_t, waiting_change> waiting_;
-    instant last_whole_; // when a change was last applied with all its parts
+    instant unaided_since_ = instant::never(); // no full member could be asked for parts
+    instant last_whole_;                       // when a change was last applied with all its parts
 };
 
 } // namespace weft

@@ -51,7 +51,7 @@ std::vector<std::string> own_device::named_areas() const {
 own_device_status own_device::status() const {
     std::lock_guard hold(mutex_);
     own_device_status out{invitation_.settings};
-    for (const auto& [link, terms] : terms_) {
+    for (const auto& [link, member, terms] : terms_) {
         for (const device_wait& one : terms.waits) {
             if (std::ranges::count(out.waits, one.area, &device_wait::area) == 0)
                 out.waits.push_back(one);
@@ -60,21 +60,41 @@ own_device_status own_device::status() const {
     return out;
 }
 
-bool own_device::take(session_id link, const device_terms& terms) {
+std::optional<heal_offer> own_device::offer_to_heal(const std::string& area) const {
     std::lock_guard hold(mutex_);
-    std::erase_if(terms_, [link](const auto& e) { return e.first == link; });
-    terms_.emplace_back(link, terms);
+    std::optional<heal_offer> out;
+    for (const auto& [link, member, terms] : terms_) {
+        auto wait = std::ranges::find(terms.waits, area, &device_wait::area);
+        if (wait == terms.waits.end() || !is_wait_for_lost_changes(wait->why) ||
+            !terms.accepted_loss_ms)
+            continue;
+        if (!out || *terms.accepted_loss_ms > out->accepted_loss_ms)
+            out = {member, *terms.accepted_loss_ms, wait->why.code == errc::outdated};
+    }
+    return out;
+}
+
+bool own_device::lets_heal(const std::string& member) const {
+    std::lock_guard hold(mutex_);
+    auto found = std::ranges::find(terms_, member, &heard_terms::member);
+    return found != terms_.end() && found->terms.accepted_loss_ms;
+}
+
+bool own_device::take(session_id link, const std::string& member, const device_terms& terms) {
+    std::lock_guard hold(mutex_);
+    std::erase_if(terms_, [link](const auto& e) { return e.link == link; });
+    terms_.push_back({link, member, terms});
     return follow_newest();
 }
 
 bool own_device::forget(const std::vector<session_id>& links) {
     std::lock_guard hold(mutex_);
-    std::erase_if(terms_, [&](const auto& e) { return std::ranges::count(links, e.first) > 0; });
+    std::erase_if(terms_, [&](const auto& e) { return std::ranges::count(links, e.link) > 0; });
     return !terms_.empty() && follow_newest();
 }
 
 bool own_device::follow_newest() {
-    device_settings told = read_settings(terms_.back().second.settings);
+    device_settings told = read_settings(terms_.back().terms.settings);
     return std::exchange(invitation_.settings, told) != told;
 }
 

@@ -3,6 +3,7 @@
 #include "base/ids.hpp"
 #include "replica/areas/area_frame.hpp"
 #include "replica/state/device_text.hpp"
+#include "replica/state/heal_obstacle.hpp"
 
 #include <mutex>
 #include <optional>
@@ -25,10 +26,12 @@ public:
     // The areas that its grants name exactly.
     [[nodiscard]] std::vector<std::string> named_areas() const;
     [[nodiscard]] own_device_status status() const;
+    [[nodiscard]] std::optional<heal_offer> offer_to_heal(const std::string& area) const;
+    [[nodiscard]] bool lets_heal(const std::string& member) const;
 
     // Takes what a member says on that link, or forgets it when the link has ended. The settings are the last
     // ones from a link that is up; offline they stay. True if the settings have changed.
-    bool take(session_id link, const device_terms& terms);
+    bool take(session_id link, const std::string& member, const device_terms& terms);
     bool forget(const std::vector<session_id>& links);
     // Writes the file, unless it holds the same.
     [[nodiscard]] result<void> store(disk& files) const;
@@ -39,7 +42,12 @@ private:
 
     mutable std::mutex mutex_;
     invitation invitation_;
-    std::vector<std::pair<session_id, device_terms>> terms_; // the newest last
+    struct heard_terms {
+        session_id link{};
+        std::string member;
+        device_terms terms;
+    };
+    std::vector<heard_terms> terms_; // the newest last
 };
 
 // What own_device::store has left in a directory; nothing if that is no device's.

@@ -59,11 +59,15 @@ void neighbours::follow_list() {
 void neighbours::tick() {
     leave_links();
     dial_what_is_due();
+    if (planned_.failure.empty()) reports_failure_at_ = instant::never();
+    if (step_.now < reports_failure_at_) return;
+    reports_failure_at_ = instant::never();
+    step_.report_rate_limited(severity::warning, "topology.impossible", "", planned_.failure);
 }
 
 instant neighbours::due() const {
     if (membership_.is_stale(stale::links)) return step_.now;
-    instant out = instant::never();
+    instant out = reports_failure_at_;
     for (const peer_entry& p : peers_) {
         if (p.listed && !p.plan.should_link && p.session && sessions_.at(*p.session).dialed)
             out = std::min(out, p.plan.leave_at);
@@ -92,7 +96,7 @@ void neighbours::make_plan() {
 }
 
 void neighbours::follow_plan(std::vector<member> members) {
-    auto& [wanted, dialed, all] = planned_;
+    auto& [wanted, dialed, all, failure] = planned_;
     // Two partial members stay without a link: else the death of the only full member would make a mesh of
     // them all.
     bool links_only_full =
@@ -109,11 +113,12 @@ void neighbours::follow_plan(std::vector<member> members) {
     for (bool more = true; more;) {
         auto made = plan(members, membership_.listed().shape, 0);
         if (!made) {
-            step_.report_rate_limited(severity::warning, "topology.impossible", "",
-                                      "the members cannot be linked as a " +
-                                          std::string(to_string(membership_.listed().shape.kind)) +
-                                          ": " + made.error().detail +
-                                          ". They are linked as a mesh");
+            constexpr std::int64_t failure_lasts_ms = 5'000;
+            failure = "the members cannot be linked as a " +
+                      std::string(to_string(membership_.listed().shape.kind)) + ": " +
+                      made.error().detail + ". They are linked as a mesh";
+            reports_failure_at_ =
+                std::min(reports_failure_at_, step_.now.after_ms(failure_lasts_ms));
             return with_everybody();
         }
         more = false;

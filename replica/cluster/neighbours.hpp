@@ -91,7 +91,10 @@ private:
         std::set<std::string> linked; // members that this replica should be linked with
         std::set<std::string> dialed; // those of them that it dials at once
         link_plan all{0, {}};         // the links of all members; empty for a mesh
+        std::string failure;          // why a mesh stands in for the shape
     } planned_;
+    // A member that has just joined may lack an address, so only a failure that lasts is reported.
+    instant reports_failure_at_ = instant::never();
 };
 
 } // namespace weft

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "replica/state/heal_obstacle.hpp"
 #include "replica/state/limits.hpp"
 #include "replica/types/devices.hpp"
 
@@ -72,6 +73,11 @@ struct device_account {
     // member.
     bool has_offered = false;
     std::set<std::string> ahead_in = {};
+    struct healing_note {
+        std::optional<heal_obstacle> obstacle = {}; // as the device says
+        std::optional<std::string> doubt = {};      // of the last roll call; not for the device
+    };
+    std::map<std::string, healing_note> healing = {}; // by area
 
     // Whether a request that costs much may be served now: see limits::device_requests_per_s.
     [[nodiscard]] bool may_ask(instant now) {

@@ -91,6 +91,7 @@ public:
                                     .writers = said.writers};
             case step::wants_state:
             case step::takes_state: return fork_message{step::wants_state}; // it cannot insist
+            case step::cannot_heal: return fork_message{.what = said.what, .number = said.number};
             case step::answer:
             case step::void_runs: break;
         }

@@ -145,11 +145,11 @@ result<void> device_sessions::deliver(session& s, const message& what) {
     if (const auto* asked = std::get_if<state_request>(&what)) on_state_request(s, *asked);
     if (const auto* ack = std::get_if<ack_message>(&what)) on_ack(s, *ack);
     if (const auto* notice = std::get_if<notice_message>(&what)) {
+        // A fork below both logs shows only in the state that the device fetches.
+        if (notice->code == errc::dot_reused && s.open) stop_for_fork(s);
         step_.report_rate_limited(severity::warning, "device.notice", s.name,
                                   "it reports " + std::string(to_string(notice->code)) +
                                       "; its own status says more");
-        // A fork below both logs shows only in the state that the device fetches.
-        if (notice->code == errc::dot_reused && s.open) stop_for_fork(s);
     }
     return {};
 }
@@ -164,6 +164,7 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
     await_backlog(s);
+    check_for_doubles(s);
     s.sending.cursor = s.greeting.our_end =
         history_.tail().end(); // its Interest will rewind the cursor
     if (s.has(feature_metered))
@@ -185,6 +186,14 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     table_.send(s, interest_message{false, {}, history_.applied()});
     next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
     return {};
+}
+
+void device_sessions::check_for_doubles(session& s) {
+    s.fork.would_double =
+        std::ranges::any_of(s.their_applied.above(history_.applied()), [&](const auto& e) {
+            return e.replica != s.greeting.claimed_id &&
+                   rewritten_.in(history_.objects()).contains(e.replica);
+        });
 }
 
 void device_sessions::await_backlog(const session& s) {
@@ -223,6 +232,7 @@ void device_sessions::on_heartbeat(session& s, const heartbeat_message& beat) {
 // A device gets a snapshot that has all that was here at its Hello, unless devices would cause too many. Then
 // it gets an older one, and the log behind it.
 void device_sessions::on_state_request(session& s, const state_request& asked) {
+    if (s.fork.would_double && !s.fork.gives_state) return;
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
     if (!s.fork.gives_state && (kept.empty() || kept.back().at < s.greeting.our_end)) {
         if (kept.size() >= limits::device_snapshots_max) {
@@ -264,6 +274,9 @@ result<void> device_sessions::on_fork(session& s, const fork_message& said) {
     if (said.what == fork_message::step::ask) {
         ++s.fork.compares;
         step_.ask(compare_log{s.id, said.points, compare_log::kind::question, said.number});
+    } else if (said.what == fork_message::step::cannot_heal) {
+        s.fork.gives_state = false;
+        s.device->healing[options_.area].obstacle = static_cast<heal_obstacle>(said.number);
     } else if (said.what == fork_message::step::wants_state) {
         intake_.drop_sent(s);
         history_.seal();
@@ -283,13 +296,15 @@ void device_sessions::on_compared(const compare_log& asked, std::vector<finding>
     --s.fork.compares;
     step_.again();
     if (asked.of == compare_log::kind::question) {
+        const std::optional<std::string> doubt = roll_call_.end(s);
+        s.device->healing[options_.area].doubt = doubt;
         return table_.send(s, fork_message{fork_message::step::answer,
                                            {},
                                            history_.heads(),
                                            std::move(findings),
                                            std::move(stamps),
                                            asked.number,
-                                           !roll_call_.end(s)});
+                                           !doubt});
     }
     std::vector<replica_id> forked;
     for (std::size_t i = 0; i < findings.size(); ++i) {
@@ -315,7 +330,8 @@ void device_sessions::on_state_read(const state_read& read) {
 // from other members, or is lost.
 void device_sessions::note_what_is_lacked(session& s) {
     std::map<std::string, error>& waits = s.device->waits;
-    if (s.caught_up || history_.applied().covers(s.greeting.their_start)) {
+    if (!s.fork.would_double &&
+        (s.caught_up || history_.applied().covers(s.greeting.their_start))) {
         if (auto told = waits.find(options_.area);
             told != waits.end() && told->second.code == errc::outdated)
             waits.erase(told);
@@ -350,12 +366,14 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     if (!s.open) return;
     // The device opens another channel, and finds our floor in its Hello.
     if (table_.stalled(s) || giver_.left_behind(s)) return drop(s.id);
-    giver_.serve_difference(s);
+    check_for_doubles(s);
+    if (!s.fork.would_double) giver_.serve_difference(s);
     sender_.pump(s);
     giver_.serve(s);
     note_what_is_lacked(s);
     if (history_.applied().covers(s.their_applied) && !intake_.has_work_for(s.id) && !s.forked) {
         s.device->ahead_in.erase(options_.area);
+        s.device->healing.erase(options_.area);
     } else {
         s.device->ahead_in.insert(options_.area);
     }
@@ -399,8 +417,8 @@ instant device_sessions::due() const {
 bool device_sessions::is_busy(const session& s) const {
     bool fetches =
         s.state.serving && step_.now.ms_since(s.state.last_served_at) < limits::transfer_stall_ms;
-    bool lacks_runs =
-        s.sending.wanted && !s.stands_still() && s.sending.cursor < history_.tail().end();
+    bool lacks_runs = s.sending.wanted && !s.stands_still() && !s.fork.would_double &&
+                      s.sending.cursor < history_.tail().end();
     return fetches || lacks_runs || s.state.asked || s.state.difference.is_given ||
            s.fork.compares > 0 || s.flow.undrained_bytes > 0 ||
            s.flow.sent_bytes > s.flow.acked_bytes || held_.contains(s.id);

@@ -6,6 +6,7 @@
 #include "replica/links/holder_roll_call.hpp"
 #include "replica/links/sender.hpp"
 #include "replica/links/state_giver.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <deque>
 #include <map>
@@ -73,6 +74,7 @@ private:
     void stop_for_fork(session& s);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
     void note_what_is_lacked(session& s);
+    void check_for_doubles(session& s);
     void await_backlog(const session& s);
     void look_at(session& s, bool acknowledges);
     [[nodiscard]] bool is_busy(const session& s) const;
@@ -100,6 +102,7 @@ private:
     replica_id greeted_as_;
     std::map<session_id, std::deque<message>> held_; // behind a request that has to wait
     std::optional<session_id> only_; // the event of this step concerns that session alone
+    rewritten_ids rewritten_;
     standing looked_at_;
     instant next_look_ = instant::never();
     instant next_acks_ = instant::never();

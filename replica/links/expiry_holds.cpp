@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "replica/state/moved_documents.hpp"
+#include "replica/state/vector_codec.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,7 +18,38 @@ void expiry_holds::await_backlog(const std::string& device, const version_vector
     } else if (!applied_.covers(has)) {
         has_released_ = has_released_ || known != backlogs_.end();
         backlogs_[device] = {has, now, now_ms, applied_};
+        ++begun_backlogs_;
         uploaders_.insert(device);
+    }
+}
+
+std::uint64_t expiry_holds::mark_of_backlogs() const {
+    if (backlogs_.empty() || state_.expiries().size() == 0) return 0;
+    return begun_backlogs_;
+}
+
+bytes expiry_holds::encode_backlogs() const {
+    byte_writer out;
+    for (const auto& [device, one] : backlogs_) {
+        out.text(device);
+        out.varint(static_cast<std::uint64_t>(one.since_ms));
+        encode_vector(out, one.awaited);
+        encode_vector(out, one.before);
+    }
+    return out.take();
+}
+
+void expiry_holds::load_backlogs(byte_view stored, instant now, std::int64_t now_ms) {
+    for (byte_reader in(stored); !in.at_end();) {
+        const std::string device(in.text(limits::name_bytes_max));
+        const auto since_ms =
+            static_cast<std::int64_t>(std::min(in.varint(), static_cast<std::uint64_t>(now_ms)));
+        backlog one{decode_vector(in), now.after_ms(since_ms - now_ms), since_ms,
+                    decode_vector(in)};
+        if (!in.good()) return;
+        backlogs_[device] = std::move(one);
+        uploaders_.insert(device);
+        ++begun_backlogs_;
     }
 }
 

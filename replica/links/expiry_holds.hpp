@@ -23,6 +23,11 @@ public:
     void await_backlog(const std::string& device, const version_vector& has, instant now,
                        std::int64_t now_ms);
     [[nodiscard]] bool has_backlog() const { return !backlogs_.empty(); }
+    // For the next start. The mark changes when the backlogs have to be stored again; it is 0 if none
+    // matters.
+    [[nodiscard]] std::uint64_t mark_of_backlogs() const;
+    [[nodiscard]] bytes encode_backlogs() const;
+    void load_backlogs(byte_view stored, instant now, std::int64_t now_ms);
     // How many devices have added to what the present backlogs hold.
     [[nodiscard]] std::size_t uploaders() const { return uploaders_.size(); }
     // Whether moved documents were found. They are kept until `keep_moved` says that no device may write
@@ -53,6 +58,7 @@ private:
     bool may_have_devices_;
     std::map<std::string, backlog> backlogs_; // by device; they outlive a link that breaks
     std::set<std::string> uploaders_;
+    std::uint64_t begun_backlogs_ = 0;
     std::optional<expiry_index::due_key> kept_upto_;
     std::int64_t kept_keys_ = 0; // up to there
     instant searched_;

@@ -179,6 +179,7 @@ void forks::on_message(session& s, const fork_message& evidence) {
                 return;
             }
             return step_.ask(mend{s.id, evidence});
+        case step::cannot_heal: return;
         case step::wants_state:
         case step::takes_state:
             history_.seal();

@@ -191,6 +191,12 @@ void handshake::on_hello(session& s, const hello_message& hello) {
         s.greeting.held = hello;
         return removals_.notify(s);
     }
+    // A new node would carry what this member wrote after its removal into the cluster.
+    if (options_.is_common() && !options_.rejoin && membership_.knows_removal() &&
+        membership_.listed().find(hello.name) == nullptr)
+        return refuse(s, {errc::unreachable,
+                          "'" + options_.name +
+                              "' is no member of its cluster any more: join at another member"});
     old_members_.learn(s, hello);
     if (duplicates_.found(hello, sessions_.all(), step_.now)) return refuse_duplicate_ids(s, hello);
     if (!leave_join_address(s, hello) || !settle_other_links(s, hello)) return;

@@ -12,14 +12,15 @@ namespace {
 
 constexpr std::int64_t holders_link_ms = 2'000;
 constexpr std::int64_t holders_answer_ms = 15'000;
-constexpr std::int64_t roll_call_pause_ms = 300; // so one call serves many devices
+constexpr std::int64_t roll_call_pause_ms = 300;
+constexpr std::int64_t roll_holds_ms = 1'000; // so one call serves many questions
 
 } // namespace
 
 bool holder_roll_call::delays(const session& asker, const fork_message& question) {
     const call& asked =
         calls_.try_emplace(asker.id, call{step_.now, question.writers}).first->second;
-    ask_members(asked.began);
+    ask_members(asked.began.after_ms(-roll_holds_ms));
     const std::optional<doubt> found = find_doubt(asker, asked);
     return found && step_.now.ms_since(asked.began) < found->patience_ms;
 }
@@ -79,7 +80,9 @@ std::optional<holder_roll_call::doubt> holder_roll_call::find_absent(const sessi
         if (heard.contains(name) || all.known_members.contains(name)) continue;
         const std::string shown = presentable(one_line(name), limits::name_bytes_max);
         return doubt{"the device knows a member '" + shown +
-                     "', which joined after the backup. Start it"};
+                     "', which joined after the backup. Start it, or run 'weft devices resume "
+                     "--accept-loss --gone " +
+                     word_for_shell(shown) + "'"};
     }
     return std::nullopt;
 }
@@ -91,7 +94,7 @@ std::optional<holder_roll_call::doubt> holder_roll_call::find_doubt(const sessio
     if (!archived) return doubt{"the archive could not be read", holders_answer_ms};
     for (const auto& [id, s] : of_members_) {
         const session_roll& roll = s.fork.roll;
-        if (roll.answered_as_of < asked.began)
+        if (roll.answered_as_of < asked.began.after_ms(-roll_holds_ms))
             return doubt{"'" + s.name + "' has not said what it and its archive have",
                          holders_answer_ms};
         // A member that has their causes may yet admit changes of the device.

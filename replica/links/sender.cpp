@@ -61,7 +61,7 @@ log_index sender::first_lacked(const session& s) const {
 
 void sender::pump(session& s) {
     if (!s.open || !s.sending.wanted || s.sending.reading || s.too_old) return;
-    if (s.stands_still() || forks_.mends()) return;
+    if (s.stands_still() || s.fork.would_double || forks_.mends()) return;
     if (s.fork.holds && !forks_.is_withheld(s, ids_.id())) s.fork.holds = false;
     if (s.sending.passed_over && !forks_.is_withheld(s, *s.sending.passed_over)) {
         s.sending.passed_over.reset();
@@ -126,7 +126,7 @@ void sender::on_log_read(const log_read& read) {
     session* s = sessions_.find(read.session);
     if (s == nullptr) return;
     s->sending.reading = false;
-    if (s->stands_still() || forks_.mends()) return;
+    if (s->stands_still() || s->fork.would_double || forks_.mends()) return;
     // The cursor was rewound meanwhile: this answer would lead it past the runs it was rewound for.
     if (s->sending.cursor != s->sending.read_from) return;
     // Runs that the cursor has passed are no longer withheld: `pump` rewinds it first.

@@ -106,6 +106,9 @@ struct session_fork {
     bool doubted = false;
     bool judged = false;      // this replica cannot mend that by itself
     bool gives_state = false; // the peer replaces its state by ours
+    // A device has lost changes that another one has written again. It gets nothing more, or it would show
+    // both.
+    bool would_double = false;
     session_roll roll;
 };
 

@@ -93,6 +93,8 @@ std::optional<result<reset_summary>> fresh_start::go_on() {
 }
 
 result<void> fresh_start::step() {
+    if (is_cancelled_ && phase_ != phase::writing)
+        return fail(errc::closed, "another reset takes its place");
     bool needs_link = phase_ <= phase::fetching && !given_;
     if (needs_link && engine_.with_core([this](core& c) {
             return c.links.sessions.find(order_.link) == nullptr;
@@ -172,7 +174,10 @@ result<void> fresh_start::ask(core& c) {
     if (answer_) {
         knows_all_holders_ = answer_->knows_all_holders;
         if (auto taken = search_.take(*std::exchange(answer_, {})); !taken) return taken;
+        if (order_.heals && !knows_all_holders_)
+            return obey(heal_refusal{heal_obstacle::may_be_elsewhere});
     }
+    is_forked_ = c.links.sessions.at(order_.link).forked;
     std::vector<origin_state> points = search_.question();
     if (points.empty()) {
         for (replica_id origin : c.links.sessions.at(order_.link).fork.origins)
@@ -261,7 +266,13 @@ result<void> fresh_start::decide(core& c) {
         }
         summary_.lost_own_operations = sorter_->lost(own);
     }
+    const bool has_other_state = summary_.lost_operations > summary_.lost_own_operations;
     count_void(c);
+    if (order_.heals) {
+        return obey(check_healing({all, given_ ? &given_->objects : nullptr, knows_all_holders_,
+                                   is_forked_, summary_.lost_own_operations > 0, has_other_state,
+                                   order_.accepted_loss_ms, engine_.wall_ms()}));
+    }
     if (order_.asked.dry_run) {
         phase_ = phase::over;
         return {};
@@ -282,6 +293,11 @@ result<void> fresh_start::decide(core& c) {
         }
     }
     return check_loss();
+}
+
+result<void> fresh_start::obey(std::optional<heal_refusal> verdict) {
+    refusal_ = std::move(verdict);
+    return refusal_ ? fail(errc::outdated, std::string(reason_of(refusal_->why))) : result<void>();
 }
 
 result<void> fresh_start::check_loss() const {
@@ -312,7 +328,9 @@ void fresh_start::count_void(const core& c) {
             return;
         }
         bool goes = old.branch.own && old.change.first >= old.branch.proved;
-        auto why = goes && order_.gives_up ? why_listed(c, old, summary_.listed > 0) : std::nullopt;
+        auto why = goes && order_.gives_up && !order_.heals
+                       ? why_listed(c, old, summary_.listed > 0)
+                       : std::nullopt;
         if (why) all.refused[old.id()] = *why;
         for (const operation& op : old.change.operations) {
             if (goes && order_.gives_up && given_ && !is_reserved(op.path.front()) &&
@@ -422,8 +440,12 @@ result<void> fresh_start::commit(core& c) {
         one.verdict = 1 + std::max(verdict_on(c.state(), one.origin),
                                    verdict_on(given_->objects, one.origin));
     }
-    if (auto ready = store_.prepare(given_->header.at, encode(all)); !ready) return ready;
     replica_identity who = next_identity(c);
+    if (order_.heals) {
+        if (auto may = obey(rehearse_healing(c, *given_, who, all, engine_.wall_ms())); !may)
+            return may;
+    }
+    if (auto ready = store_.prepare(given_->header.at, encode(all)); !ready) return ready;
     if (auto stored = store_.commit(who); !stored) {
         fatal_ = stored.error();
         return stored;
@@ -467,6 +489,7 @@ void fresh_start::replace(core& c, const replica_identity& who) {
     keyspace before = c.data.history.start_afresh(state_image(*given_), who);
     c.links.holders.of_full().take_back();
     c.data.snapshots.start_afresh(**written_);
+    c.data.changes.note_log(false);
     if (c.basics.subscribers.of_changes())
         c.basics.subscribers.add_state(order_.asked.from, keys_that_differ(before, c.state()));
     c.basics.step.ask(release_state{std::move(before)});

@@ -2,6 +2,7 @@
 #include "base/env.hpp"
 #include "replica/afresh/comparison.hpp"
 #include "replica/history/retention.hpp"
+#include "replica/runtime/heal_check.hpp"
 #include "replica/storage/afresh_store.hpp"
 #include "replica/types/reset.hpp"
 
@@ -34,6 +35,9 @@ public:
         bool by_itself = false;
         // A device's user has asked: nothing stays that the giver lacks, and own changes are listed.
         bool gives_up = false;
+        // With `gives_up`: nobody has asked, so the attempt goes on only as heal_check.hpp allows.
+        bool heals = false;
+        std::uint64_t accepted_loss_ms = 0; // as in device_terms
     };
     // Gets what was set aside and its number, under the lock, right after the state was replaced.
     using passing = std::function<void(core&, std::uint64_t, set_aside, reset_summary&)>;
@@ -51,6 +55,10 @@ public:
     void hear(const fork_message& answer);
     [[nodiscard]] const order& ordered() const { return order_; }
     [[nodiscard]] bool has_replaced() const { return replaced_; }
+    // Why an attempt to heal has ended.
+    [[nodiscard]] const std::optional<heal_refusal>& refusal() const { return refusal_; }
+    // It ends as soon as it can, and replaces nothing.
+    void cancel() { is_cancelled_ = true; }
 
 private:
     enum class phase : std::uint8_t {
@@ -72,6 +80,7 @@ private:
     [[nodiscard]] result<void> sort();
     [[nodiscard]] result<void> decide(core& c);
     [[nodiscard]] result<void> check_loss() const;
+    [[nodiscard]] result<void> obey(std::optional<heal_refusal> verdict);
     void count_void(const core& c);
     [[nodiscard]] std::optional<std::string> why_listed(const core& c, const old_change& old,
                                                         bool follows_listed) const;
@@ -89,6 +98,9 @@ private:
     phase phase_ = phase::noting;
     bool waits_ = false;
     bool replaced_ = false;
+    bool is_cancelled_ = false;
+    bool is_forked_ = false; // as the link has shown
+    std::optional<heal_refusal> refusal_;
     std::optional<error> failed_;
     std::optional<error> fatal_;
     std::optional<log_hold> hold_;

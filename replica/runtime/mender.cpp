@@ -53,7 +53,7 @@ result<void> mender::begin(driver& engine, std::unique_ptr<afresh_store> store) 
         engine.on_loop(
             [&] { self->pass(engine.unlocked_core(), file.first, std::move(*all), summary); });
     }
-    if (!files->empty()) self->soon(0);
+    if (!files->empty() || engine.options().is_device()) self->soon(0);
     return {};
 }
 
@@ -103,7 +103,7 @@ void mender::tick() {
     }
     tidy();
     if (tidies_at_ || retry_) return soon(mender_poll_ms);
-    if (engine_.now() < not_before_) return soon(mender_retry_ms);
+    if (engine_.now() < not_before_ || healing_.is_watching()) return soon(mender_retry_ms);
     if (!aside_.empty()) soon(std::max<std::int64_t>(next_count_.ms_since(engine_.now()), 1));
 }
 
@@ -132,7 +132,7 @@ std::optional<fresh_start::order> mender::find_work(core& c) {
         leave_to_operator(c, s, "its release cannot compare two histories: upgrade weft there",
                           c.data.ids.may_have_left(first, s.name));
     }
-    return std::nullopt;
+    return healing_.find_work(c, has_set_aside());
 }
 
 void mender::leave_to_operator(core& c, session& s, const std::string& why, bool has_left) {
@@ -149,6 +149,12 @@ void mender::leave_to_operator(core& c, session& s, const std::string& why, bool
 }
 
 void mender::reset(const reset_options& asked, reset_callback done) {
+    if (attempt_ && attempt_->ordered().heals && !next_reset_) {
+        attempt_->cancel();
+        next_reset_ = asked;
+        done_ = std::move(done);
+        return;
+    }
     if (attempt_) {
         return done(fail(errc::outdated, "this replica is comparing its history with that of '" +
                                              attempt_->ordered().asked.from +
@@ -216,6 +222,7 @@ void mender::begin_attempt(fresh_start::order what) {
 void mender::end_attempt(const result<reset_summary>& outcome) {
     std::shared_ptr<fresh_start> over = std::exchange(attempt_, {});
     const fresh_start::order& what = over->ordered();
+    if (what.heals) return end_healing(*over, outcome);
     engine_.with_core([&](core& c) {
         if (over->has_replaced()) {
             failures_ = 0;
@@ -254,6 +261,17 @@ void mender::end_attempt(const result<reset_summary>& outcome) {
             self->unanswered_.pop_front();
             answer(synced ? outcome : fail(synced.error()));
         });
+}
+
+void mender::end_healing(const fresh_start& over, const result<reset_summary>& outcome) {
+    engine_.with_core([&](core& c) {
+        if (outcome) return healing_.on_healed(c, *outcome);
+        if (!next_reset_)
+            healing_.on_refused(c, over.refusal().value_or(heal_refusal{heal_obstacle::failed,
+                                                                        outcome.error().detail}));
+    });
+    if (auto asked = std::exchange(next_reset_, std::nullopt))
+        reset(*asked, std::exchange(done_, {}));
 }
 
 // ---- what is set aside

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/runtime/fresh_start.hpp"
+#include "replica/runtime/heal_schedule.hpp"
 #include "replica/step/effect.hpp"
 
 #include <deque>
@@ -15,7 +15,7 @@ struct session;
 
 // Owns the attempt to start afresh that is under way, and the changes that are set aside. Decides when a
 // replica starts afresh by itself: when a link shows a fork of its own id, or a verdict against its side.
-// Each driver has one. Loop thread only.
+// A device also does so to heal. Each driver has one. Loop thread only.
 //
 //   events  reset.done says what became of the changes. reset.needed: an operator has to decide.
 //           reset.failed: it is tried again. changes.void: some stay listed
@@ -27,6 +27,8 @@ public:
     void stop();
 
     void hear(const mend& news);
+    // On a device: a member has said something new about this area.
+    void on_terms() { soon(0); }
     // As the calls of `replica`. An empty `which` means all.
     using reset_callback = std::function<void(result<reset_summary>)>;
     void reset(const reset_options& asked, reset_callback done);
@@ -56,6 +58,7 @@ private:
     [[nodiscard]] result<fresh_start::order> order_for(core& c, reset_options asked) const;
     void begin_attempt(fresh_start::order what);
     void end_attempt(const result<reset_summary>& outcome);
+    void end_healing(const fresh_start& over, const result<reset_summary>& outcome);
     void leave_to_operator(core& c, session& s, const std::string& why, bool has_left);
     void pass(core& c, std::uint64_t number, set_aside all, reset_summary& summary);
     void end_retry();
@@ -80,6 +83,9 @@ private:
     std::optional<log_index> tidies_at_;
     instant next_count_;
     std::optional<asking_retry> retry_;
+    heal_schedule healing_{engine_};
+    std::optional<reset_options>
+        next_reset_; // of `done_`, while an attempt to heal makes way for it
 };
 
 } // namespace weft

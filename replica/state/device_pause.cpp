@@ -12,10 +12,11 @@ namespace {
 
 constexpr std::string_view last_restore_field = "restored";
 
-// By the names of their fields.
-std::map<std::string, std::string> pauses_in(const keyspace& state) {
+} // namespace
+
+std::map<std::string, std::string> access_texts_in(const keyspace& state, std::string_view field) {
     std::map<std::string, std::string> out;
-    const object* all = state.find(std::array{access_key, paused_devices_field}, {type_kind::map});
+    const object* all = state.find(std::array{access_key, field}, {type_kind::map});
     if (all == nullptr) return out;
     for (const auto& one : all->as<map_store>().children()) {
         const auto* writes = one.value.writes();
@@ -24,8 +25,6 @@ std::map<std::string, std::string> pauses_in(const keyspace& state) {
     }
     return out;
 }
-
-} // namespace
 
 std::string text_of_pause(std::uint64_t number,
                           const std::map<std::string, replica_id>& untouched) {
@@ -43,7 +42,7 @@ bool are_devices_paused(const keyspace& state, std::string_view member,
         auto id = parse_replica_id(line.substr(0, space));
         return id && space != line.npos && line.substr(space + 1) == member && had(*id);
     };
-    return std::ranges::any_of(pauses_in(state), [&](const auto& e) {
+    return std::ranges::any_of(access_texts_in(state, paused_devices_field), [&](const auto& e) {
         return std::ranges::none_of(values_in_lines(e.second, "but"), names_member);
     });
 }
@@ -70,7 +69,7 @@ catalogue_write write_of_pause(std::string_view text) {
 
 std::vector<catalogue_write> writes_of_resume(const keyspace& state) {
     std::vector<catalogue_write> out;
-    for (const auto& [name, text] : pauses_in(state))
+    for (const auto& [name, text] : access_texts_in(state, paused_devices_field))
         out.push_back({{std::string(paused_devices_field), name}, std::nullopt});
     return out;
 }

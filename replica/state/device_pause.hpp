@@ -23,6 +23,10 @@ inline constexpr std::string_view device_pause_file = "pause.weft";
 [[nodiscard]] bool are_devices_paused(const keyspace& state, std::string_view member,
                                       const std::function<bool(replica_id)>& had);
 
+// The registers of that map below `access_key`, by their names.
+[[nodiscard]] std::map<std::string, std::string> access_texts_in(const keyspace& state,
+                                                                 std::string_view field);
+
 // When a restored member last started; 0 for never. It outlives the pause, for devices that were offline.
 [[nodiscard]] std::uint64_t last_restore_ms(const keyspace& state);
 

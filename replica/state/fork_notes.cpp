@@ -74,6 +74,21 @@ std::set<replica_id> forked_origins(const keyspace& state) {
     return out;
 }
 
+const std::set<replica_id>& rewritten_ids::in(const keyspace& state) {
+    const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
+    const std::size_t branches = all == nullptr ? 0 : all->as<map_store>().live_children();
+    if (std::exchange(branches_, branches) == branches) return ids_;
+    ids_.clear();
+    if (all == nullptr) return ids_;
+    for (const auto& one : all->as<map_store>().children()) {
+        std::string_view name = one.key.name();
+        if (name.find(' ') == name.npos) continue; // a member's
+        name.remove_prefix(name.rfind(' ') + 1);
+        if (auto id = parse_replica_id(name.substr(0, name.find('-')))) ids_.insert(*id);
+    }
+    return ids_;
+}
+
 std::uint64_t verdict_on(const keyspace& state, replica_id origin) {
     std::int64_t out = 0;
     for_each_note(state, verdicts_field, to_string(origin),

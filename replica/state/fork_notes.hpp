@@ -23,6 +23,17 @@ namespace weft {
 // The replica ids that have void runs.
 [[nodiscard]] std::set<replica_id> forked_origins(const keyspace& state);
 
+// The former replica ids of devices whose changes were written again.
+class rewritten_ids {
+public:
+    // Costs little unless there is a new one.
+    [[nodiscard]] const std::set<replica_id>& in(const keyspace& state);
+
+private:
+    std::set<replica_id> ids_;
+    std::size_t branches_ = 0;
+};
+
 // A verdict says that a run is void, and so all later ones of that side. It is written on top of the side
 // that stays, so whoever has it is on that side. Of two sides that both have one, the higher number stays.
 // 0 if there is none on that id.

@@ -338,8 +338,11 @@ void describe_map(const T& content, member_tree& out) {
 
 // Reports what a read has left out, if anything. The read must have ended.
 inline void report(const store_access& to, const std::optional<element_fragment>& left_out) {
-    if (left_out)
-        to.warn(element_fragment::event, "a struct leaves an element out", left_out->why());
+    if (!left_out) return;
+    if (!left_out->stale_former.empty())
+        return to.warn("struct.versions_differ",
+                       "the former field '" + left_out->stale_former + "'", left_out->why());
+    to.warn(element_fragment::event, "a struct leaves an element out", left_out->why());
 }
 
 // The map at `path` as a struct; nothing if it is absent.

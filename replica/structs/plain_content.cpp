@@ -57,6 +57,44 @@ bool is_same_json(const value& one, const value& other) {
     return one == other || is_same_content(tree_of_json(one), tree_of_json(other));
 }
 
+member_tree tree_of_element(const value& content, std::string_view key_field) {
+    member_tree out = tree_of_json(content);
+    if (key_field.empty() || std::ranges::count(out.parts, key_field, &member_tree::name) == 0)
+        return out;
+    for (member_tree& field : out.parts) field.is_key = field.name == key_field;
+    return out;
+}
+
+// Without a key, a changed string may be the element's name: then this is another element, however alike the
+// rest is. So some string has to stay that no other element has.
+void unpair_renamed(std::span<const stored_part> old, const std::vector<member_tree>& after,
+                    std::vector<std::optional<element_origin>>& origins) {
+    std::map<std::pair<std::string_view, std::string_view>, std::size_t> uses;
+    for (const stored_part& element : old) {
+        for (const stored_part& field : element.parts) {
+            if (auto text = field.content.as_text()) ++uses[{field.name, *text}];
+        }
+    }
+    for (std::size_t at = 0; at < after.size(); ++at) {
+        const std::vector<member_tree>& wanted = after[at].parts;
+        std::optional<element_origin>& from = origins[at];
+        if (!from || after[at].what != member_tree::form::dictionary ||
+            std::ranges::any_of(wanted, &member_tree::is_key))
+            continue;
+        bool is_renamed = false;
+        bool is_recognized = false;
+        for (const stored_part& field : old[from->at].parts) {
+            const std::string_view text = field.content.as_text().value_or("");
+            auto same = std::ranges::find(wanted, field.name, &member_tree::name);
+            if (text.empty() || same == wanted.end()) continue;
+            const bool stays = same->content == field.content;
+            is_recognized = is_recognized || (stays && uses[{field.name, text}] == 1);
+            is_renamed = is_renamed || (!stays && field.type != type_id{type_kind::text});
+        }
+        if (is_renamed && !is_recognized) from.reset();
+    }
+}
+
 // Whether the stored object can be edited so that it reads as `content`.
 bool can_become(const stored_part& old, const value& content) {
     if (!old.type) return false;
@@ -69,8 +107,8 @@ bool can_become(const stored_part& old, const value& content) {
 // After the first error it does nothing more.
 class content_writer {
 public:
-    content_writer(store_access& all, path_names path, json_as how)
-        : all_(all), path_(path.begin(), path.end()), how_(how) {}
+    content_writer(store_access& all, path_names path, json_as how, std::string_view key_field)
+        : all_(all), path_(path.begin(), path.end()), how_(how), key_field_(key_field) {}
 
     result<void> outcome;
 
@@ -98,9 +136,11 @@ public:
                 std::span<const value> wanted, const usual_types& usual, bool may_edit = true) {
         std::vector<member_tree> before;
         std::vector<member_tree> after;
-        for (const stored_part& one : old) before.push_back(tree_of_json(one.content));
-        for (const value& one : wanted) after.push_back(tree_of_json(one));
-        const auto origins = match_elements(before, after);
+        for (const stored_part& one : old)
+            before.push_back(tree_of_element(one.content, key_field_));
+        for (const value& one : wanted) after.push_back(tree_of_element(one, key_field_));
+        auto origins = match_elements(before, after);
+        unpair_renamed(old, after, origins);
         struct new_object {
             std::size_t of;
             type_id type;
@@ -254,6 +294,7 @@ private:
     store_access& all_;
     std::vector<std::string_view> path_;
     json_as how_;
+    std::string_view key_field_;
 };
 
 // False for a list that never held an object. Such a list is written without being read.
@@ -294,16 +335,17 @@ bool is_part_of_swap(const state_view& now, path_names path, std::size_t at, con
 } // namespace
 
 result<void> write_content(store_access& all, path_names path, type_id type, const value& content,
-                           json_as how) {
+                           json_as how, std::string_view key_field) {
     if (!can_read_as(type, content)) return fail(content_refusal(path, type, content));
-    if (type.kind == type_kind::list) return assign_list(all, path, elements_or_none(content), how);
-    content_writer writer(all, path, how);
+    if (type.kind == type_kind::list)
+        return assign_list(all, path, elements_or_none(content), how, key_field);
+    content_writer writer(all, path, how, key_field);
     writer.write(nullptr, type, content, {});
     return writer.outcome;
 }
 
 result<void> assign_list(store_access& all, path_names path, std::span<const value> wanted,
-                         json_as how) {
+                         json_as how, std::string_view key_field) {
     std::vector<stored_part> old;
     bool is_plain = how == json_as::values || std::ranges::any_of(wanted, [](const value& one) {
                         return one.as_object().has_value();
@@ -319,13 +361,13 @@ result<void> assign_list(store_access& all, path_names path, std::span<const val
     if (is_plain)
         return edit_object(all, path, {type_kind::list},
                            [&](sequence_target& to) { return assign_elements(to, wanted); });
-    content_writer writer(all, path, how);
+    content_writer writer(all, path, how, key_field);
     writer.splice(0, old, wanted, usual_types_of(old));
     return writer.outcome;
 }
 
 result<void> splice_list(store_access& all, path_names path, element_range old,
-                         std::span<const value> wanted, json_as how) {
+                         std::span<const value> wanted, json_as how, std::string_view key_field) {
     std::vector<stored_part> near;
     std::uint64_t first = 0;
     std::uint64_t in_front = 0; // how many of `near` are
@@ -351,7 +393,7 @@ result<void> splice_list(store_access& all, path_names path, element_range old,
         makes_maps = false;
     }
     if (makes_maps) {
-        content_writer writer(all, path, how);
+        content_writer writer(all, path, how, key_field);
         writer.splice(static_cast<std::uint32_t>(first),
                       std::span(near).subspan(in_front, old.count), wanted, usual_types_of(near),
                       may_edit);

@@ -8,15 +8,17 @@
 
 // Writes JSON for callers without a shape, so that objects stay objects. Elements are compared and paired as
 // those of a struct are (merging.hpp), and new ones get the types of their neighbours (stored_part.hpp). All
-// calls are part of a transaction.
+// calls are part of a transaction. `key_field` is as in untyped_handle::set.
 namespace weft {
 
 // Makes a flag, text, list or set read as `content`. wrong_type if that type cannot.
 [[nodiscard]] result<void> write_content(store_access& all, path_names path, type_id type,
-                                         const value& content, json_as how = json_as::neighbours);
+                                         const value& content, json_as how = json_as::neighbours,
+                                         std::string_view key_field = {});
 // Makes a list read as these elements.
 [[nodiscard]] result<void> assign_list(store_access& all, path_names path,
-                                       std::span<const value> wanted, json_as how);
+                                       std::span<const value> wanted, json_as how,
+                                       std::string_view key_field = {});
 
 // Some elements of a list.
 struct element_range {
@@ -25,7 +27,8 @@ struct element_range {
 };
 // Puts `wanted` in the place of these elements.
 [[nodiscard]] result<void> splice_list(store_access& all, path_names path, element_range old,
-                                       std::span<const value> wanted, json_as how);
+                                       std::span<const value> wanted, json_as how,
+                                       std::string_view key_field = {});
 
 // Call it after a remove at or below `path`. A moved object without content counts as deleted, and the
 // positions behind it would shift. So a new object takes the place of the object if it has become empty.

@@ -29,6 +29,12 @@ error unreadable_object::why() const {
 }
 
 std::string element_fragment::why() const {
+    if (!stale_former.empty()) {
+        return "'" + key + "' field '" + field + "' was written without its former field '" +
+               stale_former +
+               "', so old programs read another value. Write the former field, too; or take "
+               "`formerly` away if no old program runs";
+    }
     return "'" + key + "' field '" + field +
            "' was deleted while another member moved and edited it, and lacks its key. 'weft get' "
            "shows what is left: delete that element, or write its key";
@@ -74,7 +80,7 @@ void stored_fields::refuse_as(std::string_view name, std::string holds) const {
 }
 
 void stored_fields::leave_out() const {
-    if (left_out_ == nullptr || *left_out_) return;
+    if (left_out_ == nullptr || (*left_out_ && (*left_out_)->stale_former.empty())) return;
     *left_out_ = {std::string(top_.front()), place_for_people()};
     (*left_out_)->field.pop_back();
 }
@@ -309,12 +315,30 @@ const value* stored_fields::converted(const entry& field, std::string_view name,
     return nullptr;
 }
 
+// A program that knows both names writes both. Reverts and tools may not.
+void stored_fields::note_stale_former(const entry& newest, std::string_view name,
+                                      former_fields former) const {
+    if (left_out_ == nullptr || *left_out_ || opened_ != nullptr || newest.key.name() != name ||
+        newest.value.writes() == nullptr)
+        return;
+    for (const former_field* one : former) {
+        if (one->is_one_way() || one->name == name) continue;
+        const entry* other = find(one->name);
+        if (other == nullptr || (written_at(*other) < written_at(newest) &&
+                                 outdates(*other, *one, newest, name, former)))
+            *left_out_ = {std::string(top_.front()), place_for_people().append(name),
+                          std::string(one->name)};
+    }
+}
+
 const value* stored_fields::value_of(std::string_view name, former_fields former,
                                      value& made) const {
     const entry* newest = former.empty() ? find(name) : newest_of(name, former);
     if (newest == nullptr) return nullptr;
     if (former.empty()) return content_of(*newest, made);
-    return is_shown(*newest) ? converted(*newest, name, former, made) : nullptr;
+    if (!is_shown(*newest)) return nullptr;
+    note_stale_former(*newest, name, former);
+    return converted(*newest, name, former, made);
 }
 
 std::vector<value> stored_fields::set(std::string_view name, element_kind preferred) const {

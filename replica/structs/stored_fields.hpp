@@ -26,6 +26,8 @@ struct unreadable_object {
 struct element_fragment {
     std::string key;
     std::string field; // as in unreadable_object, with the element's position at its end
+    // If set, nothing is left out: `field` is a renamed one, and this former field lacks its value.
+    std::string stale_former = {};
 
     // The name of the event that reports it.
     static constexpr const char* event = "struct.element_left_out";
@@ -112,6 +114,7 @@ private:
     [[nodiscard]] std::optional<value> json_in(std::string_view name, char bracket) const;
     [[nodiscard]] const conflict_index& rules_or_none() const;
     [[nodiscard]] bool is_decided(const entry& field) const;
+    void note_stale_former(const entry& newest, std::string_view name, former_fields former) const;
     [[nodiscard]] const entry* newest_of(std::string_view name, former_fields former) const;
     [[nodiscard]] const value* converted(const entry& field, std::string_view name,
                                          former_fields former, value& made) const;

@@ -92,6 +92,27 @@ struct device_range {
     std::size_t limit = SIZE_MAX;
 };
 
+// What an operator decides with replica::resume_devices. It holds until the next restore.
+struct resume_options {
+    // Devices may drop what others wrote and the cluster has lost. They never drop their own work.
+    bool accept_loss = false;
+    // With `accept_loss`: only these devices may. Each is a name, or a prefix followed by `*`. Empty for all.
+    std::vector<std::string> devices = {};
+    // With `accept_loss`: members that joined after the backup, and will never come back.
+    std::vector<std::string> gone = {};
+};
+
+// How far a device has come after a restore, in the areas that it may read.
+enum class device_recovery : std::uint8_t {
+    none,        // there was no restore in the last 30 days
+    unheard,     // by this member
+    catching_up, // it is comparing, or uploading changes or files
+    waits,       // device_status::waits says why
+    healed,      // the member has got all that the device had
+};
+// The name of the enumerator.
+[[nodiscard]] std::string_view to_string(device_recovery how_far);
+
 // A device, as one member knows it.
 struct device_status {
     std::string name; // without device_name_prefix
@@ -106,6 +127,8 @@ struct device_status {
     std::uint64_t areas = 0;             // that it holds, while it is linked
     std::uint64_t lacked_operations = 0; // in these areas
     std::vector<device_wait> waits = {};
+    device_recovery recovery = device_recovery::none;
+    bool accepts_loss = false; // resume_options::accept_loss holds for it
 };
 
 // What a member says of all its devices.

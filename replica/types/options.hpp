@@ -176,6 +176,8 @@ struct replica_options {
     bool checks_steps = false;
     // With `attachments_on_demand`: beyond so many bytes it drops files that a full member keeps. 0: never.
     std::uint64_t attachment_cache_bytes = 0;
+    // After a restore, this device waits for replica::reset instead of healing by itself.
+    bool manual_reset = false;
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

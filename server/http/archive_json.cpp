@@ -160,7 +160,7 @@ json::object json_of(const revert_deed& one) {
 }
 
 json::object json_of(const revert_report& done) {
-    constexpr std::array ways = {"changes", "returns", "goes"};
+    constexpr std::array ways = {"changes", "returns", "goes", "expired"};
     json::array list;
     for (const reverted_key& one : done.list) {
         list.push_back(json::object{
@@ -176,6 +176,7 @@ json::object json_of(const revert_report& done) {
         {"moment", time_or_null(done.moment_ms)},
         {"keys", done.keys},
         {"returning", done.returning},
+        {"expired", done.expired},
         {"going", done.going},
         {"other_areas", done.other_areas},
         {"list", std::move(list)},

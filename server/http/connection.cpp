@@ -139,7 +139,8 @@ net::awaitable<bool> http_connection::send(http_response response, bool keep_ali
         left -= piece.size();
         if (left == 0) break;
         std::string().swap(piece);
-        if (!check_access_again()) co_return false;
+        const result<void> still = co_await check_access_again();
+        if (!still) co_return false;
         http_response next = co_await next_step(more);
         if (next.status != 200 || next.body.empty()) co_return false;
         piece = std::move(next.body);
@@ -168,8 +169,9 @@ net::awaitable<std::optional<http_response>> http_connection::pass_body(http_res
             lives = co_await read_some();
             continue;
         }
-        if (auto still = has_ended ? result<void>() : check_access_again(); !still)
-            co_return refusal(still.error());
+        result<void> still;
+        if (!has_ended) still = co_await check_access_again();
+        if (!still) co_return refusal(still.error());
         has_ended = reader_->body().empty();
         std::function<void(api::reply_function)> step = [&](api::reply_function reply) {
             wanting.take(std::exchange(reader_->body(), {}), std::move(reply));
@@ -193,7 +195,7 @@ net::awaitable<bool> http_connection::read() {
     if (reader_->is_whole() || reader_->refused() || reader_->is_upload()) co_return true;
     // The access token is checked before a large body is read.
     if (entrance_.open && reader_->body_bytes() > limits::http_large_body_bytes) {
-        auto admitted = routes_.admit(reader_->authorization());
+        auto admitted = co_await admit(reader_->authorization());
         if (!admitted) refused_ = refusal(admitted.error());
         if (!admitted) co_return true;
     }
@@ -265,8 +267,14 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
         auto page = page_for(*request);
         if (page) co_return page;
     }
+    // A token cannot be checked during a long write, and any answer would show that the node lives.
+    if (server_.at_writer > 0 && !bearer_token.empty() && api::is_probe(*request) &&
+        request->path[0] == "livez") {
+        http_response lives = routes_.probe(*request);
+        if (lives.status == 200) co_return lives;
+    }
     if (!only_probes && (entrance_.open || !bearer_token.empty())) {
-        auto by = routes_.admit(bearer_token);
+        auto by = co_await admit(bearer_token);
         if (!by) co_return refusal(by.error());
         request->by = *by;
     }
@@ -345,11 +353,20 @@ std::size_t http_connection::reserve_piece() {
     return piece_bytes_;
 }
 
+// It takes the replica's lock, which an import holds for long.
+net::awaitable<result<grant>> http_connection::admit(std::string authorization) {
+    if (authorization.empty()) co_return routes_.admit(authorization);
+    result<grant> out;
+    std::function<void()> call = [&] { out = routes_.admit(authorization); };
+    co_await in_turn(std::move(call), false);
+    co_return out;
+}
+
 // An upload or a download can outlast the revocation of its access token.
-result<void> http_connection::check_access_again() {
-    if (access_token_.empty()) return {};
-    auto by = routes_.admit(access_token_);
-    return by ? result<void>() : fail(by.error());
+net::awaitable<result<void>> http_connection::check_access_again() {
+    if (access_token_.empty()) co_return result<void>();
+    auto by = co_await admit(access_token_);
+    co_return by ? result<void>() : fail(by.error());
 }
 
 void http_connection::done_with_answer() {

@@ -109,7 +109,8 @@ private:
     void done_with_body();
     void done_with_answer();
     [[nodiscard]] std::size_t reserve_piece();
-    [[nodiscard]] result<void> check_access_again();
+    [[nodiscard]] boost::asio::awaitable<result<grant>> admit(std::string authorization);
+    [[nodiscard]] boost::asio::awaitable<result<void>> check_access_again();
     net::awaitable<http_response> answer(http_request request, bool probe);
     net::awaitable<void> in_turn(std::function<void()> call, bool is_long);
     net::awaitable<http_response> next_step(std::function<void(api::reply_function)> step);

@@ -97,6 +97,15 @@ result<device_edit> read_device_edit(std::string_view body, bool adds) {
     return out;
 }
 
+result<commit> resume_as_asked(replica& node, std::string_view body) {
+    if (body.find_first_not_of(" \t\r\n") == body.npos) return node.resume_devices();
+    resume_options decided;
+    auto read = read_fields(body, {{"accept_loss", flag("accept_loss", decided.accept_loss)},
+                                   {"devices", texts("devices", decided.devices)},
+                                   {"gone", texts("gone", decided.gone)}});
+    return read ? node.resume_devices(decided) : fail(read.error());
+}
+
 http_response page_of_devices(const replica& node, const http_request& request) {
     constexpr std::size_t devices_listed_max = 1'000; // in one answer
     auto most = page_limit(request, devices_listed_max);
@@ -133,7 +142,7 @@ void api::devices(const http_request& request, const reply_function& reply) {
         last_ = *done;
         acknowledge(*wanted, ok(then), reply);
     };
-    if (resumes) return answer(node_.resume_devices(), {{"paused", false}});
+    if (resumes) return answer(resume_as_asked(node_, request.body), {{"paused", false}});
     if (request.method == "DELETE")
         return answer(node_.revoke_device(name), {{"revoked", listed->front().name}});
 

@@ -45,6 +45,10 @@ json::object json_of(const device_status& device) {
         {"lacked_operations", device.lacked_operations}};
     for (auto& field : settings_and_waits(device.settings, device.waits))
         out[field.key()] = std::move(field.value());
+    out["recovery"] = device.recovery == device_recovery::none
+                          ? json::value()
+                          : json::value(to_string(device.recovery));
+    out["accepts_loss"] = device.accepts_loss;
     return out;
 }
 

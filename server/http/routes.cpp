@@ -146,7 +146,7 @@ const std::vector<route>& routes() {
         {"GET", "devices", 3, as::operate},
         {"POST", "devices", 3, as::operate, about::cluster, {"ack", "timeout_ms"}, true},
         {"DELETE", "devices", 3, as::operate, about::cluster, {"ack", "timeout_ms"}},
-        {"POST", "resume", 3, as::operate, about::cluster, {"ack", "timeout_ms"}},
+        {"POST", "resume", 3, as::operate, about::cluster, {"ack", "timeout_ms"}, true},
         {"POST", "reload", 2, as::operate},
         {"POST", "stop", 2, as::operate, about::cluster, {"after_s", "when_idle"}},
     };

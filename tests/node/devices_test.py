@@ -367,6 +367,39 @@ class Restores(DeviceCase):
             self.reads(node, "a", "n", 101)
         eventually("nothing waits", lambda: tab.status()["device"]["waits"] == [])
 
+    def test_ten_devices_with_photos_heal_by_commands_at_the_office(self):
+        areas = [f"tab:{i}" for i in range(10)]
+        for area in [*areas, "all"]:
+            self.hub.do("incr", "n", "100", "--area", area)
+        tabs = [self.device(f"tab{i}", "--write", area, "--write", "all") for i, area in enumerate(areas)]
+        self.hub.do("backup", self.place / "backups")
+        self.hub.do("incr", "n", "1000", "--area", "all")
+        for tab, area in zip(tabs, areas):
+            self.reads(tab, area, "n", 100)
+            self.reads(tab, "all", "n", self.hub.value("n", "--area", "all"))
+            (self.place / area).write_bytes(os.urandom(100_000))
+            tab.do("attach", "report", "photo", self.place / area, "--area", area, "--kept", 1)
+            for written in (area, "all"):
+                tab.do("incr", "n", "--area", written, "--ack", "replicated=2")
+        tabs[0].stop()
+        self.replace_hub()
+        self.hub.do("devices resume")
+        for area in areas[1:]:
+            self.reads(self.hub, area, "n", 101)
+        eventually("they ask", lambda: self.hub.do("devices").count("resume --accept-loss") == 9)
+        self.assertIn("9 waiting, 1 not heard", self.hub.do("devices"))
+        self.hub.do("devices resume", "--accept-loss")
+        tabs[0].start()
+        eventually("all have healed", lambda: "10 healed" in self.hub.do("devices"))
+        self.assertEqual(self.hub.value("n", "--area", "all"), 110)
+
+        def digests(node, area):
+            return [json.loads(node.do("status", "--area", one, "--json"))["digest"] for one in (area, "all")]
+        for tab, area in zip(tabs, areas):
+            self.hub.do("attachment get", "report", "photo", "--area", area, "--output", self.place / f"{area}.copy")
+            self.assertEqual((self.place / f"{area}.copy").read_bytes(), (self.place / area).read_bytes())
+            eventually("they are equal", lambda: digests(tab, area) == digests(self.hub, area))
+
     def test_no_device_is_served_before_an_operator_agrees(self):
         self.hub.do("set", "k", "1", "--area", "a")
         tab, stolen = self.device("tab7", "--read", "a"), self.device("stolen", "--read", "a")
@@ -470,7 +503,7 @@ class Manual(DeviceCase):
     def test_the_steps_after_a_restore(self):
         page = (pathlib.Path(__file__).resolve().parents[2] / "docs/devices.md").read_text()
         section = page.partition("\n## After a restore")[2].partition("\n## ")[0]
-        let_in, reset, settle = re.findall(r"```sh\n(.*?)```", section, re.S)
+        let_in, accept, reset, settle = re.findall(r"```sh\n(.*?)```", section, re.S)
 
         def follow(commands):
             subprocess.run(["sh", "-ec", commands], cwd=self.place, check=True, stdin=subprocess.DEVNULL,
@@ -496,6 +529,7 @@ class Manual(DeviceCase):
         eventually("the wait", lambda: waits("area") == ["tab:7"])
         follow(reset)
         follow(settle)
+        follow(accept)
         self.reads(self.hub, "tab:7", "hours", 5)
         self.hub.do("attachment get", "report", "photo", *area, "--output", self.place / "copy")
         self.assertEqual((self.place / "copy").read_bytes(), pathlib.Path(__file__).read_bytes())

@@ -190,6 +190,18 @@ class StartsEmpty(Case):
 
 
 class Joins(Case):
+    def test_a_removed_member_admits_no_new_node(self):
+        a = Node(self, "a")
+        b = Node(self, "b", "--join", a.url)
+        eventually("b is listed", lambda: len(json.loads(a.do("members", "--json"))["members"]) == 2)
+        b.stop()
+        a.do("member remove", "b")
+        b.start()
+        eventually("b knows", lambda: "removed" in b.events())
+        c = Node(self, "c", "--join", b.url)
+        eventually("c is told", lambda: "join at another member" in c.events())
+        self.assertTrue(c.status()["awaits_state"])
+
     def test_an_address_at_which_nobody_answers_is_shown(self):
         a = Node(self, "a", "--join", f"unix:{self.place}/nobody.sock")
         eventually("members names it", lambda: "nobody.sock" in a.do("members"))

@@ -26,6 +26,9 @@ def test_devices_are_added_changed_listed_and_revoked(hub):
     assert hub.devices("user:") == hub.waits() == []
     pytest.raises(weft.NotFound, hub.revoke_device, "user:1")
     pytest.raises(weft.NotFound, hub.resume_devices)
+    pytest.raises(weft.NotFound, hub.resume_devices, accept_loss=True, devices="nobody")
+    pytest.raises(weft.InvalidArgument, hub.resume_devices, accept_loss=True, devices=[])
+    hub.resume_devices(accept_loss=True)
     pytest.raises(weft.InvalidArgument, hub.add_device, "x", lifetime=0)
     pytest.raises(weft.InvalidArgument, hub.add_device, "x", max_area=1)
 

@@ -51,6 +51,15 @@ def test_each_way_to_add_a_dict_makes_a_map(r, jobs):
     assert counted_everywhere(jobs) == [("leak", 1), ("hole", 1), ("dent", 3), ("crack", 6), ("mould", 1)]
 
 
+def test_a_key_field_keeps_an_element_that_is_moved_and_edited(r, jobs, other):
+    other.meet()
+    other.r["job:1"]["findings"][1] = {"code": "dent", "seen": 12}
+    first, dent = r["job:1"].read()["findings"]
+    r["job:1"]["findings"].assign([{**dent, "by": "ada"}, {**first, "by": "ada"}], key_field="code")
+    other.meet()
+    assert (jobs["job:1"].findings[0].code, jobs["job:1"].findings[0].seen) == ("dent", 12)
+
+
 @pytest.mark.parametrize("write", ["element", "slice", "list", "record"])
 def test_an_assigned_element_keeps_a_concurrent_increment(r, jobs, other, write):
     other.meet()

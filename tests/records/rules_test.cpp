@@ -70,6 +70,24 @@ BOOST_AUTO_TEST_CASE(all_versions_read_what_the_rule_chose) {
     BOOST_TEST(!sim::reported(all.b, "struct.rules_differ"));
 }
 
+BOOST_AUTO_TEST_CASE(a_former_field_that_is_stale_or_missing_is_reported) {
+    for (bool is_removed : {false, true}) {
+        two_members all;
+        must(all.a->map("o").put(order<2>{.name = "Ada"}));
+        all.later();
+        must(all.a->map("o").put("customer", "Ada"));
+        must(all.a->map("o").get<order<2>>());
+        all.sync();
+        BOOST_TEST(all.a.count("struct.versions_differ") == 0U);
+        must(is_removed ? all.a->map("o").remove_field("name")
+                        : all.a->map("o").put("customer", "Bob"));
+        for (int reads = 0; reads < 2; ++reads) must(all.a->map("o").get<order<2>>());
+        all.sync();
+        BOOST_TEST(sim::reported(all.a, "struct.versions_differ", "'o' field 'customer'"));
+        BOOST_TEST(all.a.count("struct.versions_differ") == 1U);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_rule_for_the_former_name_is_enough) {
     two_members all({{.field = "name", .how = by("priority(a)")}});
     rename_concurrently(all);

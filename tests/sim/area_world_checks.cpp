@@ -205,7 +205,11 @@ void area_world::watch(const joint_change& change, random_generator& random) {
     if (!opened) return;
     // It changes with each state transfer, and a transfer may bring one part alone.
     auto base = [area = opened->get()] {
-        return area->engine().with_core([](core& c) { return c.data.history.base(); });
+        return area->engine().with_core([](core& c) {
+            const history& kept = c.data.history; // two transfers in a row have one base
+            return std::pair(kept.base(),
+                             kept.base() == kept.tail().end() ? kept.floor() : version_vector());
+        });
     };
     auto told = [this, index, parts, watched, calm = calm_from_ms_, base, first_base = base(),
                  losses = losses_.size()](const change_event&) {
@@ -453,6 +457,10 @@ void area_world::check_restarts() {
 void area_world::check_events() {
     for (std::string& wrong : check_reports(cluster_.all())) {
         // The workload judges what devices wait for.
+        if (!forks_.empty() && wrong.find("dot_reused") != wrong.npos &&
+            (wrong.find(" reported device.notice") != wrong.npos ||
+             (wrong.starts_with("tab") && wrong.find(" reported transfer.failed") != wrong.npos)))
+            continue;
         if (wrong.starts_with("tab") && wrong.find(" reported session.blocked") != wrong.npos)
             continue;
         if (!fork_reports_.contains(wrong)) problem(std::move(wrong));

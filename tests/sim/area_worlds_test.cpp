@@ -129,6 +129,10 @@ BOOST_AUTO_TEST_CASE(a_backup_after_a_state_transfer_is_not_dated_before_it) {
     run_area_world(world_of_members(1990263, {2, 6, 18, 21, 60, 62, 113, 114, 116, 138}));
 }
 
+BOOST_AUTO_TEST_CASE(a_part_waits_for_a_link_that_has_just_ended) {
+    run_area_world(world_of_members(36001389));
+}
+
 BOOST_AUTO_TEST_CASE(devices_are_right_about_an_office_with_an_empty_disk) {
     // The archive has the original; it has it behind a hole; the office awaits the area; only a state shows a
     // fork.

@@ -160,6 +160,15 @@ BOOST_FIXTURE_TEST_CASE(nothing_expires_within_a_backlog_even_if_the_link_breaks
     for (host* one : {&hub, &other, &tab}) BOOST_TEST(fields_at(*one, "a", "draft") == 1U);
 }
 
+BOOST_FIXTURE_TEST_CASE(nothing_expires_within_a_backlog_even_if_the_member_restarts,
+                        backlog_story) {
+    hub.kill(false);
+    start(hub);
+    run_ms(120'000);
+    catch_up();
+    for (host* one : {&hub, &other, &tab}) BOOST_TEST(fields_at(*one, "a", "draft") == 1U);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_backlog_that_never_comes_delays_expiry_by_an_hour, backlog_story) {
     BOOST_REQUIRE(tab.stop());
     run_ms(life_hour_ms + 30'000);

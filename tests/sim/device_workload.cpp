@@ -1,5 +1,7 @@
 #include "tests/sim/device_workload.hpp"
 
+#include "replica/state/heal_obstacle.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -44,6 +46,12 @@ void device_workload::build(const world_options& options, random_generator rando
         one.machine = &in_.cluster.add(std::move(how), false);
         one.machine->on_event = [this, &one](const log_event& event) {
             if (event.what == "session.active") one.linked_ms = in_.cluster.now_ms();
+            if (event.what == "device.healed") in_.count("healed areas");
+            if (event.what == "device.healed" && in_.losses.empty())
+                in_.problem(one.machine->name() + " heals, and nothing was lost");
+            if (event.what == "changes.void" && !one.was_reset)
+                in_.problem(one.machine->name() + " lists changes, and nobody has reset it");
+            if (event.what == "reset.done") one.was_reset = true;
         };
         one.areas = {in_.areas[1], in_.areas[2 + random.below(in_.areas.size() - 2)]};
         const std::size_t first = random.below(in_.offices.size());
@@ -209,7 +217,8 @@ void device_workload::release(const device& one, const std::string& area) {
     });
 }
 
-// Steps 2 and 3 of "After a restore".
+// "After a restore" in docs/devices.md. A step acts on a device only if that says that its own work is at
+// stake.
 void device_workload::reset_waiting(device& one) {
     if (in_.losses.empty()) return;
     check_uploaded(one);
@@ -219,6 +228,14 @@ void device_workload::reset_waiting(device& one) {
     for (const std::string& area : one.areas) {
         const auto waits = wait_at(*one.machine, area);
         if (!waits || waits->area.empty()) continue;
+        auto says = [&](heal_obstacle why) {
+            return waits->why.detail.find(reason_of(why)) != std::string::npos;
+        };
+        using enum heal_obstacle;
+        if (says(has_work_of_members) || says(has_work_of_devices)) accept_loss(one);
+        if (!says(own_work_left_log) && !says(would_be_listed) && !says(follows_other_device))
+            continue;
+        one.was_reset = true;
         in_.note(one.machine->name() + " is reset in " + area + ": " + to_string(waits->why));
         (*one.machine)
             ->area(area)
@@ -231,6 +248,14 @@ void device_workload::reset_waiting(device& one) {
                             : in_.note("the reset fails: " + to_string(done.error()));
                    });
     }
+}
+
+void device_workload::accept_loss(const device& one) {
+    auto office = std::ranges::find_if(in_.offices, &host::active);
+    if (office == in_.offices.end()) return;
+    in_.note((*office)->name() + " accepts the loss on " + one.machine->name());
+    if ((**office)->resume_devices({.accept_loss = true, .devices = {one.machine->name()}}))
+        in_.count("accepted losses");
 }
 
 void device_workload::apply_remedies() {
@@ -255,8 +280,8 @@ void device_workload::apply_remedies() {
         start(at);
     }
     auto is_done = [](const device& one) {
-        return (*one.machine)->pending().value().uploaded && !wait_at(*one.machine, one.areas[0]) &&
-               !wait_at(*one.machine, one.areas[1]);
+        return (*one.machine)->pending().value().state == sync_state::idle &&
+               !wait_at(*one.machine, one.areas[0]) && !wait_at(*one.machine, one.areas[1]);
     };
     for (int round = 0; round < 5; ++round) {
         const bool archive_has_more = std::ranges::any_of(in_.offices, [](host* office) {
@@ -362,6 +387,9 @@ void device_workload::check_area(const device& of, const std::string& area) {
         if (one.by != &at || one.area != area) continue;
         const std::int64_t times = times_at(office, area, i).value_or(0);
         if (times > 1) return in_.problem(counter_of(i) + " of " + place + " counts twice");
+        if (std::ranges::any_of(
+                devices_, [&](const device& any) { return times_at(*any.machine, area, i) > 1; }))
+            return in_.problem("a device shows " + counter_of(i) + " twice");
         if (times == 1) has_row[one.deletes.value_or(i)] = !one.deletes;
         if (times == 1) last = static_cast<std::int64_t>(i);
         const bool is_kept =

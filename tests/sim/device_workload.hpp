@@ -40,6 +40,7 @@ private:
         // The manual has no remedy that loses nothing: the cluster is another one, own changes have left the
         // log, or they lie behind a hole of the archive.
         bool may_wait = false;
+        bool was_reset = false; // by an operator or a verdict
     };
     // Each increments a counter of its own, and sets the device's register to its number.
     struct write {
@@ -60,6 +61,7 @@ private:
     void change_grant(const device& one, const std::string& area, random_generator& random);
     void release(const device& one, const std::string& area);
     void reset_waiting(device& one);
+    void accept_loss(const device& one);
     void check_uploaded(const device& one);
     void check_area(const device& of, const std::string& area);
 

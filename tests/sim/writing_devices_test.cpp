@@ -371,23 +371,30 @@ BOOST_AUTO_TEST_CASE(a_higher_rate_ends_the_wait_for_a_lower_one) {
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_was_away_does_not_date_the_changes_of_devices) {
-    writer_story s;
-    s.add_in(s.hub, "a");
-    s.expect_confirmed(1);
-    s.run_ms(2'000);
-    BOOST_REQUIRE(s.other.stop());
-    s.add_in(s.tab, "a");
-    s.run_ms(6'000);
-    const revert_request request{.all = true, .to = {time_text(s.hub->wall_ms())}, .dry_run = true};
-    s.run_ms(3'000);
-    s.start(s.other);
-    s.expect_confirmed(2);
-    std::optional<result<revert_report>> answer;
-    revert(*s.other->open_area("a").value(), request,
-           [&](result<revert_report> done) { answer = std::move(done); });
-    s.wait_until([&] { return answer.has_value(); });
-    BOOST_TEST(answer->error().detail.find("cannot tell whether they had the change") !=
-               std::string::npos);
+    for (std::int64_t skew_ms : {0, 3'600'000}) {
+        writer_story s;
+        s.add_in(s.hub, "a");
+        s.expect_confirmed(1);
+        s.run_ms(2'000);
+        BOOST_REQUIRE(s.other.stop());
+        s.tab.kill(true);
+        s.tab.set_skew_ms(skew_ms);
+        s.start(s.tab);
+        s.add_in(s.tab, "a");
+        s.run_ms(6'000);
+        const revert_request request{
+            .all = true, .to = {time_text(s.hub->wall_ms())}, .dry_run = true};
+        s.run_ms(3'000);
+        s.start(s.other);
+        s.expect_confirmed(2);
+        std::optional<result<revert_report>> answer;
+        revert(*s.other->open_area("a").value(), request,
+               [&](result<revert_report> done) { answer = std::move(done); });
+        s.wait_until([&] { return answer.has_value(); });
+        BOOST_REQUIRE(!answer->has_value());
+        BOOST_TEST(answer->error().detail.find("cannot tell whether they had the change") !=
+                   std::string::npos);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_device_releases_an_area_only_when_a_member_has_its_changes) {

@@ -222,7 +222,11 @@ std::vector<bytes> samples() {
                                {{replica_id{4}, 9, run_hash{7}}, {replica_id{4}, 5, run_hash{8}}},
                                {finding::beyond, finding::same, finding::dropped},
                                {{replica_id{4}, 77}},
-                               12}),
+                               12,
+                               true,
+                               {{replica_id{5}, 3}},
+                               true,
+                               {"a", "b"}}),
           message(unknown_message{9, true})}) {
         out.push_back(encode_message(m));
     }

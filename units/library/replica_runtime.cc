@@ -7,6 +7,8 @@
 #include "replica/runtime/elector.cpp"
 #include "replica/runtime/engine_port.cpp"
 #include "replica/runtime/fresh_start.cpp"
+#include "replica/runtime/heal_check.cpp"
+#include "replica/runtime/heal_schedule.cpp"
 #include "replica/runtime/log_search.cpp"
 #include "replica/runtime/loop_first_mutex.cpp"
 #include "replica/runtime/member_services.cpp"

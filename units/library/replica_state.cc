@@ -10,6 +10,7 @@
 #include "replica/state/conflicts.cpp"
 #include "replica/state/device_list.cpp"
 #include "replica/state/quotas.cpp"
+#include "replica/state/accepted_losses.cpp"
 #include "replica/state/device_pause.cpp"
 #include "replica/state/device_text.cpp"
 #include "replica/state/digest_ranges.cpp"

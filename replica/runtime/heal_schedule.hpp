@@ -1,0 +1,40 @@
+#pragma once
+#include "replica/runtime/fresh_start.hpp"
+
+namespace weft {
+
+struct session;
+
+// Decides when a device tries to heal an area that waits for lost changes, and tells members why it cannot.
+// An attempt reads the log, and may fetch a state. So it is repeated only if its outcome may differ, after
+// growing pauses. Part of the mender.
+class heal_schedule {
+public:
+    explicit heal_schedule(driver& engine) : engine_(engine) {}
+
+    // `has_set_aside` is as in `mender`.
+    [[nodiscard]] std::optional<fresh_start::order> find_work(core& c, bool has_set_aside);
+    // Whether `find_work` has to be asked again, even if nothing happens.
+    [[nodiscard]] bool is_watching() const { return waits_since_.has_value(); }
+    void on_healed(core& c, const reset_summary& done);
+    void on_refused(core& c, const heal_refusal& why);
+
+private:
+    void tell(core& c, const heal_refusal& why);
+
+    driver& engine_;
+    std::optional<instant> waits_since_;
+    struct attempts {
+        unsigned count = 0;
+        instant not_before = {};
+        // What the last one began with, and how it ended.
+        std::uint64_t accepted_loss_ms = 0;
+        version_vector member_had = {};
+        std::optional<heal_obstacle> obstacle = {};
+    };
+    attempts tried_;
+    std::optional<heal_obstacle> told_;
+    std::set<session_id> told_on_;
+};
+
+} // namespace weft
