@@ -353,15 +353,27 @@ result<void> move_in_list(const untyped_handle& list, const json::object& operat
     return list.move(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*to));
 }
 
+void add_elements_in(const json::value& content, bool is_element,
+                     std::vector<const json::object*>& out) {
+    if (const json::array* list = content.if_array()) {
+        for (const json::value& one : *list) add_elements_in(one, true, out);
+    } else if (const json::object* fields = content.if_object()) {
+        if (is_element) out.push_back(fields);
+        for (const auto& field : *fields) add_elements_in(field.value(), false, out);
+    }
+}
+
 // Empty if the operation names none. A mistyped name must not fall back to guessing.
-result<std::string_view> key_field_of(const json::object& operation) {
+result<std::string_view> key_field_of(const json::object& operation, bool is_element = false) {
     if (!operation.contains("key_field")) return std::string_view();
     auto name = text_at(operation, "key_field");
     if (!name) return name;
     auto content = parse_json(to_text(operation.at("value")));
-    const std::string text = content ? json::serialize(*content) : "";
-    if (text.find("[{") == text.npos ||
-        text.find(json::serialize(json::value(*name)) + ":") != text.npos)
+    std::vector<const json::object*> elements;
+    if (content) add_elements_in(*content, is_element, elements);
+    if (elements.empty() || std::ranges::any_of(elements, [&](const json::object* one) {
+            return one->contains(*name);
+        }))
         return name;
     return bad("no element has the key field '" + std::string(*name) + "'");
 }
@@ -371,7 +383,7 @@ result<void> set_value(const place_below& to, const json::object& operation) {
     if (!content) return failure_at(to.at, content.error());
     const json::value* as = operation.if_contains("as");
     if (as != nullptr && *as != "map") return bad("\"as\" of a \"set\" can only be \"map\"");
-    auto key_field = key_field_of(operation);
+    auto key_field = key_field_of(operation, to.position.has_value());
     if (!key_field) return fail(key_field.error());
     return to.set(std::move(*content), as == nullptr ? json_as::neighbours : json_as::maps,
                   *key_field);

@@ -542,6 +542,8 @@ struct Fork {
   verdicts @1 :List(Entry);
   # Of found: the ids that have two histories.  `counter` is 1 more than the number of the sender's newest
   # verdict on that id, and 1 if it has none.
+  # Of a device's question: its own lost changes that it can write again.  Of the answer: those of all linked
+  # devices.
 
   points @2 :List(OriginState);
   # Of ask and voidRuns: ends of runs, in any order.  Of answer: how far the sender has got with each origin,
@@ -570,7 +572,8 @@ struct Fork {
   # Of such an answer: the sender has yet to look into its archive.  The question may be repeated.
 
   writers @9 :List(Text);
-  # Of a device's question: the members of which it has changes that the reader lacks.  At most 64.
+  # Of a device's question: the members that it has met, or of which it has changes that the reader lacks.
+  # At most 64.
 }
 
 struct Notice {

@@ -241,9 +241,9 @@ result<void> rejoin_replay::write_again(const attempt& at) {
     own.add(old.before, old.change.stamp);
     auto noted = changes_.write_reserved(forks_key, own.write_of(old.branch.name(), options_.name));
     if (!noted) return noted;
-    return changes_.write_reserved(forks_key, write_of_span(old.branch.name(),
-                                                            at.order.span_for(old.branch, at.first),
-                                                            old.branch.first, old.change.end - 1));
+    return changes_.write_reserved(
+        forks_key, write_of_span(old.branch.name(), at.order.span_for(old.branch, at.first),
+                                 old.branch.first, old.change.end - 1, old.branch.is_lacked));
 }
 
 bool rejoin_replay::was_seen(const attempt& at, std::string_view key, dot operation) const {

@@ -190,6 +190,10 @@ std::optional<heal_offer> area_set::offer_to_heal(const std::string& area) const
     return devices_.own ? devices_.own->offer_to_heal(area) : std::nullopt;
 }
 
+std::uint64_t area_set::accepted_loss_ms() const {
+    return devices_.own ? devices_.own->accepted_loss_ms() : 0;
+}
+
 bool area_set::lets_heal(const std::string& member) const {
     return devices_.own->lets_heal(member);
 }
@@ -241,9 +245,8 @@ void area_set::on_terms(session_id from, const device_terms& terms) {
     }
     devices_.waits->look_soon();
     const bool has_new_settings = devices_.own->take(from, member, terms);
-    for (const device_wait& one : terms.waits) {
-        if (auto engine = engine_of(one.area); engine && engine->mending())
-            engine->mending()->on_terms();
+    for (const auto& engine : open_engines()) {
+        if (engine->mending()) engine->mending()->on_terms();
     }
     on_served(terms.restored_ms);
     for (const std::string& name : lacked) {

@@ -135,6 +135,8 @@ public:
     // Nothing at a member. The second call is for a device, and asks for that member's release.
     [[nodiscard]] std::optional<heal_offer> offer_to_heal(const std::string& area) const;
     [[nodiscard]] bool lets_heal(const std::string& member) const;
+    [[nodiscard]] std::uint64_t
+    accepted_loss_ms() const; // the newest that a linked member has told a device
     // On a device: forbidden unless it may write in that area.
     [[nodiscard]] result<void> check_write(std::string_view area) const;
 

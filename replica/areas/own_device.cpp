@@ -74,6 +74,14 @@ std::optional<heal_offer> own_device::offer_to_heal(const std::string& area) con
     return out;
 }
 
+std::uint64_t own_device::accepted_loss_ms() const {
+    std::lock_guard hold(mutex_);
+    std::uint64_t out = 0;
+    for (const heard_terms& one : terms_)
+        out = std::max(out, one.terms.accepted_loss_ms.value_or(0));
+    return out;
+}
+
 bool own_device::lets_heal(const std::string& member) const {
     std::lock_guard hold(mutex_);
     auto found = std::ranges::find(terms_, member, &heard_terms::member);

@@ -27,6 +27,7 @@ public:
     [[nodiscard]] std::vector<std::string> named_areas() const;
     [[nodiscard]] own_device_status status() const;
     [[nodiscard]] std::optional<heal_offer> offer_to_heal(const std::string& area) const;
+    [[nodiscard]] std::uint64_t accepted_loss_ms() const;
     [[nodiscard]] bool lets_heal(const std::string& member) const;
 
     // Takes what a member says on that link, or forgets it when the link has ended. The settings are the last

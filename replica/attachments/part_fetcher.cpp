@@ -214,6 +214,16 @@ void part_fetcher::release(source& from) {
     while (!from.queued.empty()) place(*from.queued.front());
 }
 
+bool part_fetcher::has_work_for(part_link_id id) const {
+    auto found = sources_.find(id);
+    auto link = links_.find(id);
+    if (found == sources_.end() || link == links_.end()) return false;
+    return !found->second.queued.empty() || !found->second.asked.empty() ||
+           std::ranges::any_of(parked_, [&](const wanted* part) {
+               return part->attached_by.contains(link->second.name);
+           });
+}
+
 void part_fetcher::on_link(part_link_id id) {
     sources_[id].is_fresh = true;
     if (!parked_.empty()) listener_.has_work();

@@ -49,13 +49,8 @@ public:
     [[nodiscard]] bool wants(const part_id& part) const { return parts_.contains(part); }
     [[nodiscard]] std::vector<std::string> wanted_in(const std::string& area) const;
     [[nodiscard]] std::uint32_t received_bytes(const part_id& part) const;
-    // Whether that link has parts to give, or has yet to be asked.
-    [[nodiscard]] bool has_work_for(part_link_id id) const {
-        auto found = sources_.find(id);
-        return found != sources_.end() &&
-               ((found->second.is_fresh && !parked_.empty()) || !found->second.queued.empty() ||
-                !found->second.asked.empty());
-    }
+    // Whether that link has parts to give, or its peer has attached one that nobody gives.
+    [[nodiscard]] bool has_work_for(part_link_id id) const;
     // The parts for which no link can be asked.
     [[nodiscard]] std::vector<part_id> parked_parts() const;
     [[nodiscard]] std::vector<part_id> wanted_parts() const;

@@ -86,6 +86,7 @@ public:
             case step::found: return fork_message{.what = said.what, .verdicts = said.verdicts};
             case step::ask:
                 return fork_message{.what = said.what,
+                                    .verdicts = said.verdicts,
                                     .points = said.points,
                                     .number = said.number,
                                     .writers = said.writers};

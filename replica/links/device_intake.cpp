@@ -4,6 +4,7 @@
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/one_line.hpp"
+#include "replica/state/fork_notes.hpp"
 
 #include <algorithm>
 
@@ -188,6 +189,13 @@ std::optional<replica_id> device_intake::take_one(session& s, inflow& from,
         } else {
             make_wait(s, from, {stop::until::session_ends}, lasting->why);
         }
+        return std::nullopt;
+    }
+    if (repeats_change_of(history_.applied(), judged.run->operations)) {
+        make_wait(s, from, {stop::until::session_ends},
+                  {errc::not_here_yet, "the device has written a change again, and the member has "
+                                       "the original in its place. " +
+                                           remedy_for_lost_changes(options_.area)});
         return std::nullopt;
     }
     const run_demand demand = demand_of(*judged.run, history_.state());

@@ -68,6 +68,7 @@ void device_sessions::on_link_up(const link_up& up) {
 void device_sessions::forget(session_id id) {
     held_.erase(id);
     roll_call_.forget(id);
+    kept_by_writers_.erase(id);
     if (const session* s = table_.find(id)) intake_.forget(*s);
     (void)table_.remove(id);
     only_ = id;
@@ -272,6 +273,9 @@ void device_sessions::stop_for_fork(session& s) {
 
 result<void> device_sessions::on_fork(session& s, const fork_message& said) {
     if (said.what == fork_message::step::ask) {
+        if (s.device->settings.grants.may_write(options_.area) &&
+            said.verdicts.size() <= forked_origins_max)
+            kept_by_writers_[s.id] = said.verdicts;
         ++s.fork.compares;
         step_.ask(compare_log{s.id, said.points, compare_log::kind::question, said.number});
     } else if (said.what == fork_message::step::cannot_heal) {
@@ -298,13 +302,12 @@ void device_sessions::on_compared(const compare_log& asked, std::vector<finding>
     if (asked.of == compare_log::kind::question) {
         const std::optional<std::string> doubt = roll_call_.end(s);
         s.device->healing[options_.area].doubt = doubt;
-        return table_.send(s, fork_message{fork_message::step::answer,
-                                           {},
-                                           history_.heads(),
-                                           std::move(findings),
-                                           std::move(stamps),
-                                           asked.number,
-                                           !doubt});
+        version_vector kept;
+        for (const auto& [id, own] : kept_by_writers_) kept.join(own);
+        kept.meet(s.their_applied);
+        return table_.send(s, fork_message{fork_message::step::answer, std::move(kept),
+                                           history_.heads(), std::move(findings), std::move(stamps),
+                                           asked.number, !doubt});
     }
     std::vector<replica_id> forked;
     for (std::size_t i = 0; i < findings.size(); ++i) {

@@ -103,6 +103,7 @@ private:
     std::map<session_id, std::deque<message>> held_; // behind a request that has to wait
     std::optional<session_id> only_; // the event of this step concerns that session alone
     rewritten_ids rewritten_;
+    std::map<session_id, version_vector> kept_by_writers_; // their own lost changes
     standing looked_at_;
     instant next_look_ = instant::never();
     instant next_acks_ = instant::never();

@@ -40,15 +40,22 @@ bool is_of_member(const core& c, replica_id origin) {
            std::ranges::find(past, origin) != past.end();
 }
 
-// As fork_message::writers.
-std::vector<std::string> lacked_writers(const core& c, const session& giver) {
-    std::set<std::string> out;
+bool removes(const change_view& change) {
+    return std::ranges::any_of(change.operations, [](const operation& op) {
+        return !is_reserved(op.path.front()) && (takes_away(op.what) || op.what == action::disable);
+    });
+}
+
+// What a device adds to its question: who else may have its changes, and which lost changes it keeps safe.
+void describe_loss(const core& c, const session& giver, std::set<std::string> members,
+                   fork_message& question) {
     for (const auto& e : c.applied().above(giver.their_applied)) {
-        std::string name = c.data.history.member_of(e.replica);
-        if (!name.empty() && !is_device_name(name) && out.size() < fork_writers_max)
-            out.insert(std::move(name));
+        members.insert(c.data.history.member_of(e.replica));
+        if (is_of_member(c, e.replica) &&
+            c.data.history.floor().at(e.replica) <= giver.their_applied.at(e.replica))
+            question.verdicts.advance(e.replica, e.counter);
     }
-    return {out.begin(), out.end()};
+    question.writers = as_writers(members);
 }
 
 bool shows_fork(core& c, const state_image& given) {
@@ -62,8 +69,28 @@ bool shows_fork(core& c, const state_image& given) {
 
 } // namespace
 
+std::set<std::string> members_met_by(driver& device) {
+    std::set<std::string> out;
+    device.ties().all->engine_of("")->with_core([&](core& common) {
+        for (const peer_entry& p : common.links.peers) out.insert(p.name);
+        for (const auto& [name, before] : common.links.peers.recalled()) out.insert(name);
+    });
+    return out;
+}
+
+std::vector<std::string> as_writers(const std::set<std::string>& names) {
+    std::vector<std::string> out;
+    for (const std::string& name : names) {
+        if (!name.empty() && !is_device_name(name) && out.size() < fork_writers_max)
+            out.push_back(name);
+    }
+    return out;
+}
+
 fresh_start::fresh_start(driver& engine, afresh_store& store, order what, passing pass)
-    : engine_(engine), store_(store), order_(std::move(what)), pass_(std::move(pass)) {}
+    : engine_(engine), store_(store), order_(std::move(what)), pass_(std::move(pass)) {
+    if (order_.gives_up) met_ = members_met_by(engine);
+}
 
 std::optional<result<reset_summary>> fresh_start::go_on() {
     waits_ = false;
@@ -173,6 +200,7 @@ result<void> fresh_start::ask(core& c) {
     }
     if (answer_) {
         knows_all_holders_ = answer_->knows_all_holders;
+        at_writers_ = answer_->verdicts;
         if (auto taken = search_.take(*std::exchange(answer_, {})); !taken) return taken;
         if (order_.heals && !knows_all_holders_)
             return obey(heal_refusal{heal_obstacle::may_be_elsewhere});
@@ -191,11 +219,10 @@ result<void> fresh_start::ask(core& c) {
     if (order_.gives_up && question_ == 0)
         c.links.sessions.send(s, fork_message{fork_message::step::wants_state});
     question_ = ++s.fork.questions;
-    c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
-                                          .points = std::move(points),
-                                          .number = question_,
-                                          .writers = order_.gives_up ? lacked_writers(c, s)
-                                                                     : std::vector<std::string>()});
+    fork_message question{
+        .what = fork_message::step::ask, .points = std::move(points), .number = question_};
+    if (order_.gives_up) describe_loss(c, s, met_, question);
+    c.links.sessions.send(s, std::move(question));
     return {};
 }
 
@@ -271,7 +298,7 @@ result<void> fresh_start::decide(core& c) {
     if (order_.heals) {
         return obey(check_healing({all, given_ ? &given_->objects : nullptr, knows_all_holders_,
                                    is_forked_, summary_.lost_own_operations > 0, has_other_state,
-                                   order_.accepted_loss_ms, engine_.wall_ms()}));
+                                   order_.accepted_loss_ms, engine_.wall_ms(), at_writers_}));
     }
     if (order_.asked.dry_run) {
         phase_ = phase::over;
@@ -321,16 +348,29 @@ result<void> fresh_start::check_loss() const {
 // Counts the void changes by what becomes of them, and notes which ones a device gives up.
 void fresh_start::count_void(const core& c) {
     set_aside& all = sorter_->sorted();
+    // What a change has seen may come back under other dots, and its removal would then miss that.
+    bool may_miss = std::ranges::any_of(c.data.history.floor().above(all.had), [&](const auto& e) {
+        return !is_of_member(c, e.replica) && is_device_name(c.data.history.member_of(e.replica));
+    });
     for_each_void_change(all, [&](const old_change& old) {
         if (!old.branch.own && c.basics.options.is_device()) {
             for (const operation& op : old.change.operations)
                 summary_.lost_operations += old.branch.is_lacked && matters(op, false) ? 1 : 0;
             return;
         }
+        if (order_.gives_up && repeats_change_of(all.had, old.change.operations)) {
+            all.dropped.insert(old.id());
+            may_miss = true;
+            return;
+        }
         bool goes = old.branch.own && old.change.first >= old.branch.proved;
         auto why = goes && order_.gives_up && !order_.heals
                        ? why_listed(c, old, summary_.listed > 0)
                        : std::nullopt;
+        if (!why && goes && order_.gives_up && may_miss && removes(old.change))
+            why = std::string(given_up_mark) +
+                  ", because what it removes may come back as another change. Once all devices "
+                  "have healed, repeat it by hand and drop it";
         if (why) all.refused[old.id()] = *why;
         for (const operation& op : old.change.operations) {
             if (goes && order_.gives_up && given_ && !is_reserved(op.path.front()) &&

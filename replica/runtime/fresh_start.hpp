@@ -15,6 +15,11 @@ namespace weft {
 class core;
 class driver;
 
+// The members that a device has been linked with. Call it outside of its locks.
+[[nodiscard]] std::set<std::string> members_met_by(driver& device);
+// Those of the names that fork_message::writers can have.
+[[nodiscard]] std::vector<std::string> as_writers(const std::set<std::string>& names);
+
 // One attempt to replace a history by that of a linked member, the giver. Local writes go on all the while.
 //
 //   noting      reads the log, for the ends of its runs
@@ -106,6 +111,8 @@ private:
     std::optional<log_hold> hold_;
     log_index next_{}; // of our log, to be read
     fork_search search_;
+    std::set<std::string> met_;
+    version_vector at_writers_;  // as in heal_findings
     std::uint32_t question_ = 0; // the number of the newest one
     std::optional<fork_message> answer_;
     bool knows_all_holders_ = false;  // as the newest answer says

@@ -16,6 +16,7 @@ bool has_admissible_run(const set_aside& all) {
         const replica_id origin = read_run_header(run.view)->origin;
         if (!all.branch_of(origin)->own || !seen.insert(origin).second) return false;
         auto decoded = decode_run(run.view);
+        if (decoded && repeats_change_of(all.had, (*decoded)->operations)) return false;
         return !decoded || std::ranges::all_of((*decoded)->changes, [&](const change_view& change) {
             return std::ranges::all_of(change.dependencies, [&](const auto& e) {
                 return all.had.covers({e.replica, e.counter});
@@ -48,6 +49,7 @@ std::optional<heal_refusal> check_healing(const heal_findings& found) {
     if (!found.is_forked &&
         (has_admissible_run(all) || (all.branches.empty() && !found.has_other_state)))
         return heal_refusal{may_be_elsewhere};
+    if (!all.refused.empty()) return heal_refusal{would_be_listed, all.refused.begin()->second};
     if (is_loss_accepted(found)) return std::nullopt;
     if (found.has_other_state || found.is_forked) return heal_refusal{has_work_of_members};
     std::optional<heal_refusal> out;
@@ -55,7 +57,7 @@ std::optional<heal_refusal> check_healing(const heal_findings& found) {
         if (old.branch.own || (out && out->why == has_work_of_members)) return;
         const bool is_of_device = is_device_name(old.branch.member);
         if (is_of_device &&
-            (found.given == nullptr ||
+            (found.given == nullptr || found.at_writers.covers(old.id()) ||
              written_changes(*found.given, old.branch.name()).has(old.change.stamp)))
             return;
         out = {is_of_device ? has_work_of_devices : has_work_of_members,
@@ -77,7 +79,7 @@ std::optional<heal_refusal> rehearse_healing(const core& device, const state_ima
     const rejoin_replay::outcome done = copy->links.rejoin_replay.write_own(all, wall_ms);
     if (!all.refused.empty())
         return heal_refusal{heal_obstacle::would_be_listed, all.refused.begin()->second};
-    if (done.left_own) return heal_refusal{heal_obstacle::follows_other_device};
+    if (done.waiting > 0) return heal_refusal{heal_obstacle::follows_other_device};
     return std::nullopt;
 }
 

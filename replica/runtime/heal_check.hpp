@@ -28,6 +28,8 @@ struct heal_findings {
     bool has_other_state = false;
     std::uint64_t accepted_loss_ms = 0; // as in device_terms
     std::uint64_t now_ms = 0;
+    version_vector at_writers =
+        {}; // lost changes of other devices, which are linked and will write them again
 };
 // Refuses if something could be lost, or count twice.
 [[nodiscard]] std::optional<heal_refusal> check_healing(const heal_findings& found);

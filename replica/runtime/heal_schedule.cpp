@@ -11,13 +11,14 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t heal_delay_ms = 10'000; // what is only on its way has come by then
+constexpr std::string_view decision_file = "decision.weft";
 constexpr std::int64_t heal_pause_ms = 2'000;
 
-// Whether the device has something that this member lacks, and that it cannot send.
-bool is_ahead_for_good(const core& c, const session& s) {
-    return s.forked || !s.their_applied.covers(c.data.history.floor()) ||
-           std::ranges::any_of(c.applied().above(s.their_applied), [&](const auto& e) {
-               return c.data.history.member_of(e.replica) != c.name();
+// Whether that member has all that is here, but for own changes that are newer than the link.
+bool is_level_with(const core& c, const session& s) {
+    return s.open && !s.stands_still() && s.their_applied.covers(s.greeting.our_start) &&
+           std::ranges::all_of(c.applied().above(s.their_applied), [&](const auto& e) {
+               return c.data.history.member_of(e.replica) == c.name();
            });
 }
 
@@ -40,8 +41,29 @@ std::int64_t heal_pause_ms_max(core& c, heal_obstacle why) {
 
 } // namespace
 
+void heal_schedule::use_up_decision() {
+    const std::uint64_t decided_ms =
+        engine_.is_common() ? 0 : engine_.ties().all->accepted_loss_ms();
+    if (decided_ms > 0 && !used_up_ms_) {
+        const bytes stored = read_file(engine_.files(), decision_file).value_or(bytes());
+        used_up_ms_ = byte_reader(stored).varint();
+    }
+    has_open_decision_ = decided_ms > 0 && decided_ms != used_up_ms_;
+    auto is_level = [](core& c) {
+        return std::ranges::any_of(c.links.sessions, [&](const auto& e) {
+            return is_level_with(c, e.second) && !e.second.state.below_floor;
+        });
+    };
+    if (!has_open_decision_ || !engine_.with_core(is_level)) return;
+    byte_writer out;
+    out.varint(decided_ms);
+    if (write_whole(engine_.files(), decision_file, out.view())) used_up_ms_ = decided_ms;
+    has_open_decision_ = false;
+}
+
 std::optional<fresh_start::order> heal_schedule::find_work(core& c, bool has_set_aside) {
-    const auto offer = engine_.ties().all->offer_to_heal(engine_.area());
+    auto offer = engine_.ties().all->offer_to_heal(engine_.area());
+    if (offer && !has_open_decision_) offer->accepted_loss_ms = 0;
     const instant now = engine_.now();
     const instant since = waits_since_.value_or(now);
     waits_since_.reset();
@@ -51,7 +73,7 @@ std::optional<fresh_start::order> heal_schedule::find_work(core& c, bool has_set
     bool is_elsewhere = false;
     for (const auto& [id, s] : c.links.sessions) {
         if (s.open && s.name == offer->member) giver = &s;
-        is_elsewhere = is_elsewhere || (s.open && !is_ahead_for_good(c, s));
+        is_elsewhere = is_elsewhere || is_level_with(c, s);
     }
     if (is_elsewhere) {
         waits_since_ = now;
@@ -89,7 +111,8 @@ void heal_schedule::on_healed(core& c, const reset_summary& done) {
                          "the cluster had lost changes, so this device took the state of '" +
                              done.from + "' and wrote " + std::to_string(done.written_again) +
                              " of its own changes again. It dropped " +
-                             std::to_string(done.lost_operations) + " operations of others");
+                             std::to_string(done.lost_operations) +
+                             " operations of others, of which devices write their own again");
 }
 
 void heal_schedule::on_refused(core& c, const heal_refusal& why) {

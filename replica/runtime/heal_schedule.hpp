@@ -12,10 +12,15 @@ class heal_schedule {
 public:
     explicit heal_schedule(driver& engine) : engine_(engine) {}
 
+    // An operator's decision ends for this area once a member has all that is here: later losses are new
+    // ones.
+    void use_up_decision();
     // `has_set_aside` is as in `mender`.
     [[nodiscard]] std::optional<fresh_start::order> find_work(core& c, bool has_set_aside);
     // Whether `find_work` has to be asked again, even if nothing happens.
-    [[nodiscard]] bool is_watching() const { return waits_since_.has_value(); }
+    [[nodiscard]] bool is_watching() const {
+        return waits_since_.has_value() || has_open_decision_;
+    }
     void on_healed(core& c, const reset_summary& done);
     void on_refused(core& c, const heal_refusal& why);
 
@@ -24,6 +29,8 @@ private:
 
     driver& engine_;
     std::optional<instant> waits_since_;
+    std::optional<std::uint64_t> used_up_ms_; // nothing before its file is read
+    bool has_open_decision_ = false;
     struct attempts {
         unsigned count = 0;
         instant not_before = {};

@@ -91,6 +91,7 @@ void mender::tick() {
     end_retry();
     if (engine_.closed()) return;
     if (!attempt_ && engine_.now() >= not_before_) {
+        healing_.use_up_decision();
         if (auto work = engine_.with_core([this](core& c) { return find_work(c); }))
             begin_attempt(std::move(*work));
     }
@@ -391,12 +392,9 @@ void mender::retry(std::vector<dot> which, retry_callback done) {
         return std::ranges::any_of(
             file.second.refused, [](const auto& e) { return e.second.starts_with(doubted_mark); });
     });
-    std::vector<std::string> writers;
+    std::set<std::string> writers = has_doubts ? members_met_by(engine_) : std::set<std::string>();
     for (const auto& [number, all] : aside_) {
-        for (const void_branch& one : all.branches) {
-            if (!is_device_name(one.member) && writers.size() < fork_writers_max)
-                writers.push_back(one.member);
-        }
+        for (const void_branch& one : all.branches) writers.insert(one.member);
     }
     engine_.with_core([&](core& c) {
         for (auto& [id, s] : c.links.sessions) {
@@ -406,7 +404,7 @@ void mender::retry(std::vector<dot> which, retry_callback done) {
             asked.until = engine_.now().after_ms(retry_answer_ms);
             c.links.sessions.send(s, fork_message{.what = fork_message::step::ask,
                                                   .number = asked.question,
-                                                  .writers = writers});
+                                                  .writers = as_writers(writers)});
         }
     });
     if (asked.question == 0) return asked.done(retry_now(asked));

@@ -44,6 +44,13 @@ std::optional<void_span> read_void_span(std::string_view branch, const value& co
     return origin && in.good() ? std::optional(out) : std::nullopt;
 }
 
+// Nothing for a member's branch.
+std::optional<replica_id> origin_of_device_branch(std::string_view name) {
+    if (name.find(' ') == name.npos) return std::nullopt;
+    name.remove_prefix(name.rfind(' ') + 1);
+    return parse_replica_id(name.substr(0, name.find('-')));
+}
+
 } // namespace
 
 std::string branch_of_device(std::string_view device, std::string_view branch) {
@@ -81,10 +88,7 @@ const std::set<replica_id>& rewritten_ids::in(const keyspace& state) {
     ids_.clear();
     if (all == nullptr) return ids_;
     for (const auto& one : all->as<map_store>().children()) {
-        std::string_view name = one.key.name();
-        if (name.find(' ') == name.npos) continue; // a member's
-        name.remove_prefix(name.rfind(' ') + 1);
-        if (auto id = parse_replica_id(name.substr(0, name.find('-')))) ids_.insert(*id);
+        if (auto id = origin_of_device_branch(one.key.name())) ids_.insert(*id);
     }
     return ids_;
 }
@@ -142,12 +146,25 @@ std::vector<new_span> new_spans(const keyspace& state, const std::string& branch
 }
 
 catalogue_write write_of_span(const std::string& branch, dot first, std::uint64_t old_first,
-                              std::uint64_t old_last) {
+                              std::uint64_t old_last, bool was_lacked) {
     byte_writer out;
     out.varint(old_first);
     out.varint(old_last);
+    if (was_lacked) out.u8(1);
     return {{std::string(spans_field), branch, to_string(first.replica) + to_hex(first.counter)},
             value::of_bytes(out.view())};
+}
+
+bool repeats_change_of(const version_vector& has, std::span<const operation> all) {
+    return std::ranges::any_of(all, [&](const operation& op) {
+        if (op.path.size() != 4 || op.path[0] != forks_key || op.path[1] != spans_field)
+            return false;
+        const auto origin = origin_of_device_branch(op.path[2]);
+        byte_reader in(op.argument.as_binary().value_or(byte_view()));
+        (void)in.varint();
+        const std::uint64_t last = in.varint();
+        return origin && !in.at_end() && in.u8() == 1 && has.covers({*origin, last});
+    });
 }
 
 std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp) {

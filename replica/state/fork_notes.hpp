@@ -76,7 +76,11 @@ struct new_span {
 // It has to be the last operation of the span. The counters are the branch's first one, and the last that the
 // span stands for.
 [[nodiscard]] catalogue_write write_of_span(const std::string& branch, dot first,
-                                            std::uint64_t old_first, std::uint64_t old_last);
+                                            std::uint64_t old_first, std::uint64_t old_last,
+                                            bool was_lacked = false);
+// Whether a device made these operations in the place of a change that its member lacked, and that `has`
+// covers.
+[[nodiscard]] bool repeats_change_of(const version_vector& has, std::span<const operation> all);
 // If that write stands for a void change and has a later stamp than this one had: the earliest stamp that the
 // void change can have had.
 [[nodiscard]] std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp);

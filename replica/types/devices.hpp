@@ -108,7 +108,7 @@ enum class device_recovery : std::uint8_t {
     unheard,     // by this member
     catching_up, // it is comparing, or uploading changes or files
     waits,       // device_status::waits says why
-    healed,      // the member has got all that the device had
+    healed, // the member has all that the device shows; changes that a reset has listed do not count
 };
 // The name of the enumerator.
 [[nodiscard]] std::string_view to_string(device_recovery how_far);

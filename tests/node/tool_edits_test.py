@@ -37,6 +37,9 @@ class Elements(Case):
         self.assertEqual(got, [*after[:2], {**after[2], "gift": True}])
         mistyped = self.a.weft("put", "o", "lines", "--json", json.dumps(after), "--key-field", "SKU")
         self.assertIn("no element has the key field 'SKU'", mistyped.err)
+        for field, value in (("lines", [{"p": {"sku": 1}}]), (["lines", 0], {"SKU": 1})):
+            answer = self.a.ops({"op": "set", "key": "o", "field": field, "value": value, "key_field": "sku"})
+            self.assertIn("no element has the key field", str(answer))
 
 
 class Reverts(Case):

@@ -387,7 +387,7 @@ void area_world::check_quiet() {
     run_ms(2 * limits::area_idle_ms + 15'000);
     std::uint64_t before = area_frames_;
     run_ms(limits::area_idle_ms + 5'000);
-    if (area_frames_ != before) {
+    if (area_frames_ != before && !(devices_ && devices_->asks_for_holders())) {
         problem("a quiet cluster sends " + std::to_string(area_frames_ - before) +
                 " frames about areas");
     }

@@ -137,6 +137,78 @@ BOOST_AUTO_TEST_CASE(changes_of_two_devices_keep_their_order) {
     BOOST_TEST((must_be(orders(hub).contains("milk")) && !must_be(orders(hub).contains("tea"))));
 }
 
+BOOST_AUTO_TEST_CASE(two_linked_writers_need_no_decision) {
+    host& bob = device("bob");
+    keep_backup();
+    work(ada);
+    work(bob);
+    lose_hub();
+    run_ms(60'000);
+    for (host* one : {&ada, &bob}) expect_healed(*one, 102);
+}
+
+BOOST_AUTO_TEST_CASE(a_removal_is_not_written_again_if_its_object_came_as_state) {
+    host& bob = device("bob");
+    must_be(bob.stop());
+    bob.replace_directory(std::make_unique<sim_directory>(fresh_facts(78)));
+    keep_backup();
+    write_at_hub();
+    must_be(ada->area("a").lww_register("job").set("open"));
+    run_ms(1'000);
+    start(bob);
+    run_ms(10'000);
+    must_be(bob->area("a").lww_register("job").remove());
+    lose_hub({.accept_loss = true});
+    expect_untouched(bob, "would stay listed", 1'100);
+    BOOST_TEST(must_be(reset_in(*this, bob, {.accept_loss = true, .write_again = true})).listed ==
+               1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_better_restore_after_healing_counts_a_change_once) {
+    run_ms(5'000);
+    const std::string before = time_text(hub->wall_ms());
+    run_ms(5'000);
+    work(ada);
+    keep_backup();
+    for (const std::string& moment : {before, std::string("latest")}) {
+        restore_hub({.when = {moment}});
+        must_be(hub->resume_devices());
+        expect_healed(ada, 101);
+    }
+    BOOST_TEST(ada.count("device.healed") == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_at_a_second_address_holds_it_up_and_a_decision_is_used_up) {
+    host& tab = device("tab", {"sim:hub-door", "sim:branch-door"});
+    keep_backup();
+    host& branch = add("branch", {});
+    branch.options().join = {"sim:hub"};
+    branch.options().listen_devices = {"sim:branch-door"};
+    start(branch);
+    run_ms(60'000);
+    write_at_hub();
+    add_in(tab, "a");
+    run_ms(1'000);
+    must_be(branch.stop());
+    must_be(tab.stop());
+    lose_hub({.accept_loss = true});
+    start(tab);
+    expect_untouched(tab, "count twice", 1'101);
+    must_be(hub->resume_devices({.accept_loss = true, .gone = {"branch"}}));
+    expect_healed(tab, 101);
+
+    must_be(hub.stop());
+    auto copy = hub.directory().copy(fresh_facts(79));
+    start(hub);
+    add_in(tab, "a");
+    run_ms(30'000);
+    must_be(tab.stop());
+    hub.kill(true);
+    hub.replace_directory(std::move(copy));
+    start(hub);
+    expect_untouched(ada, "--accept-loss", 102);
+}
+
 BOOST_AUTO_TEST_CASE(an_option_turns_it_off) {
     must_be(ada.stop());
     ada.options().manual_reset = true;

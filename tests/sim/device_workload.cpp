@@ -342,6 +342,17 @@ bool device_workload::waits_in(const std::string& area) const {
         devices_, [&](const device& one) { return one.may_wait && wait_at(*one.machine, area); });
 }
 
+bool device_workload::asks_for_holders() const {
+    return std::ranges::any_of(devices_, [](const device& one) {
+        return one.may_wait && std::ranges::any_of(one.areas, [&](const std::string& area) {
+                   const auto waits = wait_at(*one.machine, area);
+                   return waits &&
+                          waits->why.detail.find(reason_of(heal_obstacle::may_be_elsewhere)) !=
+                              std::string::npos;
+               });
+    });
+}
+
 void device_workload::check_healed() {
     for (const device& one : devices_) {
         for (const std::string& area : one.areas) check_area(one, area);

@@ -30,6 +30,8 @@ public:
     void check_restore(host& copy, bool is_whole);
     [[nodiscard]] std::vector<host*> holders(const std::string& area) const; // that do not wait
     [[nodiscard]] bool waits_in(const std::string& area) const; // then members keep it open
+    // Whether one keeps asking, because the archive has its changes behind a hole.
+    [[nodiscard]] bool asks_for_holders() const;
 
 private:
     struct device {

@@ -265,6 +265,9 @@ BOOST_AUTO_TEST_CASE(a_wait_makes_a_lazy_member_sync) {
 BOOST_AUTO_TEST_CASE(a_restore_takes_uploaded_back_and_void_changes_are_not_uploaded) {
     restoring_story s;
     host& tab = s.device("tab");
+    must_be(tab.stop());
+    tab.options().manual_reset = true;
+    s.start(tab);
     s.keep_backup();
     for (std::uint64_t i : {1U, 2U}) {
         (void)attach_in(s, tab, "a", std::to_string(i), noise_of(1'000, i));
