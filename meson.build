@@ -163,6 +163,9 @@ quick_start = get_option('b_sanitize') == 'none' ? [] : ['-no-pie']
 # Of an inline function the linker keeps the first copy. Where programs are compiled without optimization, the
 # library's objects come before theirs; otherwise the simulator takes nearly twice as long.
 optimized_first = for_dev_test ? weft_static.extract_all_objects(recursive: false) : []
+if with_program or wheel
+  subdir('server/config')
+endif
 if wheel
   subdir('node')
   subdir('c_api')

@@ -1,6 +1,7 @@
 # The C interface. It has all of weft inside, and exports only the functions of weft.h.
 c_static = static_library('weft_c_calls', unit['program/c_api'],
-  link_with: node_parts, cpp_args: version_argument, dependencies: [weft_server, tomlplusplus, precompiled['program']],
+  link_with: config_static, cpp_args: version_argument,
+  dependencies: [weft_server, tomlplusplus, precompiled['program']],
   pic: true, override_options: without_work)
 if wheel
   subdir_done()

@@ -7,7 +7,7 @@
 #include "c_api/replicas.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
-#include "node/config_file.hpp"
+#include "server/config/config_file.hpp"
 
 #include <atomic>
 #include <deque>

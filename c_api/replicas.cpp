@@ -4,9 +4,8 @@
 #include "c_api/queues.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
-#include "node/config_file.hpp"
-#include "node/default_name.hpp"
-#include "recovery/archive/restore.hpp"
+#include "recovery/opening.hpp"
+#include "server/config/config_file.hpp"
 #include "server/http/routes.hpp"
 
 #include <cstring>
@@ -21,12 +20,12 @@ namespace {
 constexpr std::string_view own_scheme = "own:";
 
 // weft_open and weft_serve each take their part of a node's configuration.
-serve_command read_options(const char* options, bool of_servers) {
+configuration read_options(const char* options, bool of_servers) {
     const std::set<std::string_view> for_servers{
         "http", "http_name", "probe",   "redis",          "redis_area",     "redis_ack",
         "dr",   "health",    "editors", "editors_origin", "editors_history"};
     std::string_view text = options == nullptr ? "" : options;
-    serve_command out;
+    configuration out;
     out.options.cluster.clear();
     out.log.least = severity::warning;
     must(parse_config(text, "options", out));
@@ -82,19 +81,13 @@ void open_member(const char* directory, const char* options, const encryption_ke
     if (*given(directory, "the directory") == 0) misuse("the directory's name is empty");
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
                               nullptr); // a program may exit with open replicas
-    serve_command how = read_options(options, false);
+    configuration how = read_options(options, false);
     encryption_key& key = how.options.dir_key;
     if (own_key.given() && key.given())
         misuse("give either the option 'dir_key' or the key's bytes");
-    key = must(load_key(own_key.given() ? own_key : key));
-    if (how.options.name.empty()) how.options.name = member_name_in(directory, key);
-    must(load_invitation(how.options));
-    if (how.options.name.empty() && how.options.invitation.empty())
-        how.options.name = default_member_name(directory);
+    if (own_key.given()) key = own_key;
+    how.options = must(completed_options(directory, how.options));
     must(check_places(how));
-    std::string& cluster = how.options.cluster;
-    if (cluster.empty()) cluster = cluster_of(directory, key);
-    if (cluster.empty()) cluster = replica_options().cluster;
     if (how.must_exist) must(check_replica_in(directory));
     auto streams = add_own_transport(how.options);
     how.options.transports["exec"] = over_programs();
@@ -201,7 +194,7 @@ extern "C" weft_code weft_serve(weft_replica* replica, const char* options,
                                 const weft_value** out) {
     return guarded([&] {
         replica_call call(replica);
-        serve_command how = read_options(options, true);
+        configuration how = read_options(options, true);
         std::lock_guard hold(call.open->mutex);
         const servers& made =
             call.open->served.emplace(must(serve(call.open->opened, serve_options_of(how))));

@@ -74,6 +74,15 @@ void describe_access(CLI::App& app, const chosen_command& chosen) {
         secret, chosen, "new", "make a secret; every member gets a copy of the file");
     make.add_option("FILE", fresh.file, "a new file; without it the secret is printed");
 
+    CLI::App& key =
+        *app.add_subcommand("key", "make a key that encrypts a directory or an archive");
+    key.require_subcommand(1);
+    key.footer("Example:\n  weft key new dir.key\n  weft serve --dir a --dir-key dir.key");
+    auto [make_key, fresh_key] =
+        new_command<secret_command>(key, chosen, "new", "make a key for --dir-key or --key-file");
+    fresh_key.is_key = true;
+    make_key.add_option("FILE", fresh_key.file, "a new file; without it the key is printed");
+
     using what = token_command::what;
     CLI::App& token =
         *app.add_subcommand("token", "make and revoke access tokens for HTTP from other machines");

@@ -1,7 +1,7 @@
 #include "node/command_options.hpp"
-#include "node/line_words.hpp"
-#include "node/size_text.hpp"
 #include "replica/types/area_status.hpp"
+#include "server/config/line_words.hpp"
+#include "server/config/size_text.hpp"
 
 #include <CLI/CLI.hpp>
 

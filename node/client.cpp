@@ -4,6 +4,7 @@
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
+#include "base/secret_path.hpp"
 #include "json/text.hpp"
 #include "node/process_info.hpp"
 #include "node/terminal.hpp"
@@ -67,10 +68,12 @@ bool is_url(std::string_view where) {
 result<std::string> read_access_token(const char* file) {
     errno = 0;
     std::ifstream in(file);
-    if (!in && errno == EACCES)
+    const int reason = errno;
+    if (!in && reason == EACCES)
         return fail(errc::invalid_argument,
                     path_text(file) + ": cannot be read" + remedy_of_denied(file));
-    if (!in) return fail(errc::invalid_argument, path_text(file) + ": " + std::strerror(errno));
+    if (!in)
+        return fail(errc::invalid_argument, secret_path_text(file) + ": " + std::strerror(reason));
     std::string out;
     in >> out;
     if (out.starts_with("\xEF\xBB\xBF")) out.erase(0, 3);

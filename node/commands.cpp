@@ -66,13 +66,6 @@ result<void> check_directory(const std::string& dir) {
                 "--dir " + word_for_shell(dir) + " is a URL; expected a directory");
 }
 
-std::string cluster_name_or_default(const std::string& name, const std::string& dir,
-                                    const encryption_key& key) {
-    if (!name.empty()) return name;
-    std::string own = cluster_of(dir, key);
-    return own.empty() ? "weft" : own;
-}
-
 std::string field_parameter(const std::vector<std::string>& fields) {
     json::array out;
     for (const std::string& name : fields) out.push_back(json::string(name));

@@ -86,9 +86,6 @@ int complain(const error& why);
 
 // invalid_argument if `dir` is a URL: WEFT_DIR may hold one, and some commands need a directory.
 [[nodiscard]] result<void> check_directory(const std::string& dir);
-// `name` if it is not empty, else the name in the directory's files, else "weft".
-[[nodiscard]] std::string cluster_name_or_default(const std::string& name, const std::string& dir,
-                                                  const encryption_key& key);
 
 // The parameter `field` of GET /v1/objects/KEY for that path of fields; empty for the key itself.
 [[nodiscard]] std::string field_parameter(const std::vector<std::string>& fields);

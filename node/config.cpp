@@ -2,9 +2,9 @@
 
 #include "base/known_names.hpp"
 #include "node/command_options.hpp"
-#include "node/config_file.hpp"
 #include "node/escaped_arguments.hpp"
 #include "node/terminal.hpp"
+#include "server/config/config_file.hpp"
 
 #include <CLI/CLI.hpp>
 
@@ -324,7 +324,7 @@ void command_line::describe_serve() {
     add_primary_options(serve, args);
     add_tls_options(serve, o.tls);
     add_log_options(serve, args.log);
-    serve.add_flag("--insecure-listen", args.insecure_listen,
+    serve.add_flag("--insecure-listen", args.options.insecure_listen,
                    "allow --listen and --http on addresses that others reach, without TLS");
     serve.add_flag("--must-exist", args.must_exist,
                    "refuse a directory that holds no replica, instead of creating one: its disk "
@@ -596,8 +596,8 @@ void command_line::group_commands() {
     group("Areas", {"areas", "hold", "release", "area"});
     group("Devices", {"devices", "device", "pending"});
     group("Conflicts", {"conflicts", "audit"});
-    group("Cluster",
-          {"members", "member", "topology", "primary", "secret", "token", "bundle", "apply"});
+    group("Cluster", {"members", "member", "topology", "primary", "secret", "key", "token",
+                      "bundle", "apply"});
     group("Archive and recovery",
           {"backup", "backups", "restore", "revert", "reset", "void", "dr"});
 }

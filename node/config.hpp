@@ -1,9 +1,8 @@
 #pragma once
 #include "node/archive_args.hpp"
-#include "node/event_log.hpp"
-#include "node/runbooks/outside.hpp"
 #include "replica/types/options.hpp"
 #include "replica/types/status.hpp"
+#include "server/config/configuration.hpp"
 #include "server/serve_options.hpp"
 
 #include <cstdint>
@@ -16,22 +15,10 @@
 // The parsed arguments of each command. docs/commands.md describes every command.
 namespace weft {
 
-struct serve_command {
+struct serve_command : configuration {
     std::string dir;
-    replica_options options;                  // an empty name means the default one
-    std::string http;                         // HOST:PORT, empty for none
-    std::string probe;                        // the same, for probes alone
-    std::vector<std::string> http_names = {}; // host names under which proxies ask for `http`
-    std::vector<configured_check> checks = {};
-    dr_settings dr = {};
-    bool insecure_listen = false;
-    bool repair = false;          // repair a damaged directory first
-    bool must_exist = false;      // refuse a directory without a replica
-    std::string config_file;      // the command line overrides it
-    std::string config_text = {}; // as it was read
-    log_settings log = {};
-    redis_settings redis = {};
-    editor_settings editors = {};
+    bool repair = false;     // repair a damaged directory first
+    std::string config_file; // the command line overrides it
 };
 
 struct repair_command {
@@ -416,7 +403,8 @@ struct apply_command {
 
 // Makes the secret of a cluster.
 struct secret_command {
-    std::string file; // empty: standard output
+    std::string file;    // empty: standard output
+    bool is_key = false; // for encryption, and no secret for links
 };
 
 // Manages the access tokens with which other machines use the nodes.

@@ -24,7 +24,7 @@ void describe_rekey(CLI::App& app, const chosen_command& chosen) {
         "encrypt a directory, change its key or decrypt it, while nothing runs on it");
     rekey.footer(
         "Example:\n"
-        "  (umask 077; openssl rand -hex 32 >dir.key)\n"
+        "  weft key new dir.key\n"
         "  weft rekey --dir d --to dir.key                 # encrypt\n"
         "  weft rekey --dir d --from dir.key --to new.key  # change the key\n"
         "  weft rekey --dir d --from new.key               # decrypt\n\n"

@@ -2,7 +2,7 @@
 
 #include "base/one_line.hpp"
 #include "base/path_text.hpp"
-#include "node/child_process.hpp"
+#include "server/config/child_process.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "node/live_config.hpp"
 
-#include "node/config_file.hpp"
+#include "server/config/config_file.hpp"
 
 #include <algorithm>
 
@@ -16,7 +16,7 @@ bool has(const std::vector<std::string>& all, const std::string& one) {
 live_config::live_config(const serve_command& started, replica& node, event_log& log)
     : node_(node), log_(log), file_(started.config_file), started_text_(started.config_text),
       text_(started.config_text), peers_(started.options.peers), areas_(started.options.hold),
-      insecure_listen_(started.insecure_listen) {
+      insecure_listen_(started.options.insecure_listen) {
     serve_command from_file;
     if (file_.empty() || !parse_config(text_, file_, from_file)) return;
     peers_overridden_ = from_file.options.peers != peers_;
@@ -49,7 +49,7 @@ result<reloaded> live_config::reload() {
     if (auto good = parse_config(*text, file_, from_file); !good) return fail(good.error());
     auto changed = changed_options(text_, *text);
     if (!changed) return fail(changed.error());
-    from_file.insecure_listen |= insecure_listen_; // which the command line may have set
+    from_file.options.insecure_listen |= insecure_listen_; // which the command line may have set
     if (has(*changed, "listen") || has(*changed, "http_name")) { // before a restart fails
         if (auto good = check_places(from_file); !good) return fail(good.error());
     }

@@ -1,8 +1,8 @@
 #pragma once
 #include "base/result.hpp"
 #include "node/config.hpp"
-#include "node/event_log.hpp"
 #include "replica/api/replica.hpp"
+#include "server/config/event_log.hpp"
 
 #include <mutex>
 #include <string>

@@ -1,6 +1,5 @@
-# What reads the configuration and runbooks; the fuzz targets use it too.
-tomlplusplus = dependency('tomlplusplus')
-node_parts = static_library('node_parts', unit['program/node_parts'],
+# What reads runbooks; the fuzz targets use it too.
+node_parts = static_library('node_parts', unit['program/node_parts'], link_with: config_static,
   dependencies: [weft_server, tomlplusplus, precompiled['program']], override_options: without_work)
 
 # The program. Beast and Asio are seen by client.cpp only, CLI11 by config.cpp,

@@ -17,6 +17,12 @@ std::string path_of_program() {
     return self;
 }
 
+process_command own_program(const std::vector<std::string>& argv, const std::string& dir) {
+    process_command out{{path_of_program()}, {{"WEFT_DIR", dir}}};
+    out.argv.insert(out.argv.end(), argv.begin(), argv.end());
+    return out;
+}
+
 bool is_locked(const std::string& path) {
     struct stat file{};
     if (::stat(path.c_str(), &file) != 0) return false;

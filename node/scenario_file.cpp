@@ -1,6 +1,6 @@
 #include "node/scenario_file.hpp"
 
-#include "node/toml_reader.hpp"
+#include "server/config/toml_reader.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #include "clock/duration_text.hpp"
 #include "node/command_options.hpp"
-#include "node/size_text.hpp"
+#include "server/config/size_text.hpp"
 #include "server/http/api.hpp"
 
 #include <CLI/CLI.hpp>

@@ -13,6 +13,7 @@
 #include "recovery/disk/posix_disk.hpp"
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/open_replica.hpp"
+#include "recovery/opening.hpp"
 #include "recovery/rekey.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
@@ -152,17 +153,6 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
         }
     }
     return lan;
-}
-
-// The invitation that the options or the directory have.
-result<std::optional<invitation>>
-find_invitation(const std::string& directory, const encryption_key& key, const std::string& given) {
-    if (!given.empty()) return read_invitation(given);
-    if (!check_replica_in(directory)) return std::nullopt;
-    asio_loop run; // nothing here waits for it
-    silent_events nobody;
-    auto files = open_with_key(directory, key, nobody, run);
-    return files ? stored_invitation(**files) : fail(files.error());
 }
 
 // In the place of add_transports. A device dials only where the member must prove its key, or inside this
@@ -357,11 +347,14 @@ replica& durable_replica::get() const {
 
 result<durable_replica> open_replica(std::string directory, replica_options options,
                                      std::function<void(const log_event&)> on_event) {
-    auto key = load_key(options.dir_key);
-    if (!key) return fail(key.error());
-    if (options.name.empty()) options.name = member_name_in(directory, *key);
+    auto completed = completed_options(directory, std::move(options));
+    if (!completed) // not_found is for a directory without a replica
+        return fail(completed.error().code == errc::not_found ? errc::invalid_argument
+                                                              : completed.error().code,
+                    completed.error().detail);
+    options = std::move(*completed);
     resolve_paths(options);
-    auto invited = find_invitation(directory, *key, options.invitation);
+    auto invited = find_invitation(directory, options.dir_key, options.invitation);
     if (!invited) return fail(invited.error());
     std::unique_ptr<durable_replica::parts, durable_replica::end> made;
     try {
@@ -385,10 +378,14 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
             if (auto warning = exposed_secret(*file)) p.events.on(*warning);
         }
     }
+    if (auto safe = check_listeners(options); !safe)
+        p.events.on(
+            {severity::warning, "listen.insecure",
+             safe.error().detail + ". In C++ these are the options `tls` and `insecure_listen`"});
     p.run.start(); // the end of `parts` runs there
     if (!added) return fail(added.error());
     if (!device_keys) return fail(device_keys.error());
-    auto files = open_with_key(std::move(directory), *key, p.events, p.run);
+    auto files = open_with_key(std::move(directory), options.dir_key, p.events, p.run);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
     auto opened = p.on_loop([&] {

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/path_text.hpp"
+#include "base/secret_path.hpp"
 #include "recovery/disk/posix_calls.hpp"
 
 #include <algorithm>
@@ -15,8 +16,8 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view key_file_remedy =
-    "; a key file holds 64 hexadecimal digits, as 'openssl rand -hex 32' prints them";
+constexpr std::string_view key_file_remedy = "; a key file holds 64 hexadecimal digits, as 'weft "
+                                             "key new FILE' or 'openssl rand -hex 32' makes them";
 
 // The error says only what is wrong with the text.
 result<store_key> parse_key(std::string_view text) {
@@ -48,6 +49,10 @@ result<store_key> read_key_file(const std::string& path) {
                     "a key was given where the name of its file is expected. Name a file that "
                     "holds the key; a program can also pass the key as bytes");
     }
+    if (!content && may_be_secret(path))
+        return fail(errc::invalid_argument, secret_path_text(path) + " does not exist" +
+                                                std::string(key_file_remedy) +
+                                                ". A program can also pass the key as 32 bytes");
     if (!content)
         return fail(errc::invalid_argument, content.error().detail + std::string(key_file_remedy));
     auto key = parse_key(*content);

@@ -198,9 +198,11 @@ result<std::optional<identity>> find_identity(env& environment, const std::strin
         return std::nullopt;
     }
     if (*stored && (*stored)->cluster != cluster) {
-        return fail(errc::wrong_cluster, environment.files.place() + " belongs to cluster '" +
-                                             (*stored)->cluster + "', not '" + cluster +
-                                             "'; give its own cluster, or another directory");
+        return fail(errc::wrong_cluster,
+                    environment.files.place() + " belongs to cluster '" + (*stored)->cluster +
+                        "', not '" + cluster +
+                        "'; give its own cluster, or another directory. A restore renames the "
+                        "cluster, and an empty `cluster` means the directory's own");
     }
     return stored;
 }

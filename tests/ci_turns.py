@@ -20,7 +20,7 @@ TURNS = [
     ("asan", ["server/*", "node/*", "c_api/*", "python/*"]),
     ("tsan", ["replica/runtime/*", "replica/api/*", "replica/state/read_gate.*", "transport/*", "server/http/*"]),
     ("arm64", ["base/*", "replica/state/read_gate.*", "tests/memory_order/*", "tests/other_machine/*"]),
-    ("newest", ["transport/*", "json/*", "server/http/*", "tests/newest/*"]),
+    ("newest", ["transport/*", "json/*", "server/http/*", "tests/newest/*", "environment.yml"]),
     ("fuzz", ["*codec*", "transport/wire*", "json/*", "server/import/*", "server/redis/*", "recovery/disk/*",
               "recovery/stores/*", "tests/fuzz/*"]),
 ]

@@ -107,8 +107,10 @@ test('c', import('python').find_installation(), args: [files('c/c_test.py'), wef
   timeout: 1800, suite: ['c', 'compiled'])
 
 if python_package.length() > 0
+  open_program = executable('open_program', 'python/open_program.cpp',
+    dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)
   test('python', find_program('python/run_pytest'), args: [meson.project_build_root(), c_compiler],
-    depends: [python_package, weft_exe], timeout: 1800, suite: 'python')
+    depends: [python_package, weft_exe, open_program], timeout: 1800, suite: 'python')
 endif
 
 test('command_list', import('python').find_installation(),

@@ -99,6 +99,10 @@ def main():
     for seconds, name in slowest(pathlib.Path(sys.argv[1])):
         print(f"{seconds:8.1f} s  {name}")
     passed, skipped, failures = tally(pathlib.Path(sys.argv[1]))
+    for test in logged_tests(pathlib.Path(sys.argv[1])):
+        cases = re.findall(r"^SKIPPED (.*)", test.get("stdout") or "", re.M)
+        for case in ["all"] if test["result"] == "SKIP" else cases:
+            print(f"skipped: {test['name']}: {case}")
     for command in failures:
         print(f"replay: RC_PARAMS='{os.environ.get('RC_PARAMS', '')}' {command}")
     print(f"{passed} cases passed, {len(failures)} failed, {skipped} skipped")

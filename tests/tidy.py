@@ -40,9 +40,10 @@ LAYERS = {
     "find": ["json", "recovery/memory_claim.hpp"],
     "server": ["find", "health", "recovery", "transport"],
     "node": ["server", "simulator"],
-    "c_api": ["server", "node/config_file.hpp", "node/default_name.hpp", "include/weft/weft.h"],
+    "c_api": ["server", "include/weft/weft.h"],
     # The library's own builder of the real environment: a directory in, a running replica out.
     "recovery/durable_replica.cpp": ["recovery", "transport"],
+    "recovery/opening.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],
     # It connects to a service of its own.
     "recovery/stores/s3_connection.cpp": ["recovery", "transport/name_lookup.hpp", "transport/sockets.hpp",
@@ -122,7 +123,7 @@ FOREIGN = [
     (r"editline/", ["node/prompt.cpp"]),
     (r"tl/expected", ["base/result.hpp"]),
     (r"CLI/", ["node/*.cpp"]),
-    (r"toml\+\+/", ["node/toml_reader.hpp"]),
+    (r"toml\+\+/", ["server/config/toml_reader.hpp"]),
     (r"[a-z]mmintrin", ["base/frame.cpp"]),
     (r"sys/auxv", ["base/frame.cpp", "node/address_limit.cpp"]),
     # What is left with a .h is POSIX.

@@ -2,7 +2,8 @@ capnpc = find_program('capnp')
 wire_schema = custom_target('wire_schema',
   input: 'wire.capnp',
   output: ['wire.capnp.c++', 'wire.capnp.h'],
-  command: [capnpc, 'compile', '--src-prefix=' + meson.current_source_dir(), '-I/usr/include',
+  command: [capnpc, 'compile', '--src-prefix=' + meson.current_source_dir(),
+            '-I' + dependency('capnp').get_variable(pkgconfig: 'includedir', default_value: '/usr/include'),
             '-oc++:' + meson.current_build_dir(), '@INPUT@'])
 
 sockets_layer = static_library('weft_sockets', unit['library/sockets'],

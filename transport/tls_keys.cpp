@@ -5,6 +5,7 @@
 #include "base/file_owner.hpp"
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
+#include "base/secret_path.hpp"
 #include "transport/tls_authorities.hpp"
 
 #include <array>
@@ -72,7 +73,7 @@ result<std::string> content_of(const std::string& name) {
     std::ostringstream out;
     if (file) out << file.rdbuf();
     if (!file || file.bad())
-        return wrong_file(path_text(name),
+        return wrong_file(secret_path_text(name),
                           "cannot be read: " + std::generic_category().message(reason));
     std::string text = out.str();
     if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3); // of editors that mark UTF-8

@@ -5,7 +5,7 @@
 #include "bench/support/orders.hpp"
 #include "server/redis/session.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <weft/simulator.hpp>
 

@@ -4,7 +4,7 @@
 #include "bench/support/orders.hpp"
 #include "recovery/open_replica.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,16 +1,16 @@
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
+#include "recovery/opening.hpp"
 
 namespace weft {
 
 int run(const repair_command& args) {
     if (auto good = check_directory(args.dir); !good) return complain(good.error());
-    auto key = load_key(args.dir_key);
-    if (!key) return complain(key.error());
-    replica_options options{.cluster = cluster_name_or_default(args.cluster, args.dir, *key),
-                            .dir_key = *key};
-    auto report = repair_replica(args.dir, options, args.dry_run);
+    auto options = completed_options(args.dir, {.cluster = args.cluster, .dir_key = args.dir_key});
+    if (!options) return complain(options.error());
+    options->name.clear(); // a repair names nobody
+    auto report = repair_replica(args.dir, *options, args.dry_run);
     if (!report) return complain(report.error());
     for (const std::string& line : describe(*report)) print_line(line);
     if (!report->needed && !(report->regained.empty() && report->of_areas.empty())) {

@@ -2,10 +2,10 @@
 #include "clock/time_text.hpp"
 #include "json/values.hpp"
 #include "node/commands.hpp"
-#include "node/default_name.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
+#include "recovery/opening.hpp"
 #include "server/http/archive_json.hpp"
 
 #include <optional>

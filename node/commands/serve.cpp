@@ -2,14 +2,14 @@
 
 #include "base/offer_line.hpp"
 #include "node/commands.hpp"
-#include "node/config_file.hpp"
-#include "node/default_name.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/service_state.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
+#include "recovery/opening.hpp"
+#include "server/config/config_file.hpp"
 #include "server/http/server.hpp"
 
 #include <algorithm>
@@ -105,15 +105,9 @@ int run(const serve_command& args) {
     auto print_event = [&log](const log_event& event) { log(event); };
 
     if (auto good = check_directory(args.dir); !good) return refuse(good.error());
-    replica_options options = args.options;
-    auto key = load_key(options.dir_key);
-    if (!key) return refuse(key.error());
-    options.dir_key = *key;
-    options.cluster = cluster_name_or_default(options.cluster, args.dir, *key);
-    if (auto loaded = load_invitation(options); !loaded) return refuse(loaded.error());
-    if (options.name.empty()) options.name = member_name_in(args.dir, *key);
-    if (options.name.empty() && options.invitation.empty())
-        options.name = default_member_name(args.dir);
+    auto completed = completed_options(args.dir, args.options);
+    if (!completed) return refuse(completed.error());
+    replica_options& options = *completed;
     if (auto good = check_places(args); !good) return refuse(good.error());
     std::string control = args.dir + "/control.sock";
     if (auto fits = check_socket_path(control); !fits) return refuse(fits.error());

@@ -1,5 +1,4 @@
 #include "node/commands.hpp"
-#include "node/default_name.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
 #include "server/http/server.hpp"
@@ -37,13 +36,8 @@ void copy_stream(int from, int to) {
 }
 
 int link_directory(const stdio_command& args) {
-    auto key = load_key(args.dir_key);
-    if (!key) return complain(key.error());
-    replica_options options{.name = member_name_in(args.dir, *key),
-                            .cluster = cluster_name_or_default(args.cluster, args.dir, *key),
-                            .stands_in = true,
-                            .dir_key = *key};
-    if (options.name.empty()) options.name = default_member_name(args.dir);
+    const replica_options options{
+        .cluster = args.cluster, .stands_in = true, .dir_key = args.dir_key};
     std::signal(SIGHUP, SIG_IGN); // the end of the input closes the replica cleanly
     std::promise<void> ended;
     auto opened = open_replica(args.dir, options);

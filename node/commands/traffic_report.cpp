@@ -6,7 +6,7 @@
 #include "node/terminal.hpp"
 #include "topology/picture.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

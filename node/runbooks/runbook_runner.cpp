@@ -3,8 +3,9 @@
 #include "base/limits.hpp"
 #include "json/fields.hpp"
 #include "json/text.hpp"
-#include "node/child_process.hpp"
-#include "node/runbooks/outside.hpp"
+#include "node/process_info.hpp"
+#include "server/config/child_process.hpp"
+#include "server/config/outside.hpp"
 
 #include <algorithm>
 #include <array>

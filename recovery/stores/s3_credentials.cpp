@@ -1,6 +1,7 @@
 #include "recovery/stores/s3_credentials.hpp"
 
 #include "base/plain_text.hpp"
+#include "base/secret_path.hpp"
 #include "recovery/disk/posix_calls.hpp"
 
 #include <cstdlib>
@@ -72,11 +73,14 @@ result<s3_credentials> find_s3_credentials(const std::string& file) {
     if (profile.empty()) profile = "default";
     auto text = read_small_file(path, credentials_bytes_max);
     if (!text) {
-        return fail(errc::invalid_argument, "no credentials for S3: set AWS_ACCESS_KEY_ID and "
-                                            "AWS_SECRET_ACCESS_KEY in the environment of this "
-                                            "program (of the node, if 'weft backup' asked it), "
-                                            "or write a file of them; " +
-                                                text.error().detail + about_roles());
+        return fail(errc::invalid_argument,
+                    "no credentials for S3: set AWS_ACCESS_KEY_ID and "
+                    "AWS_SECRET_ACCESS_KEY in the environment of this "
+                    "program (of the node, if 'weft backup' asked it), "
+                    "or write a file of them; " +
+                        (may_be_secret(path) ? secret_path_text(path) + " does not exist"
+                                             : text.error().detail) +
+                        about_roles());
     }
     s3_credentials out = parse_s3_credentials(*text, profile);
     if (!out.key_id.empty() && !out.secret.empty()) return out;

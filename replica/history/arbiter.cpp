@@ -5,7 +5,7 @@
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <tuple>

@@ -10,6 +10,7 @@
 #include "replica/state/shown_objects.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

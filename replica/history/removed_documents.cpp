@@ -4,6 +4,7 @@
 #include "resolve/audit_trail.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace weft {
 namespace {

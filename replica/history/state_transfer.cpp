@@ -4,7 +4,7 @@
 #include "base/limits.hpp"
 #include "replica/difference/difference_join.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

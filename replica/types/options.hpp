@@ -60,9 +60,11 @@ struct ack_level {
 
 // How a replica is opened: see open_replica. Every field has a default.
 struct replica_options {
-    std::string name = {};        // of this member; 1 to 64 bytes. Empty: the directory's own
-    std::string cluster = "weft"; // replicas of other clusters are refused
-    std::string region = {};      // free text
+    // Of this member; 1 to 64 bytes. Empty: the directory's own, or else HOST-DIRECTORY.
+    std::string name = {};
+    // Replicas of other clusters are refused. Empty: the directory's own, which a restore may have chosen.
+    std::string cluster = "weft";
+    std::string region = {};              // free text
     std::vector<std::string> listen = {}; // URLs
     std::vector<std::string> peers = {};  // URLs; these and this replica are the members
     // URLs of members of a cluster to join. One that answers is enough: this replica learns all other members
@@ -165,8 +167,9 @@ struct replica_options {
     std::string device_key = {};
     // The addresses that invitations name. Empty: those of `listen_devices`.
     std::vector<std::string> advertise_devices = {};
-    // Makes this replica a device: the text that replica::add_device gave. The directory remembers it, and
-    // the name and the cluster come from it. `peers` may name other addresses than the invitation does.
+    // Makes this replica a device: the text that replica::add_device gave, or a file with it. The directory
+    // remembers it, and the name and the cluster come from it. `peers` may name other addresses than the
+    // invitation does.
     std::string invitation = {};
     // Set by weft in the options of a device.
     std::string device_token = {};
@@ -178,6 +181,8 @@ struct replica_options {
     std::uint64_t attachment_cache_bytes = 0;
     // After a restore, this device waits for replica::reset instead of healing by itself.
     bool manual_reset = false;
+    // The network is private: no warning if other machines reach a listener without TLS.
+    bool insecure_listen = false;
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

@@ -17,21 +17,6 @@ std::optional<std::string_view> http_request::find_parameter(std::string_view na
     return found->second;
 }
 
-bool names_loopback(std::string_view host) {
-    if (host.starts_with('[')) return host.substr(0, host.find(']') + 1) == "[::1]";
-    host = host.substr(0, host.find(':'));
-    if (host == "localhost") return true;
-    std::array<unsigned, 4> parts{};
-    for (std::size_t i = 0; i < 4; ++i) {
-        if (i > 0 && !host.starts_with('.')) return false;
-        if (i > 0) host.remove_prefix(1);
-        auto [end, bad] = std::from_chars(host.data(), host.data() + host.size(), parts[i]);
-        if (bad != std::errc() || parts[i] > 255) return false;
-        host.remove_prefix(static_cast<std::size_t>(end - host.data()));
-    }
-    return host.empty() && parts[0] == 127;
-}
-
 result<http_request> taken_apart(raw_request from) {
     auto url = boost::urls::parse_origin_form(from.target);
     if (!url)

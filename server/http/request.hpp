@@ -1,4 +1,5 @@
 #pragma once
+#include "base/loopback.hpp"
 #include "base/result.hpp"
 #include "replica/types/access.hpp"
 
@@ -52,10 +53,6 @@ struct http_request {
     [[nodiscard]] std::string_view parameter(std::string_view name) const; // empty if absent
     [[nodiscard]] std::optional<std::string_view> find_parameter(std::string_view name) const;
 };
-
-// Whether HOST, HOST:PORT or [HOST]:PORT can only be reached from this machine: localhost, ::1 or an
-// address 127.x.y.z, not a name that begins like one.
-[[nodiscard]] bool names_loopback(std::string_view host);
 
 // A request as the HTTP parser delivers it.
 struct raw_request {

@@ -5,7 +5,7 @@
 #include "json/text.hpp"
 #include "replica/state/field_value.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 #include "base/check.hpp"
-#include "node/config_file.hpp"
+#include "server/config/config_file.hpp"
 #include "server/import/import.hpp"
 #include "server/import/record_source.hpp"
 #include "tests/fuzz/targets.hpp"
@@ -87,7 +87,7 @@ void records(byte_view data) {
 }
 
 void config(byte_view data) {
-    serve_command given;
+    configuration given;
     auto read = parse_config(as_text(data), "weft.toml", given);
     if (!read) {
         // It says where: the file, and a line of it.

@@ -9,7 +9,7 @@ import re
 import subprocess
 
 import page_test
-from program import PATIENCE_S, WEFT, Case, clean_environment, eventually, main
+from program import PATIENCE_S, WEFT, Case, clean_environment, eventually, main, needs
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 STORIES = ROOT / "tests/yjs/with_editors.js"
@@ -25,6 +25,7 @@ class Stories(Case):
     def tell(self, story):
         if "cap_on_memory" in story and b"__asan_init" in WEFT.read_bytes():
             self.skipTest("a sanitizer needs more addresses than the cap allows")
+        needs("npm")
         done = subprocess.run(["node", STORIES, story, (ROOT / "tests/seed").read_text().strip()], cwd=self.place,
                               env=with_modules_of("tests/yjs"), capture_output=True, text=True,
                               timeout=10 * PATIENCE_S, check=False)
@@ -49,6 +50,7 @@ class Example(page_test.Page):
         return self.browser.run(script, f"#{site} .cm-content")
 
     def test_both_sides_of_a_cut_type_and_then_agree(self):
+        needs("npm")
         example = self.enterContext(subprocess.Popen(["node", ROOT / "examples/editors/start.js", "0"], text=True,
                                                      env=with_modules_of("examples/editors"), stdout=subprocess.PIPE))
         self.addCleanup(example.terminate)

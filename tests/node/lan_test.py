@@ -7,9 +7,8 @@ import subprocess
 import time
 
 from network_test import Spaces, system
-from program import DONE, USAGE, Case, Node, eventually, main, run
+from program import DONE, PYTHON, USAGE, Case, Node, eventually, main, run
 
-PYTHON = "/usr/bin/python3"  # it has Debian's packages
 EVERYWHERE = "tls://0.0.0.0:7411"
 GROUP = """
 import socket, sys
@@ -36,6 +35,12 @@ while True:
         for wrong in (packet, packet[:-3], packet[:12] + bytes([192, 12]) + packet[14:], b"", bytes(9001)):
             udp.sendto(wrong, group)
         print("repeated", flush=True)
+"""
+ONE_SHOT = GROUP.replace("udp.bind(group)", "") + r"""
+import select
+while not select.select([udp], [], [], 0.2)[0]:
+    udp.sendto(b"id\0\0\0\1" + bytes(6) + b"\5_weft\4_tcp\5local\0\0\x0c\0\1", group)
+print(udp.recv(9000).hex(), flush=True)
 """
 BROWSER = """
 import sys, zeroconf
@@ -205,6 +210,28 @@ class Members(Lan):
         for one in (a, beside, laptop, deaf):
             eventually("no warning", lambda one=one: one.status()["join_warnings"] == [])
 
+    def test_members_are_found_beside_forty_other_networks(self):
+        self.on("a")
+        for i in range(40):
+            system(*self.on("a"), "sh", "-ec", f"ip link add br{i} up type veth peer name far{i}; "
+                   f"ip link set far{i} up; ip address add 172.18.{i}.1/24 dev br{i}")
+        b = self.member("b", "--new-cluster")
+        self.one_cluster(self.member("a"), b)
+
+    def test_members_of_one_machine_need_no_network(self):
+        a = self.member("a", "--new-cluster")
+        system(*self.on("a"), "sh", "-ec", "ip link set lo up; ip -4 address flush dev net")
+        beside = self.member("beside", machine="a", listen="tls://0.0.0.0:7500", join="lan:net")
+        self.one_cluster(a, beside)
+        self.give_address("a", self.addresses["a"])
+        self.spread("n", a, beside, self.member("c"))
+
+    def test_a_one_shot_question_is_answered_by_unicast(self):
+        self.member("a", "--new-cluster")
+        answer = bytes.fromhex(eventually("an answer", self.script("asker", ONE_SHOT))[0])
+        name = b"\5_weft\4_tcp\5local\0\0\x0c\0\1"
+        self.assertEqual(answer[:60], b"id\x84\0\0\1\0\5\0\0\0\0" + 2 * name + b"\0\0\0\x0a")
+
     def test_members_with_certificates_find_each_other(self):
         def openssl(*words):
             subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", *words], cwd=self.place,
@@ -266,13 +293,13 @@ class Hindrances(Lan):
         self.assertNotIn("cluster.not_new", a.events())
         under = self.on("b")
         system("ip", "-n", self.switch + "b", "-4", "address", "flush", "dev", "net")
-        b = self.member("b")
-        self.warns(b, "no interface is up with an IPv4 address")
         hog = subprocess.Popen([*under, PYTHON, "-c", "import socket, sys; s = socket.socket(type=socket.SOCK_DGRAM); "
                                 "s.bind(('', 5353)); print(flush=True); sys.stdin.read()"],
                                stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addCleanup(hog.kill)
         hog.stdout.readline()
+        b = self.member("b")
+        self.warns(b, "no interface is up with an IPv4 address")
         self.give_address("b", self.addresses["b"])
         self.warns(b, "another mDNS program does not share it")
         system(*self.on("a"), "nft", "add table inet test; add chain inet test in "

@@ -19,7 +19,7 @@ import unittest
 import urllib.parse
 import urllib.request
 
-from program import PATIENCE_S, Case, Node, eventually, main, run
+from program import PATIENCE_S, Case, Node, eventually, main, needs, run
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the name that WebDriver gives to references
 TAB, ENTER, SPACE = "\ue004", "\ue007", " "
@@ -54,8 +54,8 @@ class Browser:
 
     def __init__(self):
         programs = {name: shutil.which(name) for name in ("chromium", "chromedriver")}
-        if None in programs.values():
-            raise AssertionError("the page is tested in a browser: apt-get install chromium chromium-driver")
+        for name in programs:
+            needs(name)
         self.profile = tempfile.mkdtemp(prefix="weft-browser-")
         with reserved_port() as self.port:  # with 0 it takes a port that is free for IPv6, and needs it for IPv4, too
             self.driver = subprocess.Popen([programs["chromedriver"], f"--port={self.port}"], stdout=subprocess.PIPE,

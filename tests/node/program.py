@@ -15,8 +15,16 @@ import unittest
 # The first argument of the test program is the program to test.
 WEFT = pathlib.Path(sys.argv.pop(1)).resolve()
 PATIENCE_S = 60  # a bound for what should take milliseconds, on a loaded machine under sanitizers
+PYTHON = os.environ.get("WEFT_PYTHON", "/usr/bin/python3")  # the one that has the packages of ./dev setup
 
 DONE, USAGE, DATA, NO_NODE = 0, 1, 2, 3
+
+
+def needs(name, *trial):
+    """An outside program, or what the command `trial` tries. Where ./dev cannot install it, the test is skipped."""
+    if subprocess.run(trial, capture_output=True).returncode == 0 if trial else shutil.which(name):
+        return
+    raise (unittest.SkipTest if "WEFT_SKIP_MISSING" in os.environ else AssertionError)(f"{name} is not installed")
 
 
 def eventually(claim, check):
@@ -182,5 +190,7 @@ def main():
 
     failed = cases(result.failures + result.errors)
     skipped = cases(result.skipped) - failed
+    for test, why in result.skipped:
+        print(f"SKIPPED {test.id().replace('__main__.', '')}: {why}")
     print(f"{result.passed} passed, {len(failed)} failed, {len(skipped)} skipped")
     sys.exit(1 if failed else 0)

@@ -5,17 +5,17 @@ usage: tests/node/redis_clients_test.py PATH_TO_WEFT [unittest arguments]"""
 import pathlib
 import subprocess
 
-from program import PATIENCE_S, Case, clean_environment, main
+from program import PATIENCE_S, PYTHON, Case, clean_environment, main, needs
 from redis_wire import Door, RealRedis
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ROOT / "tests/redis"
 COMMANDS = (PROGRAMS / "commands.txt").read_bytes()
-PYTHON = "/usr/bin/python3"  # the one that has Debian's packages
 
 
 class Clients(Case):
     def printed(self, words, *ports, stdin=b""):
+        needs("npm" if words[0] == "node" else words[0])
         outcome = subprocess.run([*words, *map(str, ports)], input=stdin, capture_output=True, timeout=PATIENCE_S,
                                  env=clean_environment(NODE_PATH=str(ROOT / "build/npm/tests/redis/node_modules")))
         self.assertEqual(outcome.returncode, 0, outcome.stderr.decode())
@@ -33,16 +33,19 @@ class Clients(Case):
         self.same_at_both("redis-cli", "--no-raw", "-3", "-p", stdin=COMMANDS)
 
     def test_hiredis(self):
+        needs("hiredis", "pkg-config", "hiredis")
         subprocess.run(["c++", PROGRAMS / "with_hiredis.cpp", "-o", self.place / "client", "-lhiredis"], check=True)
         self.same_at_both(self.place / "client", stdin=COMMANDS + b"subscribe news\n")
 
     def test_python(self):
+        needs("redis for Python", PYTHON, "-c", "import redis")
         self.same_at_both(PYTHON, PROGRAMS / "with_python.py")
 
     def test_ioredis(self):
         self.same_at_both("node", PROGRAMS / "with_ioredis.js")
 
     def test_the_cache_of_django(self):
+        needs("django-redis", PYTHON, "-c", "import django_redis")
         self.same_at_both(PYTHON, PROGRAMS / "with_django.py")
 
     def test_a_session_of_express_goes_on_at_another_member(self):

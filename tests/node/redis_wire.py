@@ -3,7 +3,7 @@ import re
 import socket
 import subprocess
 
-from program import PATIENCE_S, Node, eventually
+from program import PATIENCE_S, Node, eventually, needs
 
 
 class Error(str):
@@ -94,6 +94,7 @@ def free_port():
 
 class RealRedis:
     def __init__(self, test, *options):
+        needs("redis-server")
         self.test = test
         self.port = free_port()
         log = test.place / f"redis-{self.port}.log"

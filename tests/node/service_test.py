@@ -5,12 +5,11 @@ usage: tests/node/service_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import pathlib
 import re
-import shutil
 import signal
 import socket
 import subprocess
 
-from program import DATA, PATIENCE_S, WEFT, Case, Node, clean_environment, eventually, main, run
+from program import DATA, PATIENCE_S, WEFT, Case, Node, clean_environment, eventually, main, needs, run
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -92,7 +91,7 @@ class Notified(Case):
         self.told("READY=1")
 
     def test_the_unit_is_sound(self):
-        self.assertIsNotNone(shutil.which("systemd-analyze"), "apt-get install systemd")
+        needs("systemd-analyze")
         unit = (ROOT / "debian/weft.service").read_text()
         copy = self.place / "weft.service"
         copy.write_text(unit.replace("/usr/bin/weft", "/bin/true"))

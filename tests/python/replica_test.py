@@ -98,6 +98,8 @@ def test_mistakes_at_opening_are_named(r):
 
 @pytest.mark.filterwarnings("ignore:pandas only supports")
 def test_pandas_reads_sql(r):
+    if "WEFT_SKIP_MISSING" in os.environ:
+        pytest.importorskip("pandas")
     import pandas
     r.update({"city:1": {"name": "Lima", "people": 9}, "city:2": {"name": "Oslo", "people": 1}})
     frame = pandas.read_sql("select name, people from city where people > ?", r.connection(), params=[2])

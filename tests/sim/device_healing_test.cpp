@@ -172,7 +172,7 @@ BOOST_AUTO_TEST_CASE(a_better_restore_after_healing_counts_a_change_once) {
     keep_backup();
     for (const std::string& moment : {before, std::string("latest")}) {
         restore_hub({.when = {moment}});
-        must_be(hub->resume_devices());
+        must_be(hub->resume_devices({.accept_loss = true}));
         expect_healed(ada, 101);
     }
     BOOST_TEST(ada.count("device.healed") == 2U);

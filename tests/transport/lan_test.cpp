@@ -1,5 +1,6 @@
 #include "transport/lan/found_members.hpp"
 #include "transport/lan/packets.hpp"
+#include "transport/lan/question_pace.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -80,6 +81,23 @@ BOOST_AUTO_TEST_CASE(dials_take_turns_among_the_members_that_have_answered_latel
     for (std::size_t i = 0; i < limits::lan_members_max; ++i)
         found.hear(std::to_string(i), "eth0", "tls://other", later.after_ms(1));
     BOOST_TEST(!found.hear("a", "eth0", "tls://a", later).dialed.has_value(), "it was forgotten");
+}
+
+BOOST_AUTO_TEST_CASE(pauses_between_questions_double_until_answers_need_a_refresh) {
+    for (bool is_answered : {false, true}) {
+        question_pace pace;
+        std::vector<std::int64_t> asked;
+        for (std::int64_t second = 0; second < 400; ++second) {
+            const instant now = instant().after_ms(second * 1'000);
+            if (!pace.is_due(now)) continue;
+            pace.on_asked(now);
+            if (is_answered) pace.on_answered();
+            asked.push_back(second);
+        }
+        std::vector<std::int64_t> wanted{0, 1, 3, 7, 15, 31, 63, 127, is_answered ? 227 : 255};
+        if (is_answered) wanted.push_back(327);
+        BOOST_TEST(asked == wanted);
+    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

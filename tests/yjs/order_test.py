@@ -11,6 +11,8 @@ import unittest
 
 PROGRAM, STORE_PROGRAM, MODULES = sys.argv[1:4]
 HISTORIES = pathlib.Path(__file__).with_name("histories.js")
+if "WEFT_SKIP_MISSING" in os.environ and not shutil.which("npm"):
+    sys.exit(77)  # Meson counts it as skipped
 
 
 class Order(unittest.TestCase):

@@ -5,6 +5,7 @@
 #include "transport/lan/found_members.hpp"
 #include "transport/lan/mdns_socket.hpp"
 #include "transport/lan/packets.hpp"
+#include "transport/lan/question_pace.hpp"
 #include "transport/registry.hpp"
 #include "transport/stream_url.hpp"
 #include "transport/tls_keys.hpp"
@@ -20,6 +21,7 @@ namespace {
 constexpr std::int64_t answer_delay_ms_min =
     20; // RFC 6762, 6: so that answers do not all come at once
 constexpr std::uint64_t answer_delay_spread_ms = 100;
+constexpr std::int64_t one_shot_gap_ms = 100; // on average
 constexpr std::size_t interface_name_bytes_max = 15;
 
 // The port of the tls: listener that is reached at that address; 0 if there is none.
@@ -87,6 +89,7 @@ private:
         dial_done done;
         instant until = instant::never(); // once its question is sent
         std::optional<error> hindrance = {};
+        std::optional<instant> asked = {}; // the last question, if this dial may not repeat it
     };
     // How this member appears at one of its addresses.
     struct own_instance {
@@ -94,6 +97,8 @@ private:
         std::uint16_t port = 0; // 0: it does not answer there
         instant due = instant::never();
         instant quiet_until = {};
+        instant next_one_shot = {};
+        bool repeats = false; // RFC 6762, 8.3: an announcement is sent twice
     };
     // When members with another list were heard.
     struct other_cluster {
@@ -131,8 +136,14 @@ private:
     void follow_addresses() {
         auto all = read_lan_addresses();
         if (!all) return note_problem(all.error());
+        auto is_named = [&](const lan_address& one) {
+            return !one.is_loopback() &&
+                   (interfaces_.contains("") || interfaces_.contains(one.interface));
+        };
+        // Without a network, the members of this machine still find each other.
+        is_offline_ = std::ranges::none_of(*all, is_named);
         std::erase_if(*all, [&](const lan_address& one) {
-            return !interfaces_.contains("") && !interfaces_.contains(one.interface);
+            return is_offline_ ? !one.is_loopback() : !is_named(one);
         });
         bool is_same =
             std::ranges::equal(*all, own_, {}, {}, [](const auto& e) { return e.first; });
@@ -143,11 +154,13 @@ private:
             own_.try_emplace(at, own_instance{"weft-" + to_hex(random_.draw())});
         socket_.reset();
         found_.clear();
+        paces_.clear();
         if (all->empty()) return;
         auto opened = mdns_socket::open(
-            run_, *all, [this](byte_view packet, unsigned index, std::uint32_t sender) {
+            run_, *all, [this](byte_view packet, unsigned index, udp_address sender) {
                 on_packet(packet, index, sender);
             });
+        if (!opened && is_offline_) return;
         if (!opened) return note_problem(opened.error());
         socket_ = std::move(*opened);
         reported_.clear();
@@ -164,10 +177,12 @@ private:
             std::uint16_t port = tls_port_at(dotted(at.address), member_.listening);
             is_heard = is_heard || port != 0;
             if (!answers || !socket_) port = 0;
-            if (std::exchange(own.port, port) != port || before.list_id != member_.list_id)
+            if (std::exchange(own.port, port) != port || before.list_id != member_.list_id) {
                 plan_answer(own, now); // unasked, so that members who wait hear of it
+                own.repeats = true;
+            }
         }
-        if (!is_heard && !own_.empty() &&
+        if (!is_heard && !own_.empty() && !is_offline_ &&
             (!member_.listening.empty() || (how_.new_cluster && !member_.is_listed))) {
             report(
                 "lan.not_announced",
@@ -199,6 +214,12 @@ private:
                                    how_.cluster);
     }
 
+    [[nodiscard]] lan_instance shown(const lan_address& at, const own_instance& own) const {
+        lan_instance out{own.label, own.port, {}, list_proof(own.label)};
+        out.proof = proof(out, at.address);
+        return out;
+    }
+
     void plan_answer(own_instance& own, instant now) {
         auto delay_ms = answer_delay_ms_min +
                         static_cast<std::int64_t>(random_.draw() % answer_delay_spread_ms);
@@ -210,9 +231,8 @@ private:
         own.due = instant::never();
         if (own.port == 0 || !socket_) return;
         own.quiet_until = now.after_ms(limits::lan_answer_gap_ms);
-        lan_instance shown{own.label, own.port, {}, list_proof(own.label)};
-        shown.proof = proof(shown, at.address);
-        auto sent = socket_->send(at, lan_answer(shown, at.address));
+        if (std::exchange(own.repeats, false)) plan_answer(own, now);
+        auto sent = socket_->send(at, {}, lan_answer(shown(at, own), at.address));
         if (sent) return;
         auto still = read_lan_addresses(); // the address may have gone since the last poll
         if (still && std::ranges::count(*still, at) > 0)
@@ -222,24 +242,34 @@ private:
     void say_goodbye() {
         for (auto& [at, own] : own_) {
             if (std::uint16_t port = std::exchange(own.port, 0); port != 0 && socket_)
-                (void)socket_->send(at, lan_answer({own.label, port}, at.address, true));
+                (void)socket_->send(at, {}, lan_answer({own.label, port}, at.address, true));
         }
     }
 
-    void on_packet(byte_view data, unsigned index, std::uint32_t sender) {
+    void on_packet(byte_view data, unsigned index, udp_address sender) {
         auto packet = parse_lan_packet(data);
         if (!packet) return;
         const instant now = time_.now();
         const lan_address* heard_at = nullptr;
         for (auto& [at, own] : own_) {
-            if (at.index != index || !at.has_in_subnet(sender)) continue;
+            if (at.index != index || !at.has_in_subnet(sender.address)) continue;
             heard_at = &at;
-            if ((packet->asks_for_all && std::ranges::count(packet->known, own.label) == 0) ||
-                std::ranges::count(packet->asked, own.label) > 0)
+            const bool is_asked =
+                (packet->asks_for_all && std::ranges::count(packet->known, own.label) == 0) ||
+                std::ranges::count(packet->asked, own.label) > 0;
+            if (is_asked && sender.port == mdns_port) {
                 plan_answer(own, now);
+            } else if (is_asked && own.port != 0 && now >= own.next_one_shot) {
+                own.next_one_shot =
+                    std::max(own.next_one_shot, now.after_ms(-limits::lan_answer_gap_ms))
+                        .after_ms(one_shot_gap_ms);
+                (void)socket_->send(at, sender,
+                                    lan_one_shot_answer(shown(at, own), at.address, data));
+            }
         }
         for (const lan_instance& one : packet->answers) {
-            if (heard_at != nullptr) on_answer(one, *heard_at, sender, now);
+            if (heard_at != nullptr && sender.port == mdns_port)
+                on_answer(one, *heard_at, sender.address, now);
         }
     }
 
@@ -254,6 +284,7 @@ private:
             stranger_heard_ = now;
             return;
         }
+        for (auto& [interface, pace] : paces_) pace.on_answered();
         found_members::member& found =
             found_.hear(one.label, at.interface, url_of("tls", dotted(sender), one.port), now);
         if (member_.is_listed && !one.list_proof.empty() && one.list_proof != list_proof(one.label))
@@ -287,7 +318,7 @@ private:
             other_cluster_.reset();
             owner_.set_warning({});
         } else if (silent_ms > limits::lan_other_cluster_ask_ms && socket_) {
-            for (const auto& [at, own] : own_) (void)socket_->send(at, lan_question());
+            for (const auto& [at, own] : own_) (void)socket_->send(at, {}, lan_question());
         }
     }
 
@@ -297,7 +328,8 @@ private:
         if (auto good = check(one.url); !good) return refuse(one, good.error());
         if (!has_looked_) return false;
         std::string interface(url_rest(one.url));
-        found_members::member* next = found_.next(interface, now);
+        found_members::member* next =
+            found_.next(is_offline_ ? "" : interface, one.asked.value_or(now));
         if (next != nullptr && (!next->dialed || now >= one.until)) {
             next->dialed = now;
             hand_to_tls(next->url, one);
@@ -307,7 +339,7 @@ private:
         wake_at(one.until);
         if (now < one.until) return false;
         found_nobody_ = true;
-        return refuse(one, one.hindrance.value_or(why_nobody(interface, now)));
+        return refuse(one, one.hindrance.value_or(why_nobody(interface, one.asked.value_or(now))));
     }
 
     void ask(waiting_dial& one, const std::string& interface, instant now) {
@@ -319,14 +351,22 @@ private:
                 : "no interface named " + interface +
                       " is up with an IPv4 address and multicast; 'ip address' lists the "
                       "interfaces"});
+        question_pace& pace = paces_[interface];
+        if (!pace.is_due(now)) {
+            one.asked = pace.last_asked(now);
+            if (!is_offline_) one.hindrance.reset();
+            return;
+        }
         bool has_asked = false;
         for (const auto& [at, own] : own_) {
-            if (!socket_ || (!interface.empty() && at.interface != interface)) continue;
-            auto sent = socket_->send(at, lan_question());
+            if (!socket_ || (!is_offline_ && !interface.empty() && at.interface != interface))
+                continue;
+            auto sent = socket_->send(at, {}, lan_question());
             if (!sent) one.hindrance = sent.error();
             has_asked = has_asked || sent;
         }
-        if (has_asked) one.hindrance.reset();
+        if (has_asked) pace.on_asked(now);
+        if (has_asked && !is_offline_) one.hindrance.reset();
     }
 
     [[nodiscard]] error why_nobody(const std::string& interface, instant now) const {
@@ -383,9 +423,11 @@ private:
     std::map<lan_address, own_instance> own_;
     std::unique_ptr<mdns_socket> socket_;
     std::optional<error> problem_; // why there is no socket
+    bool is_offline_ = false;      // so `own_` has at most the loopback address
     std::set<std::string> reported_;
 
     std::list<waiting_dial> waiting_;
+    std::map<std::string, question_pace> paces_; // by the interface of the URL
     found_members found_;
     bool found_nobody_ = false; // at the last dial
     std::optional<instant> stranger_heard_;

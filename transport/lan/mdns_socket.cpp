@@ -60,16 +60,21 @@ struct datagram {
     msghdr header{};
 };
 
+result<void> open_udp(udp_socket& into) {
+    int number = open_descriptor(
+        [] { return ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0); });
+    auto failure = hand_over(into, boost::asio::ip::udp::v4(), number);
+    return failure ? lan_refusal("no socket for multicast", failure.value()) : result<void>();
+}
+
 class asio_mdns_socket final : public mdns_socket {
 public:
     asio_mdns_socket(asio_loop& event_loop, receiver on_packet)
         : socket_(context_of(event_loop)), on_packet_(std::move(on_packet)) {}
 
     result<void> start(const std::vector<lan_address>& at) {
-        int number = open_descriptor(
-            [] { return ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0); });
-        if (auto failure = hand_over(socket_, boost::asio::ip::udp::v4(), number))
-            return lan_refusal("no socket for multicast", failure.value());
+        if (auto opened = open_udp(socket_); !opened) return opened;
+        const int number = socket_.native_handle();
         auto set = [number](int level, int name, const auto& content) {
             return ::setsockopt(number, level, name, &content, sizeof content) == 0;
         };
@@ -87,7 +92,14 @@ public:
         std::set<unsigned> joined;
         for (const lan_address& one : at) {
             ip_mreqn membership{group.sin_addr, {}, static_cast<int>(one.index)};
-            if (!joined.insert(one.index).second || set(IPPROTO_IP, IP_ADD_MEMBERSHIP, membership))
+            auto joins = [&] {
+                udp_socket& newest = joiners_.empty() ? socket_ : joiners_.back();
+                return ::setsockopt(newest.native_handle(), IPPROTO_IP, IP_ADD_MEMBERSHIP,
+                                    &membership, sizeof membership) == 0;
+            };
+            if (!joined.insert(one.index).second || joins()) continue;
+            if (errno == ENOBUFS && open_udp(joiners_.emplace_back(socket_.get_executor())) &&
+                joins())
                 continue;
             int code = errno;
             return lan_refusal("multicast cannot be received on " + one.interface, code,
@@ -97,8 +109,10 @@ public:
         return {};
     }
 
-    result<void> send(const lan_address& from, byte_view packet) override {
+    result<void> send(const lan_address& from, udp_address to, byte_view packet) override {
         datagram out(const_cast<std::byte*>(packet.data()), packet.size()); // only read
+        out.other.sin_addr.s_addr = htonl(to.address);
+        out.other.sin_port = htons(to.port);
         in_pktinfo way{static_cast<int>(from.index), {htonl(from.address)}, {}};
         cmsghdr* part = CMSG_FIRSTHDR(&out.header);
         part->cmsg_level = IPPROTO_IP;
@@ -126,17 +140,19 @@ private:
         datagram in(buffer_.data(), buffer_.size());
         ssize_t size = ::recvmsg(socket_.native_handle(), &in.header, 0);
         const cmsghdr* part = size < 0 ? nullptr : CMSG_FIRSTHDR(&in.header);
-        // Packets from other ports are one-shot questions, which want an answer by unicast.
         if (part == nullptr || part->cmsg_type != IP_PKTINFO ||
-            (in.header.msg_flags & MSG_TRUNC) != 0 || ntohs(in.other.sin_port) != mdns_port)
+            (in.header.msg_flags & MSG_TRUNC) != 0)
             return;
         in_pktinfo way{};
         std::memcpy(&way, CMSG_DATA(part), sizeof way);
         on_packet_(byte_view(buffer_).first(static_cast<std::size_t>(size)),
-                   static_cast<unsigned>(way.ipi_ifindex), ntohl(in.other.sin_addr.s_addr));
+                   static_cast<unsigned>(way.ipi_ifindex),
+                   {ntohl(in.other.sin_addr.s_addr), ntohs(in.other.sin_port)});
     }
 
     udp_socket socket_;
+    // Linux lets a socket join 20 groups, and gives a group's packets to each socket at its port.
+    std::vector<udp_socket> joiners_;
     receiver on_packet_;
     bytes buffer_ = bytes(limits::lan_packet_bytes_max);
     std::shared_ptr<void> alive_ = std::make_shared<char>();
@@ -157,8 +173,10 @@ result<std::vector<lan_address>> read_lan_addresses() {
     constexpr unsigned needed = IFF_UP | IFF_RUNNING | IFF_MULTICAST;
     std::vector<lan_address> out;
     for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
-        if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET ||
-            (one->ifa_flags & (needed | IFF_LOOPBACK | IFF_POINTOPOINT)) != needed)
+        if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET) continue;
+        const bool is_loopback =
+            (one->ifa_flags & IFF_UP) != 0 && number_of(one->ifa_addr) == INADDR_LOOPBACK;
+        if (!is_loopback && (one->ifa_flags & (needed | IFF_LOOPBACK | IFF_POINTOPOINT)) != needed)
             continue;
         std::string name = one->ifa_name;
         name = name.substr(0, name.find(':')); // eth0:1 is an address of eth0

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/bytes.hpp"
 #include "base/result.hpp"
+#include "transport/lan/packets.hpp"
 
 #include <compare>
 #include <cstdint>
@@ -23,21 +24,27 @@ struct lan_address {
     [[nodiscard]] bool has_in_subnet(std::uint32_t other) const {
         return ((other ^ address) & mask) == 0;
     }
+    [[nodiscard]] bool is_loopback() const { return address >> 24U == 127; }
     auto operator<=>(const lan_address&) const = default;
 };
 
-// Sorted. Loopback and point-to-point interfaces are left out.
+// Sorted. Point-to-point interfaces are left out.
 [[nodiscard]] result<std::vector<lan_address>> read_lan_addresses();
 
 // "192.168.1.7"
 [[nodiscard]] std::string dotted(std::uint32_t address);
+
+struct udp_address {
+    std::uint32_t address = mdns_group;
+    std::uint16_t port = mdns_port;
+};
 
 // A socket at the mDNS group. Other mDNS programs and other members can run on the same machine, and it hears
 // them, too. Loop thread only.
 class mdns_socket {
 public:
     // `index` is that of the interface where the packet came in.
-    using receiver = std::function<void(byte_view packet, unsigned index, std::uint32_t sender)>;
+    using receiver = std::function<void(byte_view packet, unsigned index, udp_address sender)>;
 
     // Joins the group on the interfaces of `at`. `on_packet` is called until the socket is destroyed, which
     // it must not do itself.
@@ -45,8 +52,9 @@ public:
     open(asio_loop& event_loop, const std::vector<lan_address>& at, receiver on_packet);
     virtual ~mdns_socket() = default;
 
-    // Sends to the group. Never waits.
-    [[nodiscard]] virtual result<void> send(const lan_address& from, byte_view packet) = 0;
+    // `{}` is the group. Never waits.
+    [[nodiscard]] virtual result<void> send(const lan_address& from, udp_address to,
+                                            byte_view packet) = 0;
 };
 
 } // namespace weft

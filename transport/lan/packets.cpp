@@ -139,12 +139,46 @@ bytes name_bytes(const dns_name& name) {
     return out.take();
 }
 
-byte_writer begin_packet(std::uint32_t flags, std::size_t questions, std::size_t answers) {
+byte_writer begin_packet(std::uint32_t flags, std::size_t questions, std::size_t answers,
+                         std::size_t id = 0) {
     byte_writer out;
-    for (std::size_t field : {std::size_t{0}, std::size_t{flags}, questions, answers})
-        write_big(out, field, 2);
+    for (std::size_t field : {id, std::size_t{flags}, questions, answers}) write_big(out, field, 2);
     write_big(out, 0, 4); // no other sections
     return out;
+}
+
+// Other members still offer the service, so a goodbye leaves out the record that lists it.
+constexpr std::size_t records_for(std::uint32_t life_s) { return life_s == 0 ? 4 : 5; }
+
+bytes with_records(byte_writer out, const lan_instance& own, std::uint32_t address,
+                   std::uint32_t life_s, std::uint32_t flush) {
+    dns_name instance = service_name();
+    instance.insert(instance.begin(), own.label);
+    const dns_name host{own.label, "local"};
+    byte_writer place;
+    write_big(place, 0, 4); // priority and weight
+    write_big(place, own.port, 2);
+    place.raw(name_bytes(host));
+    byte_writer texts;
+    write_counted(texts, "m=" + own.proof);
+    if (!own.list_proof.empty()) write_counted(texts, "l=" + own.list_proof);
+    byte_writer ip;
+    write_big(ip, address, 4);
+
+    auto record = [&](const dns_name& name, dns_type type, byte_view data) {
+        out.raw(name_bytes(name));
+        write_big(out, static_cast<std::size_t>(type), 2);
+        write_big(out, dns_internet | (type == dns_type::ptr ? 0 : flush), 2);
+        write_big(out, life_s, 4);
+        write_big(out, data.size(), 2);
+        out.raw(data);
+    };
+    record(service_name(), dns_type::ptr, name_bytes(instance));
+    record(instance, dns_type::srv, place.view());
+    record(instance, dns_type::txt, texts.view());
+    record(host, dns_type::a, ip.view());
+    if (life_s > 0) record(list_of_services(), dns_type::ptr, name_bytes(service_name()));
+    return out.take();
 }
 
 } // namespace
@@ -180,35 +214,26 @@ bytes lan_question() {
 }
 
 bytes lan_answer(const lan_instance& own, std::uint32_t address, bool goodbye) {
-    dns_name instance = service_name();
-    instance.insert(instance.begin(), own.label);
-    const dns_name host{own.label, "local"};
-    byte_writer place;
-    write_big(place, 0, 4); // priority and weight
-    write_big(place, own.port, 2);
-    place.raw(name_bytes(host));
-    byte_writer texts;
-    write_counted(texts, "m=" + own.proof);
-    if (!own.list_proof.empty()) write_counted(texts, "l=" + own.list_proof);
-    byte_writer ip;
-    write_big(ip, address, 4);
+    const std::uint32_t life_s = goodbye ? 0 : dns_life_s;
+    return with_records(begin_packet(dns_response | dns_authoritative, 0, records_for(life_s)), own,
+                        address, life_s, dns_cache_flush);
+}
 
-    // Other members still offer the service, so a goodbye leaves out the record that lists it.
-    byte_writer out = begin_packet(dns_response | dns_authoritative, 0, goodbye ? 4 : 5);
-    auto record = [&](const dns_name& name, dns_type type, byte_view data) {
-        out.raw(name_bytes(name));
-        write_big(out, static_cast<std::size_t>(type), 2);
-        write_big(out, dns_internet | (type == dns_type::ptr ? 0 : dns_cache_flush), 2);
-        write_big(out, goodbye ? 0 : dns_life_s, 4);
-        write_big(out, data.size(), 2);
-        out.raw(data);
-    };
-    record(service_name(), dns_type::ptr, name_bytes(instance));
-    record(instance, dns_type::srv, place.view());
-    record(instance, dns_type::txt, texts.view());
-    record(host, dns_type::a, ip.view());
-    if (!goodbye) record(list_of_services(), dns_type::ptr, name_bytes(service_name()));
-    return out.take();
+// RFC 6762, 6.7: the id and the questions are repeated, records live briefly, and flush no cache.
+bytes lan_one_shot_answer(const lan_instance& own, std::uint32_t address, byte_view query) {
+    constexpr std::uint32_t life_s = 10;
+    byte_reader in(query);
+    const std::uint32_t id = read_big(in, 2);
+    (void)read_big(in, 2);
+    const std::uint32_t questions = read_big(in, 2);
+    (void)in.raw(6);
+    const std::size_t first = in.position();
+    lan_packet unused;
+    for (std::uint32_t i = 0; i < questions; ++i) read_question(in, query, unused);
+    byte_writer out =
+        begin_packet(dns_response | dns_authoritative, questions, records_for(life_s), id);
+    out.raw(query.subspan(first, in.position() - first));
+    return with_records(std::move(out), own, address, life_s, 0);
 }
 
 } // namespace weft

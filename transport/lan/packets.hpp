@@ -43,5 +43,8 @@ struct lan_packet {
 // `address` is IPv4, in the host's byte order. A goodbye tells browsers to forget the instance.
 [[nodiscard]] bytes lan_answer(const lan_instance& own, std::uint32_t address,
                                bool goodbye = false);
+// The answer to a `query` that came from another port than 5353, and that parse_lan_packet has read.
+[[nodiscard]] bytes lan_one_shot_answer(const lan_instance& own, std::uint32_t address,
+                                        byte_view query);
 
 } // namespace weft

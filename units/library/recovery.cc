@@ -5,6 +5,7 @@
 #include "recovery/open_area.cpp"
 #include "recovery/open_device.cpp"
 #include "recovery/open_replica.cpp"
+#include "recovery/opening.cpp"
 #include "recovery/rejoin.cpp"
 #include "recovery/rekey.cpp"
 #include "recovery/repair.cpp"

@@ -1,15 +1,8 @@
-// What reads the configuration and runbooks. The C interface and the fuzz targets use it, too.
-#include "node/child_process.cpp"
-#include "node/config_file.cpp"
-#include "node/default_name.cpp"
-#include "node/event_log.cpp"
+// What reads and runs runbooks. The fuzz targets use it, too.
 #include "node/guarded_program.cpp"
 #include "node/process_info.cpp"
-#include "node/runbooks/outside.cpp"
 #include "node/runbooks/runbook.cpp"
 #include "node/runbooks/runbook_runner.cpp"
 #include "node/runbooks/shipped_runbooks.cpp"
 #include "node/scenario_file.cpp"
-#include "node/size_text.cpp"
 #include "node/terminal.cpp"
-#include "node/toml_reader.cpp"

@@ -1,4 +1,4 @@
-#include "node/size_text.hpp"
+#include "server/config/size_text.hpp"
 
 #include "base/plain_text.hpp"
 #include "transport/limits.hpp"

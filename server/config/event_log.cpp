@@ -1,4 +1,4 @@
-#include "node/event_log.hpp"
+#include "server/config/event_log.hpp"
 
 #include "base/bytes.hpp"
 #include "base/offer_line.hpp"

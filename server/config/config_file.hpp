@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "node/config.hpp"
+#include "server/config/configuration.hpp"
 
 #include <optional>
 #include <string>
@@ -15,16 +15,14 @@ namespace weft {
 //   errors  invalid_argument names the file, the line, the problem and what is expected
 //           not_found: no such file
 [[nodiscard]] result<void> parse_config(std::string_view text, const std::string& file_name,
-                                        serve_command& into);
-[[nodiscard]] result<void> read_config_file(const std::string& file_name, serve_command& into);
-// The option `invitation` holds the text, or names a file with it. Afterwards it holds the text.
-[[nodiscard]] result<void> load_invitation(replica_options& options);
+                                        configuration& into);
+[[nodiscard]] result<void> read_config_file(const std::string& file_name, configuration& into);
 [[nodiscard]] result<std::string> read_config_text(const std::string& file_name);
 // invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.
-[[nodiscard]] result<void> check_places(const serve_command& args);
+[[nodiscard]] result<void> check_places(const configuration& args);
 
 // The part of a configuration that is for the servers.
-[[nodiscard]] serve_options serve_options_of(const serve_command& from);
+[[nodiscard]] serve_options serve_options_of(const configuration& from);
 
 // "commit", "interval" or "none"; nothing for another name.
 [[nodiscard]] std::optional<sync_policy> parse_sync_policy(std::string_view name);

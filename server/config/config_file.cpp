@@ -1,11 +1,11 @@
-#include "node/config_file.hpp"
+#include "server/config/config_file.hpp"
 
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
-#include "node/line_words.hpp"
-#include "node/toml_reader.hpp"
-#include "replica/state/device_text.hpp"
+#include "recovery/opening.hpp"
 #include "replica/types/area_status.hpp"
+#include "server/config/line_words.hpp"
+#include "server/config/toml_reader.hpp"
 #include "server/http/origin.hpp"
 #include "server/http/request.hpp"
 #include "transport/registry.hpp"
@@ -212,26 +212,10 @@ public:
     }
 };
 
-// An address that other machines reach needs TLS.
-result<void> check_listen(const std::string& url) {
-    std::string scheme(url_scheme(url));
-    if ((scheme != "tcp" && scheme != "ws") || names_loopback(url_rest(url))) return {};
-    return fail(
-        errc::invalid_argument,
-        "--listen " + url + " can be reached from other machines, and " + scheme +
-            ": neither encrypts nor authenticates; listen at " +
-            (scheme == "tcp" ? "tls:" : "wss:") +
-            "//… with --secret FILE ('weft secret new FILE' makes one), or on 127.0.0.1, or "
-            "add --insecure-listen if the network is private");
-}
-
 } // namespace
 
-result<void> check_places(const serve_command& args) {
-    for (const std::string& url : args.options.listen) {
-        auto safe = check_listen(url);
-        if (!safe && !args.insecure_listen) return safe;
-    }
+result<void> check_places(const configuration& args) {
+    if (auto safe = check_listeners(args.options); !safe) return safe;
     for (const std::string& name : args.http_names) {
         if (auto good = check_http_name(name); !good) return good;
     }
@@ -246,7 +230,7 @@ std::optional<sync_policy> parse_sync_policy(std::string_view name) {
 }
 
 result<void> parse_config(std::string_view text, const std::string& file_name,
-                          serve_command& into) {
+                          configuration& into) {
     auto parsed = parse_toml(text, file_name);
     if (!parsed) return fail(parsed.error());
     config_reader reader(file_name);
@@ -285,7 +269,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"attachments_on_demand", reader.flag(o.attachments_on_demand)},
          {"dr", reader.disaster(into.dr)},
          {"health", reader.checks(into.checks)},
-         {"insecure_listen", reader.flag(into.insecure_listen)},
+         {"insecure_listen", reader.flag(into.options.insecure_listen)},
          {"log_level",
           [&](const toml::node& there) -> result<void> {
               auto level = parse_severity(there.value_exact<std::string>().value_or(""));
@@ -351,12 +335,12 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
           [&](const toml::node& there) { return reader.read_rules(there, o.conflict_rules); }}});
 }
 
-serve_options serve_options_of(const serve_command& from) {
+serve_options serve_options_of(const configuration& from) {
     serve_options out{.http = from.http,
                       .probe = from.probe,
                       .http_names = from.http_names,
                       .redis = from.redis,
-                      .insecure_listen = from.insecure_listen,
+                      .insecure_listen = from.options.insecure_listen,
                       .dr = from.dr,
                       .editors = from.editors};
     for (const configured_check& one : from.checks) out.checks.push_back(check_of(one));
@@ -367,18 +351,7 @@ result<std::string> read_config_text(const std::string& file_name) {
     return read_small_file(file_name);
 }
 
-result<void> load_invitation(replica_options& options) {
-    if (options.invitation.empty() || trimmed(options.invitation).starts_with("weft-invitation-"))
-        return {};
-    auto text = read_small_file(options.invitation);
-    if (!text) return fail(text.error());
-    if (auto good = read_invitation(*text); !good)
-        return fail(good.error().code, options.invitation + ": " + good.error().detail);
-    options.invitation = std::move(*text);
-    return {};
-}
-
-result<void> read_config_file(const std::string& file_name, serve_command& into) {
+result<void> read_config_file(const std::string& file_name, configuration& into) {
     auto text = read_small_file(file_name);
     if (!text) return fail(text.error());
     into.config_text = std::move(*text);

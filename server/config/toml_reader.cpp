@@ -1,4 +1,4 @@
-#include "node/toml_reader.hpp"
+#include "server/config/toml_reader.hpp"
 
 #include "base/file_owner.hpp"
 #include "base/path_text.hpp"

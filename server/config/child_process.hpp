@@ -14,9 +14,6 @@ struct process_command {
     std::vector<std::string> argv;
     std::map<std::string, std::string> environment = {}; // added to the environment of this process
 };
-// The `weft` program itself, with `argv` as its arguments and `dir` as WEFT_DIR.
-[[nodiscard]] process_command own_program(const std::vector<std::string>& argv,
-                                          const std::string& dir);
 
 // The exit status that a shell reports for a status from waitpid: 128 plus the number after a signal.
 [[nodiscard]] int shell_status(int wait_status);

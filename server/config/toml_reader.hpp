@@ -3,7 +3,7 @@
 #include "base/result.hpp"
 #include "clock/duration_text.hpp"
 #include "crdt/value.hpp"
-#include "node/size_text.hpp"
+#include "server/config/size_text.hpp"
 
 #include <functional>
 #include <map>

@@ -1,6 +1,4 @@
-#include "node/child_process.hpp"
-
-#include "node/process_info.hpp"
+#include "server/config/child_process.hpp"
 
 #include <array>
 #include <cerrno>
@@ -73,12 +71,6 @@ bool has_ended(pid_t id) {
 
 int shell_status(int wait_status) {
     return WIFSIGNALED(wait_status) ? 128 + WTERMSIG(wait_status) : WEXITSTATUS(wait_status);
-}
-
-process_command own_program(const std::vector<std::string>& argv, const std::string& dir) {
-    process_command out{{path_of_program()}, {{"WEFT_DIR", dir}}};
-    out.argv.insert(out.argv.end(), argv.begin(), argv.end());
-    return out;
 }
 
 result<program_end> run_to_end(const process_command& what, std::chrono::milliseconds patience,

@@ -1,0 +1,40 @@
+#pragma once
+#include "base/path_text.hpp"
+
+#include <algorithm>
+#include <string_view>
+
+// People pass a secret where the name of its file is expected, and errors end up in logs.
+namespace weft {
+
+// Whether the name of a file that cannot be read may be a secret in some spelling. Only the part that does
+// not exist counts. It is harmless if it is short, has an extension, or is made of words.
+[[nodiscard]] inline bool may_be_secret(const std::string& path) {
+    constexpr std::size_t secret_size_min = 20;
+    constexpr std::size_t extension_size_max = 11;
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz";
+    std::error_code unknown;
+    if (std::filesystem::exists(path, unknown)) return false;
+    std::string_view rest = path;
+    for (std::size_t slash = path.find('/');
+         slash != path.npos && std::filesystem::exists(path.substr(0, slash + 1), unknown);
+         slash = path.find('/', slash + 1))
+        rest = std::string_view(path).substr(slash + 1);
+    const std::size_t dot = rest.find_last_not_of(letters);
+    const bool has_extension = dot != rest.npos && rest[dot] == '.' && rest.size() - dot > 3 &&
+                               rest.size() - dot <= 1 + extension_size_max;
+    auto is_odd = [](char c) {
+        return (c < 'a' || c > 'z') && std::string_view("/-_.").find(c) == std::string_view::npos;
+    };
+    const bool is_words = rest.find('/') != rest.npos && std::ranges::count_if(rest, is_odd) <= 2;
+    return rest.size() >= secret_size_min && !has_extension && !is_words;
+}
+
+// As path_text, for a file with a secret that cannot be read.
+[[nodiscard]] inline std::string secret_path_text(const std::string& path) {
+    return may_be_secret(path)
+               ? "the named file (not shown, because the name may be the secret itself)"
+               : path_text(path);
+}
+
+} // namespace weft

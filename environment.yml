@@ -1,0 +1,33 @@
+# The compiler and the libraries, where apt cannot give them. ./dev installs this into build/conda/weft.
+name: weft
+channels:
+  - conda-forge
+  - nodefaults
+dependencies:
+  - gcc
+  - gxx
+  - binutils
+  - ccache
+  - meson
+  - ninja
+  - pkg-config
+  - python
+  - libboost-devel>=1.81
+  - capnproto
+  - cpp-expected
+  - lz4-c
+  - zstd
+  - zlib
+  - xxhash
+  - fmt
+  - expat
+  - openssl
+  - libsqlite
+  - libedit
+  - cli11
+  - mimalloc
+  - tomlplusplus
+  # Only for the tests.
+  - rapidcheck
+  - pytest
+  - curl

@@ -1,0 +1,24 @@
+#pragma once
+#include "replica/types/options.hpp"
+#include "server/config/event_log.hpp"
+#include "server/config/outside.hpp"
+#include "server/serve_options.hpp"
+
+namespace weft {
+
+// What a configuration file can say of a replica and its servers.
+struct configuration {
+    replica_options options;                  // an empty name means the default one
+    std::string http;                         // HOST:PORT, empty for none
+    std::string probe;                        // the same, for probes alone
+    std::vector<std::string> http_names = {}; // host names under which proxies ask for `http`
+    std::vector<configured_check> checks = {};
+    dr_settings dr = {};
+    bool must_exist = false;      // refuse a directory without a replica
+    std::string config_text = {}; // as it was read
+    log_settings log = {};
+    redis_settings redis = {};
+    editor_settings editors = {};
+};
+
+} // namespace weft
