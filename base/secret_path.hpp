@@ -1,4 +1,5 @@
 #pragma once
+#include "base/file_owner.hpp"
 #include "base/path_text.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace weft {
 [[nodiscard]] inline bool may_be_secret(const std::string& path) {
     constexpr std::size_t secret_size_min = 20;
     constexpr std::size_t extension_size_max = 11;
-    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz";
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyz0123456789";
     std::error_code unknown;
     if (std::filesystem::exists(path, unknown)) return false;
     std::string_view rest = path;
@@ -21,20 +22,26 @@ namespace weft {
          slash = path.find('/', slash + 1))
         rest = std::string_view(path).substr(slash + 1);
     const std::size_t dot = rest.find_last_not_of(letters);
-    const bool has_extension = dot != rest.npos && rest[dot] == '.' && rest.size() - dot > 3 &&
+    const bool has_extension = dot != rest.npos && rest[dot] == '.' && rest.size() - dot > 2 &&
                                rest.size() - dot <= 1 + extension_size_max;
     auto is_odd = [](char c) {
         return (c < 'a' || c > 'z') && std::string_view("/-_.").find(c) == std::string_view::npos;
     };
-    const bool is_words = rest.find('/') != rest.npos && std::ranges::count_if(rest, is_odd) <= 2;
+    const bool is_words = rest.starts_with('$') || (rest.find_first_of("/-_") != rest.npos &&
+                                                    std::ranges::count_if(rest, is_odd) <= 4);
     return rest.size() >= secret_size_min && !has_extension && !is_words;
 }
 
 // As path_text, for a file with a secret that cannot be read.
 [[nodiscard]] inline std::string secret_path_text(const std::string& path) {
-    return may_be_secret(path)
-               ? "the named file (not shown, because the name may be the secret itself)"
-               : path_text(path);
+    return may_be_secret(path) ? "[a name of a file, hidden because it may be a secret]"
+                               : path_text(path);
+}
+
+// The reason that follows it, if reading was denied.
+[[nodiscard]] inline std::string denied_secret_text(const std::string& path) {
+    return "cannot be read" +
+           (may_be_secret(path) ? ": Permission denied" : remedy_of_denied(path));
 }
 
 } // namespace weft

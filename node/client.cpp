@@ -71,7 +71,7 @@ result<std::string> read_access_token(const char* file) {
     const int reason = errno;
     if (!in && reason == EACCES)
         return fail(errc::invalid_argument,
-                    path_text(file) + ": cannot be read" + remedy_of_denied(file));
+                    secret_path_text(file) + ": " + denied_secret_text(file));
     if (!in)
         return fail(errc::invalid_argument, secret_path_text(file) + ": " + std::strerror(reason));
     std::string out;

@@ -50,7 +50,7 @@ result<store_key> read_key_file(const std::string& path) {
                     "holds the key; a program can also pass the key as bytes");
     }
     if (!content && may_be_secret(path))
-        return fail(errc::invalid_argument, secret_path_text(path) + " does not exist" +
+        return fail(errc::invalid_argument, secret_path_text(path) + " cannot be read" +
                                                 std::string(key_file_remedy) +
                                                 ". A program can also pass the key as 32 bytes");
     if (!content)

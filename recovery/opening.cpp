@@ -40,10 +40,11 @@ result<std::string> invitation_text(const std::string& given) {
         return given;
     auto text = read_small_file(given, invitation_file_bytes_max);
     if (!text) {
-        return fail(errc::not_found, may_be_secret(given)
-                                         ? "the invitation is neither the whole line that 'weft "
-                                           "device add' made, nor the name of a file"
-                                         : "the invitation cannot be read: " + text.error().detail);
+        return fail(errc::not_found,
+                    may_be_secret(given)
+                        ? "the invitation is neither the whole line that 'weft "
+                          "device add' made, nor the name of a file"
+                        : path_text(given) + ": cannot be read: " + text.error().detail);
     }
     if (auto good = read_invitation(*text); !good)
         return fail(good.error().code, given + ": " + good.error().detail);
@@ -53,6 +54,14 @@ result<std::string> invitation_text(const std::string& given) {
 } // namespace
 
 result<replica_options> completed_options(const std::string& directory, replica_options options) {
+    for (const auto* urls : {&options.peers, &options.join}) {
+        if (std::ranges::any_of(*urls, [](const std::string& url) {
+                return url.starts_with("weft-invitation-") || url.starts_with("weft-secret-");
+            }))
+            return fail(errc::invalid_argument,
+                        "--peer and --join take an address. Give an invitation with --invitation, "
+                        "and a secret's file with --secret");
+    }
     auto key = load_key(options.dir_key);
     if (!key) return fail(key.error());
     options.dir_key = *key;

@@ -69,7 +69,7 @@ result<std::string> content_of(const std::string& name) {
     std::ifstream file(name, std::ios::binary);
     int reason = errno;
     if (!file && reason == EACCES)
-        return wrong_file(path_text(name), "cannot be read" + remedy_of_denied(name));
+        return wrong_file(secret_path_text(name), denied_secret_text(name));
     std::ostringstream out;
     if (file) out << file.rdbuf();
     if (!file || file.bad())

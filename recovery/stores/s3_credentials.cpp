@@ -78,7 +78,7 @@ result<s3_credentials> find_s3_credentials(const std::string& file) {
                     "AWS_SECRET_ACCESS_KEY in the environment of this "
                     "program (of the node, if 'weft backup' asked it), "
                     "or write a file of them; " +
-                        (may_be_secret(path) ? secret_path_text(path) + " does not exist"
+                        (may_be_secret(path) ? secret_path_text(path) + " cannot be read"
                                              : text.error().detail) +
                         about_roles());
     }

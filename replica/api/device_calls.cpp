@@ -110,14 +110,10 @@ access_writes writes_of_decision(core& c, resume_options scope, std::uint64_t wa
                         "'" + name + "' is a known member: take it out with 'weft member remove'");
     }
     std::vector<replica_id> ids{c.data.ids.id()};
-    for (const auto& e : c.applied().entries()) {
-        const listed_member* writer = list.find(c.data.history.member_of(e.replica));
-        if (writer != nullptr && !writer->what.partial && writer->what.name != c.name())
-            ids.push_back(e.replica);
-    }
+    for (const auto& e : c.applied().entries()) ids.push_back(e.replica);
     const auto now_ms =
         std::max(wall_ms, static_cast<std::uint64_t>(c.basics.clocks.median_ms(wall_ms)));
-    return writes_of_accepted_loss(c.state(), {std::move(scope), now_ms}, ids);
+    return writes_of_accepted_loss(c.state(), {std::move(scope), now_ms, std::move(ids)});
 }
 
 result<std::vector<device_status>> described_devices(

@@ -452,6 +452,15 @@ void device_door::look_at_member() {
 
 void device_door::read_decisions(core& common) {
     accepted_losses_ = accepted_losses_in(common.state(), ids_of_directory(common));
+    // A member that has joined and gone since a decision is a later disaster.
+    std::erase_if(accepted_losses_, [&](const accepted_loss& one) {
+        std::set<std::string> known;
+        for (replica_id id : one.ids) known.insert(common.data.history.member_of(id));
+        return std::ranges::any_of(common.applied().entries(), [&](const auto& e) {
+            const std::string name = common.data.history.member_of(e.replica);
+            return !known.contains(name) && common.links.membership.listed().is_gone(name);
+        });
+    });
     commons_->known_members = known_members_of(common);
     for (const accepted_loss& one : accepted_losses_)
         commons_->known_members.insert(one.scope.gone.begin(), one.scope.gone.end());

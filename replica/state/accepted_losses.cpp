@@ -29,6 +29,8 @@ std::vector<accepted_loss> accepted_losses_in(const keyspace& state,
             std::ranges::none_of(values_in_lines(text, "at"), is_own))
             continue;
         out.push_back({{true, values_in_lines(text, "device"), values_in_lines(text, "gone")}});
+        for (const std::string& id : values_in_lines(text, "at"))
+            out.back().ids.push_back(parse_replica_id(id).value_or(replica_id{}));
         for (const std::string& made : values_in_lines(text, "made"))
             std::from_chars(made.data(), made.data() + made.size(), out.back().made_ms);
     }
@@ -49,8 +51,7 @@ std::uint64_t accepted_loss_ms(const std::vector<accepted_loss>& all, std::strin
 }
 
 std::vector<catalogue_write> writes_of_accepted_loss(const keyspace& state,
-                                                     const accepted_loss& what,
-                                                     const std::vector<replica_id>& ids) {
+                                                     const accepted_loss& what) {
     const std::string field(accepted_losses_field);
     std::vector<catalogue_write> out;
     for (const auto& [name, text] : access_texts_in(state, field)) {
@@ -61,7 +62,7 @@ std::vector<catalogue_write> writes_of_accepted_loss(const keyspace& state,
     for (const std::string& one : what.scope.gone) text += "gone " + one + "\n";
     const std::string name = to_hex(static_cast<std::uint64_t>(hash_of(as_bytes(text))));
     text += "made " + std::to_string(what.made_ms) + "\n";
-    for (replica_id id : ids) text += "at " + to_string(id) + "\n";
+    for (replica_id id : what.ids) text += "at " + to_string(id) + "\n";
     out.push_back({{field, name}, value(text)});
     return out;
 }

@@ -13,6 +13,7 @@ namespace weft {
 struct accepted_loss {
     resume_options scope;
     std::uint64_t made_ms = 0;
+    std::vector<replica_id> ids = {}; // that the members had then
 };
 
 // Those that hold at a member: since they were made, no member was restored, and this one has not begun anew.
@@ -22,9 +23,8 @@ accepted_losses_in(const keyspace& state, const std::function<bool(replica_id)>&
 // When the newest one for that device was made; 0 if there is none. The name has no device_name_prefix.
 [[nodiscard]] std::uint64_t accepted_loss_ms(const std::vector<accepted_loss>& all,
                                              std::string_view device);
-// Below `access_key`. `ids` are those of the full members. Decisions about earlier restores are removed.
-[[nodiscard]] std::vector<catalogue_write>
-writes_of_accepted_loss(const keyspace& state, const accepted_loss& what,
-                        const std::vector<replica_id>& ids);
+// Below `access_key`. Decisions about earlier restores are removed.
+[[nodiscard]] std::vector<catalogue_write> writes_of_accepted_loss(const keyspace& state,
+                                                                   const accepted_loss& what);
 
 } // namespace weft

@@ -1,7 +1,7 @@
 #include "server/config/toml_reader.hpp"
 
 #include "base/file_owner.hpp"
-#include "base/path_text.hpp"
+#include "base/secret_path.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -52,14 +52,18 @@ result<toml::table> parse_toml(std::string_view text, const std::string& file_na
                                                 std::to_string(name_parts_max) + " parts");
     return toml::parse(text, file_name);
 } catch (const toml::parse_error& wrong) {
+    std::string why(wrong.description());
+    if (why.find("is not representable") != why.npos)
+        why = "a number is too large"; // it may be a key
     return fail(errc::invalid_argument, file_name + ":" +
                                             std::to_string(wrong.source().begin.line) +
-                                            ": invalid TOML: " + std::string(wrong.description()));
+                                            ": invalid TOML: " + why);
 }
 
 result<std::string> read_small_file(const std::string& file_name) {
     auto unread = [&](const std::string& why) {
-        return fail(errc::not_found, path_text(file_name) + ": cannot be read" + why);
+        return fail(errc::not_found, secret_path_text(file_name) + ": cannot be read" +
+                                         (may_be_secret(file_name) ? "" : why));
     };
     std::error_code unknown;
     if (std::filesystem::is_directory(file_name, unknown)) return unread(": it is a directory");

@@ -93,6 +93,12 @@ def test_an_invitation_may_be_a_file_and_an_encrypted_copy_remembers_it(opens, p
         assert opens({"dir_key": "dir.key"}) == (True, "device/tab weft")
 
 
+def test_a_secret_in_the_wrong_place_is_not_printed():
+    for options in ({"join": "weft-invitation-1:31415926535"}, {"dir_key": int("31415926535" * 7)}):
+        is_open, said = by_python(options)
+        assert not is_open and "31415926535" not in said
+
+
 @pytest.mark.parametrize("option", ["dir_key", "secret", "invitation"])
 def test_no_error_prints_a_key(opens, option, chance):
     key = chance.randbytes(32)

@@ -209,6 +209,17 @@ BOOST_AUTO_TEST_CASE(a_member_at_a_second_address_holds_it_up_and_a_decision_is_
     expect_untouched(ada, "--accept-loss", 102);
 }
 
+BOOST_AUTO_TEST_CASE(a_decision_ends_when_a_later_member_is_lost) {
+    must_be(gateway("earlier", "a").stop());
+    must_be(hub->resume_devices({.accept_loss = true}));
+    must_be(gateway("later", "a").stop());
+    for (const std::string name : {"earlier", "later"}) {
+        must_be(hub->remove_member(name));
+        run_ms(1'000);
+        BOOST_TEST(seen(ada).accepts_loss == (name == "earlier"));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(an_option_turns_it_off) {
     must_be(ada.stop());
     ada.options().manual_reset = true;

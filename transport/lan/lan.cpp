@@ -352,6 +352,8 @@ private:
                       " is up with an IPv4 address and multicast; 'ip address' lists the "
                       "interfaces"});
         question_pace& pace = paces_[interface];
+        if (member_.is_listed)
+            pace.on_answered(); // a cluster that was cut must not stay apart for an hour
         if (!pace.is_due(now)) {
             one.asked = pace.last_asked(now);
             if (!is_offline_) one.hindrance.reset();
@@ -381,7 +383,8 @@ private:
                                              "cluster's name is not this member's"};
         why +=
             ". Check that a member in this subnet runs with --join lan: and the same secret, and "
-            "that the network and firewalls pass multicast to UDP port 5353";
+            "that the network and firewalls pass multicast to UDP port 5353. This node asks less "
+            "and less often; a restart asks at once";
         if (!member_.is_listed && !how_.new_cluster)
             why += ". The first member of a new cluster answers only with --new-cluster";
         return {errc::unreachable, why};
