@@ -12,6 +12,7 @@
 #include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/mender.hpp"
 
 #include <xxhash.h>
 
@@ -394,6 +395,9 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (devices_.door && (glance.operations != before.operations || glance.awaits != before.awaits))
         devices_.door->on_area_changed(area->name);
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
+    // A decision must be used up before anything that is written now can be lost.
+    if (devices_.own && glance != before && accepted_loss_ms() > 0 && engine.mending())
+        engine.mending()->on_terms();
     if (glance.backlogs != before.backlogs) store_backlogs(engine);
     if (glance.wants_archive_listing) member_->port().ask_for_archive_listing(area->name);
     if (glance.wants_links && !open.linked) link(*area, false);

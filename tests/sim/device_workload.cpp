@@ -378,6 +378,13 @@ void device_workload::check_area(const device& of, const std::string& area) {
     const auto waits = wait_at(at, area);
     if (waits) {
         in_.count("waits of devices");
+        for (host* member : in_.offices) {
+            for (const device_status& seen :
+                 (*member)->devices(at.name()).value_or(std::vector<device_status>())) {
+                for (const device_wait& one : seen.waits)
+                    in_.note(member->name() + " says: " + one.why.detail);
+            }
+        }
         (of.may_wait ? in_.note : in_.problem)("in a healed world " + place +
                                                " waits: " + to_string(waits->why));
     } else if (auto own = at->area(area).status();
