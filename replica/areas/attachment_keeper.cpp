@@ -31,6 +31,7 @@ result<void> write_notes(core& of, std::uint64_t wall_ms, std::span<const catalo
     while (!notes.empty()) {
         auto some = notes.first(std::min(notes.size(), notes_in_change_max));
         auto made = of.data.changes.make(wall_ms, [&] {
+            of.data.history.spends(); // a note leaves only when the file's entry is durable, too
             result<void> done;
             for (const catalogue_write& one : some) {
                 if (done) done = of.data.changes.write_reserved(attachments_key, one);

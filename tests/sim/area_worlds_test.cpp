@@ -133,6 +133,12 @@ BOOST_AUTO_TEST_CASE(a_part_waits_for_a_link_that_has_just_ended) {
     run_area_world(world_of_members(36001389));
 }
 
+BOOST_AUTO_TEST_CASE(a_kept_file_outlives_a_power_cut_of_all_members) {
+    world_options options = world_of_members(41000122);
+    options.features.insert({feature::attachments, feature::devices, feature::revert});
+    run_area_world(options);
+}
+
 BOOST_AUTO_TEST_CASE(devices_are_right_about_an_office_with_an_empty_disk) {
     // The archive has the original; it has it behind a hole; the office awaits the area; only a state shows a
     // fork.
