@@ -106,6 +106,7 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
 area_parts::area_parts(basic_parts& basics, history_parts& data, link_parts& links)
     : area_holders(basics.options, basics.step, basics.formats, data.durability, data.history,
                    data.initial_sync, data.changes, links.membership, links.peers, links.sessions,
-                   links.expiry, links.interests, links.handshake, links.session_teardown) {}
+                   links.expiry, links.interests, links.handshake, links.session_teardown,
+                   links.forks.roll()) {}
 
 } // namespace weft

@@ -573,7 +573,8 @@ struct Fork {
 
   writers @9 :List(Text);
   # Of a device's question: the members that it has met, or of which it has changes that the reader lacks.
-  # At most 64.
+  # Of a member's question: members that it is not linked with.  Of the answer: those of them that have
+  # nothing of the area beyond `points`.  At most 64.
 }
 
 struct Notice {

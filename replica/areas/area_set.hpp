@@ -218,8 +218,7 @@ public:
 
     // ---- for device_channels
 
-    // Whether some partial member has not said, since the start, which areas it holds.
-    [[nodiscard]] bool lacks_offers() const { return view_.lacks_offers(); }
+    [[nodiscard]] const std::set<std::string>& unoffered() const { return view_.unoffered(); }
     // As in area_summary; 0 if the area does not exist here.
     [[nodiscard]] std::uint64_t state_hash_of(const std::string& name);
     // What this member says when it closes a channel of that area.

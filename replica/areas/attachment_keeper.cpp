@@ -108,6 +108,7 @@ void attachment_keeper::add_link(part_link_id id, part_link link,
         return over == nullptr ? 0 : over->piece_bytes();
     };
     links_[id] = std::move(link);
+    outgoing_.next_offer = {};
     fetcher_.on_link(id);
 }
 

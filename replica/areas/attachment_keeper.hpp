@@ -32,6 +32,9 @@ struct unnoted_files {
     std::uint64_t size_bytes = 0;                      // of all
     std::map<part_link_id, std::uint64_t> given_bytes; // of them, about, to each linked full member
     instant moved;                                     // when some bytes last left, or could not
+    // On a device: those that it has not attached. A member asks it for them only after an offer.
+    std::map<name, attachment_entry> of_others = {};
+    instant next_offer = {};
 };
 
 // What a member knows of the files in archives.
@@ -174,6 +177,7 @@ private:
     [[nodiscard]] error not_here_yet(const reading& what);
     [[nodiscard]] bool is_other_keeper(const std::string& name) const;
     void follow_notes(const unnoted_files::name& file, const attachment_entry* whole);
+    void offer_last_copies(instant now);
     [[nodiscard]] instant publish_traffic();
     void tick_soon();
     void tick();

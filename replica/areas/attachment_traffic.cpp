@@ -58,7 +58,11 @@ void attachment_keeper::follow_notes(const unnoted_files::name& file,
         })) {
         if (outgoing_.sizes.empty()) outgoing_ = {{}, 0, {}, member_.now()};
         if (outgoing_.sizes.emplace(file, whole->size).second) outgoing_.size_bytes += whole->size;
+        if (member_.options().is_device() &&
+            std::ranges::count(whole->attached_by, member_.options().name) == 0)
+            outgoing_.of_others.try_emplace(file, *whole);
     } else if (auto gone = outgoing_.sizes.extract(file)) {
+        outgoing_.of_others.erase(file);
         outgoing_.size_bytes -= gone.mapped();
         for (auto& [id, given] : outgoing_.given_bytes) {
             given += giver_->take_given_bytes(id);
@@ -128,11 +132,29 @@ attachment_traffic attachment_keeper::measure_traffic() {
     return out;
 }
 
+// Whoever attached these files may be lost.
+void attachment_keeper::offer_last_copies(instant now) {
+    constexpr std::int64_t offer_pause_ms = 10'000;
+    constexpr std::size_t offered_parts_many = 200; // so the device stays below its limit of frames
+    if (now < outgoing_.next_offer || now.ms_since(outgoing_.moved) < offer_pause_ms) return;
+    outgoing_.next_offer = now.after_ms(now.ms_since(outgoing_.moved));
+    std::size_t offered = 0;
+    for (const auto& [file, entry] : outgoing_.of_others) {
+        if (offered >= offered_parts_many) break;
+        for (std::size_t i = 0; areas_.may_read(file.first) && i < entry.parts.size();
+             ++i, ++offered) {
+            for (const auto& [id, link] : links_)
+                link.send({part_frame::step::is_here, entry.part(file.first, i)}, {});
+        }
+    }
+}
+
 // Gives when it has to be called again.
 instant attachment_keeper::publish_traffic() {
     const instant now = member_.now();
     if (now < next_measuring_) return next_measuring_;
     attachment_traffic fresh = measure_traffic();
+    offer_last_copies(now);
     next_measuring_ =
         now.after_ms(measuring_ms + static_cast<std::int64_t>(fresh.wanted / measured_per_ms));
     const bool may_change = fresh.wanted > 0 || !fresh.unsent_bytes.empty() ||

@@ -428,7 +428,7 @@ void device_door::look_at_member() {
     restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
     if (is_list_stale_ || commons_->known_members.empty())
         member_.with_core([this](core& c) { read_decisions(c); });
-    commons_->may_lack_holders = restored_ms_ > 0 && areas_.lacks_offers();
+    commons_->unoffered = restored_ms_ > 0 ? areas_.unoffered() : std::set<std::string>();
     // A grant to write shows that all members were new enough, even if a restore has lost their levels.
     auto has_older = [](core& c) {
         return !c.basics.formats.all_read(devices_level) &&

@@ -59,6 +59,7 @@ core_glance glance_at(const core& decisions) {
     out.wants_archive_listing = decisions.links.forks.wants_archive_listing();
     out.wants_links = decisions.links.presence_channel.wants_links() ||
                       decisions.links.expiry.outlook().needs_link ||
+                      decisions.links.forks.roll().wants_links() ||
                       (decisions.links.devices && decisions.links.devices->wants_holders());
     return out;
 }

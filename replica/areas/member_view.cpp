@@ -89,7 +89,7 @@ std::vector<std::string> member_view::devices_writing(core& common, const std::s
 }
 
 void member_view::on_all_offered(const std::string& name) {
-    if (offered_all_.insert(name).second) is_stale_ = true;
+    if (offered_all_->insert(name).second) is_stale_ = true;
 }
 
 member_circle member_view::refresh(core& common) {
@@ -102,11 +102,13 @@ member_circle member_view::refresh(core& common) {
     last_ = glance_at(common);
     last_.awaited_writes = awaited_writes;
     is_removed_ = last_.is_removed;
-    lacks_offers_ = std::ranges::any_of(
-        common.links.membership.listed().members, [&](const listed_member& one) {
-            return one.what.partial && !offered_all_.contains(one.what.name);
-        });
+    unoffered_.clear();
+    for (const listed_member& one : common.links.membership.listed().members) {
+        if (one.what.partial && !offered_all_->contains(one.what.name))
+            unoffered_.insert(one.what.name);
+    }
     member_circle out = circle_of(common, is_full_);
+    out.offered = offered_all_;
     lists_full_peer_ = std::ranges::any_of(
         common.links.membership.listed().members, [&](const listed_member& one) {
             return one.what.name != common.name() && out.full.contains(one.what.name);

@@ -30,8 +30,9 @@ public:
     [[nodiscard]] const core_glance& glance() const { return last_; }
     // Whether the common area awaits its first state.
     [[nodiscard]] bool awaits() const { return last_.awaits; }
-    // Whether a listed partial member has not offered all its areas yet.
-    [[nodiscard]] bool lacks_offers() const { return lacks_offers_; }
+    // The listed partial members that have not offered all their areas yet.
+    [[nodiscard]] const std::set<std::string>& unoffered() const { return unoffered_; }
+    [[nodiscard]] bool lacks_offers() const { return !unoffered_.empty(); }
     // Whether the list of members has a full member beside this one.
     [[nodiscard]] bool lists_full_peer() const { return lists_full_peer_; }
 
@@ -65,8 +66,8 @@ private:
     core_glance last_;
     bool is_stale_ = true;
     std::map<std::string, bool> is_full_; // of peers that sent a Hello, by name
-    std::set<std::string> offered_all_;   // the partial members that have offered all their areas
-    bool lacks_offers_ = false;
+    std::shared_ptr<std::set<std::string>> offered_all_ = std::make_shared<std::set<std::string>>();
+    std::set<std::string> unoffered_;
     bool lists_full_peer_ = false;
     bool published_awaits_ = false;
     std::int64_t published_offset_ms_ = 0; // of the areas' clocks

@@ -169,7 +169,7 @@ std::string part_fetcher::why_missing(const part_id& part, const std::string& se
 // ---- whom to ask
 
 // Lower is better. Nothing if that link is not to be asked. A member has many devices, and asks only those
-// that have attached the file.
+// that have attached or offered the file.
 std::optional<int> part_fetcher::rank(const wanted& part, part_link_id id) const {
     const part_link& link = links_.at(id);
     int out = part.kept_by.contains(link.name)       ? 0
@@ -312,7 +312,11 @@ void part_fetcher::take(part_link_id from, const part_frame& frame) {
     if (found == parts_.end()) return;
     wanted& part = found->second;
     if (frame.what == part_frame::step::is_here) {
-        if (part.tried.erase(from) > 0 && part.in == &parked_) place(part);
+        const part_link& link = links_.at(from);
+        const bool is_offer = link.is_device && part.in == &parked_ &&
+                              link.takes(frame.part.area) &&
+                              part.attached_by.insert(link.name).second;
+        if ((part.tried.erase(from) > 0 || is_offer) && part.in == &parked_) place(part);
     } else if (!is_asked_of(part, from)) {
         return;
     } else if (frame.what == part_frame::step::lacking) {

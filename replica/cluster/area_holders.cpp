@@ -10,11 +10,12 @@ area_holders::area_holders(const replica_options& options, step_context& step,
                            member_formats& formats, durability& durability, history& history,
                            initial_sync& initial_sync, local_changes& changes,
                            membership& membership, peers& peers, sessions& sessions, expiry& expiry,
-                           interests& interests, handshake& handshake, session_teardown& teardown)
+                           interests& interests, handshake& handshake, session_teardown& teardown,
+                           roll_relay& roll)
     : options_(options), step_(step), formats_(formats), durability_(durability), history_(history),
       initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
       sessions_(sessions), expiry_(expiry), interests_(interests), handshake_(handshake),
-      teardown_(teardown) {}
+      teardown_(teardown), roll_(roll) {}
 
 void area_holders::follow(std::shared_ptr<const member_circle> circle, bool expected) {
     circle_ = std::move(circle);
@@ -89,6 +90,7 @@ void area_holders::count_holders() {
     std::erase_if(full, [&](const std::string& name) { return !holders.contains(name); });
     full.insert(full.end(), circle_->distant.begin(), circle_->distant.end());
     expiry_.follow(circle_->clock, std::move(full), {holders.begin(), holders.end()});
+    roll_.follow(holders, circle_->offered);
 
     holders.erase(options_.name);
     for (const std::string& name : holders) {

@@ -31,6 +31,8 @@ struct member_circle {
     std::int64_t start_number = 0; // as in core
     bool lacks_areas =
         false; // this full member is new, and another one may have areas that it lacks
+    // The partial members that have offered all their areas. It grows in place, on the loop.
+    std::shared_ptr<const std::set<std::string>> offered;
 
     bool operator==(const member_circle&) const = default;
 };
@@ -46,7 +48,7 @@ public:
                  durability& durability, history& history, initial_sync& initial_sync,
                  local_changes& changes, membership& membership, peers& peers, sessions& sessions,
                  expiry& expiry, interests& interests, handshake& handshake,
-                 session_teardown& teardown);
+                 session_teardown& teardown, roll_relay& roll);
 
     // `expected`: a peer may have something of the area, so a first state is worth waiting for.
     void follow(std::shared_ptr<const member_circle> circle, bool expected);
@@ -82,6 +84,7 @@ private:
     interests& interests_;
     handshake& handshake_;
     session_teardown& teardown_;
+    roll_relay& roll_;
 
     std::shared_ptr<const member_circle> circle_; // null until `tell`
     std::vector<std::string> partial_;

@@ -51,8 +51,8 @@ struct device_commons {
     std::optional<error> why_all_wait = {}; // with their changes
     bool takes_removals = false;            // despite that
     bool has_room_for_areas = true;
-    bool may_lack_holders =
-        false; // after a restore, some partial member has not said which areas it holds
+    // After a restore: the partial members that have not said which areas they hold.
+    std::set<std::string> unoffered = {};
     std::set<std::string> known_members = {}; // also former ones
 };
 

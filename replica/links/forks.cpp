@@ -163,6 +163,7 @@ void forks::on_message(session& s, const fork_message& evidence) {
             }
             return;
         case step::ask:
+            roll_.on_question(s, evidence);
             return step_.ask(
                 compare_log{s.id, evidence.points, compare_log::kind::question, evidence.number});
         case step::void_runs:
@@ -170,14 +171,7 @@ void forks::on_message(session& s, const fork_message& evidence) {
             ask_again(s);
             return step_.ask(compare_log{s.id, evidence.points, compare_log::kind::verdicts});
         case step::answer:
-            if (session_roll& roll = s.fork.roll;
-                roll.question != 0 && evidence.number == roll.question) {
-                roll.question = 0;
-                if (!evidence.archive_unknown)
-                    roll = {0, roll.asked, roll.asked, vector_of(evidence.points),
-                            evidence.archived};
-                return;
-            }
+            if (roll_relay::take_answer(s, evidence)) return;
             return step_.ask(mend{s.id, evidence});
         case step::cannot_heal: return;
         case step::wants_state:
@@ -203,6 +197,7 @@ void forks::on_compared(const compare_log& asked, std::vector<finding> findings,
         answer.archive_unknown = !there;
         for (const auto& e : there.value_or(version_vector()).above(history_.applied()))
             answer.archived.advance(e.replica, e.counter);
+        roll_.answer_for_others(*s, answer);
         return sessions_.send(*s, std::move(answer));
     }
     finding shows_fork = asked.of == compare_log::kind::hello ? finding::differs : finding::same;

@@ -2,6 +2,7 @@
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/links/interests.hpp"
+#include "replica/links/roll_relay.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/event.hpp"
@@ -83,6 +84,8 @@ public:
     void on_archive_listing(std::optional<version_vector> newest, instant now) {
         listing_ = {false, now, std::move(newest)};
     }
+    [[nodiscard]] roll_relay& roll() { return roll_; }
+    [[nodiscard]] const roll_relay& roll() const { return roll_; }
     // How many void changes are listed.
     [[nodiscard]] std::uint64_t void_changes() const { return void_changes_; }
     void set_void_changes(std::uint64_t count) { void_changes_ = count; }
@@ -106,6 +109,7 @@ private:
     interests& interests_;
     session_teardown& teardown_;
 
+    roll_relay roll_{step_, history_, sessions_};
     std::map<session_id, version_vector> told_verdicts_; // of forked sessions
     struct {
         bool is_wanted = false;

@@ -12,15 +12,15 @@ namespace {
 
 constexpr std::int64_t holders_link_ms = 2'000;
 constexpr std::int64_t holders_answer_ms = 15'000;
-constexpr std::int64_t roll_call_pause_ms = 300;
-constexpr std::int64_t roll_holds_ms = 1'000; // so one call serves many questions
+constexpr std::int64_t holders_relay_ms = 4'000;
+constexpr std::int64_t roll_holds_ms = roll_relay::answer_holds_ms;
 
 } // namespace
 
 bool holder_roll_call::delays(const session& asker, const fork_message& question) {
     const call& asked =
         calls_.try_emplace(asker.id, call{step_.now, question.writers}).first->second;
-    ask_members(asked.began.after_ms(-roll_holds_ms));
+    forks_.roll().ask_members(asked.began.after_ms(-roll_holds_ms), unheard(asker, asked));
     const std::optional<doubt> found = find_doubt(asker, asked);
     return found && step_.now.ms_since(asked.began) < found->patience_ms;
 }
@@ -32,18 +32,18 @@ std::optional<std::string> holder_roll_call::end(const session& asker) {
     return found ? std::optional(found->why) : std::nullopt;
 }
 
-// A quiet link may be dead, and its last news old. So only an answer counts.
-void holder_roll_call::ask_members(instant since) {
-    for (auto& [id, s] : of_members_) {
-        session_roll& roll = s.fork.roll;
-        if (!s.open || !s.has(feature_forks) || roll.question != 0 ||
-            roll.answered_as_of >= since ||
-            (roll.asked && step_.now.ms_since(*roll.asked) < roll_call_pause_ms))
-            continue;
-        roll.asked = step_.now;
-        roll.question = ++s.fork.questions;
-        of_members_.send(s, fork_message{.what = fork_message::step::ask, .number = roll.question});
+// The members that may hold the area, have no session here, and for which nobody has answered.
+std::vector<std::string> holder_roll_call::unheard(const session& asker, const call& asked) {
+    std::set<std::string> out = asker.device->commons->unoffered;
+    std::ranges::copy(expiry_.holders(), std::inserter(out, out.end()));
+    out.erase(options_.name);
+    for (const auto& [id, s] : of_members_) {
+        out.erase(s.name);
+        for (const auto& [name, as_of] : s.fork.roll.answered_for) {
+            if (as_of >= asked.began.after_ms(-roll_holds_ms)) out.erase(name);
+        }
     }
+    return {out.begin(), out.end()};
 }
 
 // An id that is not known here may be the device's.
@@ -64,18 +64,12 @@ std::optional<holder_roll_call::doubt> holder_roll_call::find_absent(const sessi
                          holders_link_ms};
         heard.insert(s.name);
     }
-    for (const std::string& name : expiry_.holders()) {
-        if (!heard.contains(name))
-            return doubt{
-                "'" + name +
-                    "' is not linked with this member. Link them, or run 'weft member remove " +
-                    word_for_shell(name) + "' if it is gone",
-                holders_link_ms};
-    }
-    if (all.may_lack_holders)
-        return doubt{"a partial member has not linked since this one started. Start it, or remove "
-                     "it; 'weft members' shows it",
-                     holders_link_ms};
+    if (const auto names = unheard(asker, asked); !names.empty())
+        return doubt{"'" + names.front() +
+                         "' may hold the area, and is not linked with this member or with a "
+                         "neighbour of it. Start it, or run 'weft member remove " +
+                         word_for_shell(names.front()) + "' if it is gone",
+                     heard.size() > 1 ? holders_relay_ms : holders_link_ms};
     for (const std::string& name : asked.writers) {
         if (heard.contains(name) || all.known_members.contains(name)) continue;
         const std::string shown = presentable(one_line(name), limits::name_bytes_max);

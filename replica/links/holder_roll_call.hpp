@@ -10,7 +10,7 @@ namespace weft {
 
 // Finds out for a device whether changes that it has, and that this member lacks, are anywhere else: at
 // another holder of the area, or in an archive. If they were, they would count twice once the device has
-// written them again. Owns `session_fork::roll`.
+// written them again.
 class holder_roll_call {
 public:
     holder_roll_call(const replica_options& options, const step_context& step,
@@ -36,7 +36,7 @@ private:
         std::string why;
         std::int64_t patience_ms = 0; // for which a call waits for it to end
     };
-    void ask_members(instant since);
+    [[nodiscard]] std::vector<std::string> unheard(const session& asker, const call& asked);
     [[nodiscard]] std::optional<doubt> find_doubt(const session& asker, const call& asked);
     [[nodiscard]] std::optional<doubt> find_absent(const session& asker, const call& asked);
     [[nodiscard]] bool has_changes_of(const session& asker, const version_vector& there) const;

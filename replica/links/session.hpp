@@ -84,13 +84,16 @@ struct session_sending {
     log_index unread_end{};
 };
 
-// What a member has said that it has, when a device wanted to know. Of `holder_roll_call`.
+// What a member has said that it has, when a device wanted to know. Of `roll_relay`.
 struct session_roll {
     std::uint32_t question = 0; // that has no answer yet
     std::optional<instant> asked;
     std::optional<instant> answered_as_of;
     version_vector applied;
     version_vector archived;
+    std::map<std::string, instant>
+        answered_for;                  // other members, which had nothing beyond the peer then
+    std::vector<std::string> asks_for; // in the peer's own question
 };
 
 // Whether the two sides have one history. Of `forks`.

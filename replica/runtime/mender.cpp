@@ -90,10 +90,13 @@ void mender::hear(const mend& news) {
 void mender::tick() {
     end_retry();
     if (engine_.closed()) return;
-    if (!attempt_ && engine_.now() >= not_before_) {
+    // A device may heal while the retry of a failed reset waits.
+    const bool rests = engine_.now() < not_before_;
+    if (!attempt_ && (!rests || engine_.options().is_device())) {
         healing_.use_up_decision();
-        if (auto work = engine_.with_core([this](core& c) { return find_work(c); }))
-            begin_attempt(std::move(*work));
+        auto work = engine_.with_core(
+            [&](core& c) { return rests ? healing_.find_work(c, has_set_aside()) : find_work(c); });
+        if (work) begin_attempt(std::move(*work));
     }
     if (attempt_) {
         auto outcome = std::shared_ptr(attempt_)->go_on();

@@ -139,6 +139,14 @@ BOOST_AUTO_TEST_CASE(a_kept_file_outlives_a_power_cut_of_all_members) {
     run_area_world(options);
 }
 
+BOOST_AUTO_TEST_CASE(a_device_heals_after_a_failed_reset_and_offers_the_last_copy_of_a_file) {
+    for (std::uint64_t seed : {41000315U, 41000635U}) {
+        world_options options = world_of_members(seed);
+        options.features.insert({feature::attachments, feature::devices, feature::revert});
+        run_area_world(options);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(devices_are_right_about_an_office_with_an_empty_disk) {
     // The archive has the original; it has it behind a hole; the office awaits the area; only a state shows a
     // fork.

@@ -112,6 +112,29 @@ BOOST_AUTO_TEST_CASE(a_member_that_returns_makes_healing_needless) {
     BOOST_TEST(ada.count("device.healed") == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(a_second_office_answers_for_the_gateways_that_only_it_reaches) {
+    host& branch = add("branch", {});
+    branch.options().join = {"sim:hub"};
+    start(branch);
+    host& holder = gateway("holder", "a");
+    host& other = gateway("other", "b");
+    keep_backup();
+    for (host* one : {&holder, &other, &branch}) must_be(one->stop());
+    work(ada);
+    for (host* one : {&holder, &other}) {
+        cut("hub", one->name());
+        one->options().peers = {"sim:branch"};
+    }
+    lose_hub();
+    start(branch);
+    start(other);
+    expect_untouched(ada, "count twice", 101);
+    BOOST_TEST(seen(ada).waits.at(0).why.detail.find("'holder'") != std::string::npos);
+    start(holder);
+    expect_healed(ada, 101);
+    BOOST_TEST(count_in(holder, "a") == 101);
+}
+
 BOOST_AUTO_TEST_CASE(no_decision_lists_an_own_change) {
     keep_backup();
     write_at_hub();

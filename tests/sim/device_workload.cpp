@@ -210,11 +210,22 @@ void device_workload::release(const device& one, const std::string& area) {
         writes_[i].handed_over_ms = one.linked_ms;
         handed.push_back(i);
     }
-    (*one.machine)->release(area, 5'000, [this, &one, area, handed](const result<void>& done) {
-        in_.note(one.machine->name() + (done ? " has released " : " keeps ") + area);
-        if (done) return in_.count("released by devices");
-        for (std::size_t i : handed) writes_[i].handed_over_ms.reset();
-    });
+    (*one.machine)
+        ->release(area, 5'000,
+                  [this, &one, area, handed, later = writes_.size()](const result<void>& done) {
+                      in_.note(one.machine->name() + (done ? " has released " : " keeps ") + area);
+                      // A write in the same instant as the request comes before the release.
+                      for (std::size_t i = later; done && i < writes_.size(); ++i) {
+                          auto has_it = [&](host* office) {
+                              return office->active() && times_at(*office, area, i) == 1;
+                          };
+                          if (writes_[i].by == one.machine && writes_[i].area == area &&
+                              std::ranges::any_of(in_.offices, has_it))
+                              writes_[i].handed_over_ms = one.linked_ms;
+                      }
+                      if (done) return in_.count("released by devices");
+                      for (std::size_t i : handed) writes_[i].handed_over_ms.reset();
+                  });
 }
 
 // "After a restore" in docs/devices.md. A step acts on a device only if that says that its own work is at
@@ -357,8 +368,10 @@ void device_workload::check_healed() {
     for (const device& one : devices_) {
         for (const std::string& area : one.areas) check_area(one, area);
         if (auto left = (*one.machine)->pending().value(); !left.uploaded && !one.may_wait)
-            in_.problem("in a healed world " + one.machine->name() +
-                        " has not uploaded all: " + left.reason);
+            in_.problem("in a healed world " + one.machine->name() + " has not uploaded " +
+                        std::to_string(left.changes) + " changes and " +
+                        std::to_string(left.attachments) + " files in " +
+                        std::to_string(left.areas.size()) + " areas: " + left.reason);
     }
 }
 

@@ -18,6 +18,7 @@
 #include "replica/links/idle_cuts.cpp"
 #include "replica/links/hello_verdict.cpp"
 #include "replica/links/holder_roll_call.cpp"
+#include "replica/links/roll_relay.cpp"
 #include "replica/links/holders.cpp"
 #include "replica/links/inbox.cpp"
 #include "replica/links/interests.cpp"
