@@ -17,7 +17,7 @@
 #include "recovery/rekey.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
-#include "replica/areas/own_device.hpp"
+#include "replica/devices/own_device.hpp"
 #include "replica/runtime/engine_port.hpp"
 #include "transport/adapter/adapter.hpp"
 #include "transport/asio_loop.hpp"

@@ -5,6 +5,7 @@
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/volume.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -159,10 +160,12 @@ result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_o
             "--attachments-on-demand is for partial members and devices: a full member keeps "
             "all attachments, and others rely on that");
     }
-    return std::make_shared<area_set>(
-        std::move(*store), [home, of_areas = options_of_areas(options)](area_opening how) {
+    return make_area_set(
+        std::move(*store),
+        [home, of_areas = options_of_areas(options)](area_opening how) {
             return open_area(home, of_areas, std::move(how));
-        });
+        },
+        {home.device_transports, home.device_pin}, home.archive.make_worker);
 }
 
 } // namespace weft

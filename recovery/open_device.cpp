@@ -1,7 +1,7 @@
 #include "recovery/open_device.hpp"
 
 #include "recovery/disk/identity.hpp"
-#include "replica/areas/own_device.hpp"
+#include "replica/devices/own_device.hpp"
 
 #include <algorithm>
 #include <array>

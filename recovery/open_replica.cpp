@@ -532,9 +532,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     auto opened = open_engine(home, options, {});
     if (!opened) return fail(opened.error());
     std::shared_ptr<driver> engine = std::move(*opened);
-    if (auto started = engine->ties().all->start(engine, {home.device_transports, home.device_pin},
-                                                 home.archive.make_worker);
-        !started) {
+    if (auto started = engine->ties().all->start(engine); !started) {
         (void)engine->close();
         return fail(started.error());
     }

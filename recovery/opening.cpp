@@ -11,7 +11,7 @@
 #include "recovery/disk/posix_calls.hpp"
 #include "recovery/disk/silent_events.hpp"
 #include "recovery/open_replica.hpp"
-#include "replica/areas/own_device.hpp"
+#include "replica/devices/own_device.hpp"
 #include "transport/asio_loop.hpp"
 
 #include <algorithm>

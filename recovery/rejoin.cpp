@@ -10,9 +10,8 @@
 #include "recovery/disk/volume_salvage.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/areas/area_set.hpp"
-#include "replica/areas/pending_watch.hpp"
 #include "replica/core.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
 #include "replica/state/object_content.hpp"
@@ -290,15 +289,15 @@ private:
         // The areas learn of a link a little later than the common one.
         auto giver = giver_of(member);
         if (std::exchange(giver_, giver) != giver || !giver) return later(ready_poll_ms);
-        all.when_peer(giver->second, peer_wait::until_it_gave_all,
-                      member.now().after_ms(areas_wait_ms),
-                      [weak = weak_from_this()](const result<void>& synced) {
-                          auto self = weak.lock();
-                          auto still = self ? self->member_.lock() : nullptr;
-                          if (!still || still->closed()) return;
-                          self->giver_gave_all_ = synced.has_value();
-                          self->later(ready_poll_ms);
-                      });
+        all.links().when_peer(giver->second, peer_wait::until_it_gave_all,
+                              member.now().after_ms(areas_wait_ms),
+                              [weak = weak_from_this()](const result<void>& synced) {
+                                  auto self = weak.lock();
+                                  auto still = self ? self->member_.lock() : nullptr;
+                                  if (!still || still->closed()) return;
+                                  self->giver_gave_all_ = synced.has_value();
+                                  self->later(ready_poll_ms);
+                              });
     }
 
     // A linked full member. Where the cluster has no other full member, any member with areas will do.
@@ -318,8 +317,8 @@ private:
     }
 
     void finish(area_set& all) {
-        all.watch_of_pending().rejoin = failed_ ? std::optional(rejoin_has_failed) : std::nullopt;
-        all.watch_of_pending().on_news(false);
+        features_of(all).work().rejoin = failed_ ? std::optional(rejoin_has_failed) : std::nullopt;
+        features_of(all).watch_of_pending().on_news(false);
         if (failed_) return;
         // If that fails or is lost, the next start looks again, and finds all written.
         (void)environment_.files.rename(aside(identity_file), aside(done_file));
@@ -380,7 +379,7 @@ void write_again_later(env environment, const replica_options& options,
     if (!unfinished) return;
     auto work = std::make_shared<rewriting>(environment, options.cluster, by);
     const result<void> opened = work->begin();
-    by->ties().all->watch_of_pending().rejoin = opened ? "" : rejoin_has_failed;
+    features_of(*by).work().rejoin = opened ? "" : rejoin_has_failed;
     if (!opened) {
         environment.events.on(
             {severity::error, "rejoin.failed",

@@ -55,13 +55,16 @@ for folder in ("include/weft", "tests", "bench", "examples"):
 
 # The folders of replica/, lowest first; "." is the core itself. A folder includes only those before it.
 ENGINE_FOLDERS = ["types", "state", "difference", "storage", "step", "history", "presence", "links", "cluster",
-                  "primary", "afresh", ".", "runtime", "attachments", "areas", "structs", "api"]
+                  "primary", "afresh", ".", "runtime", "areas", "attachments", "devices", "member", "structs", "api"]
 # The exceptions: the headers of higher folders that a folder may include.
 UPWARDS = {
     # The common area's driver owns the other areas, and each of them has a driver.
-    "runtime": ["areas/area_set", "areas/area_summary", "areas/area_ties"],
-    # An open area is a replica.
-    "areas": ["api/replica", "api/replica_probe"],
+    "runtime": ["areas/area_report", "areas/area_set", "areas/area_summary", "areas/area_ties",
+                "member/member_features"],
+    # An open area is a replica. The glance at a device's core says why members refuse it.
+    "areas": ["api/replica", "api/replica_probe", "devices/device_refusal"],
+    # A member shuts a device out by the call that an operator would use.
+    "devices": ["api/replica"],
     # Handles take structs, whose members are written through handles.
     "structs": ["api/fields", "api/sequence_handles", "api/store_access"],
 }

@@ -3,9 +3,13 @@
 #include "base/limits.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/areas/area_exposure.hpp"
+#include "replica/areas/area_release.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/areas/own_device.hpp"
+#include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
+#include "replica/devices/own_device.hpp"
 #include "replica/runtime/waited_for.hpp"
 
 #include <algorithm>
@@ -15,7 +19,7 @@ namespace {
 
 // A device's common area counts as an area whose state never comes.
 error not_here_yet(const driver& engine) {
-    if (engine.is_common()) return engine.ties().all->device()->check_read("").error();
+    if (engine.is_common()) return engine.ties().all->hooks().check_read("").error();
     return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
                                     engine.options().name +
                                     "' yet. Try again once it is here: 'weft areas' says when"};
@@ -68,8 +72,8 @@ result<void> replica::check_known(const object_path& where) const {
 }
 
 result<void> replica::check_member() const {
-    const area_set* all = driver_->ties().all.get();
-    if (all == nullptr || !all->is_removed()) return {};
+    area_set* all = driver_->ties().all.get();
+    if (all == nullptr || !all->view().is_removed()) return {};
     error why = removal_of_member(name());
     return fail(why.code, "no other member will get this write: " + why.detail);
 }
@@ -143,23 +147,23 @@ result<std::vector<area_status>> replica::areas() const {
         return fail(
             errc::nested_transaction,
             "areas cannot be listed inside a transaction: list them outside of the transaction");
-    return common->ties().all->status();
+    return statuses_of(*common->ties().all);
 }
 
 // Each area has a task of its own, so that many areas do not stall the loop.
 result<std::vector<region_exposure>>
 replica::exposure(const std::optional<std::string>& archive_region) const {
     std::shared_ptr<driver> common = member();
-    if (holds_an_area_lock(*common)) return area_set::common_exposure(*common, archive_region);
+    if (holds_an_area_lock(*common)) return common_exposure(*common, archive_region);
     std::vector<region_exposure> out;
     auto names = on_loop_of<std::vector<std::string>>(*common, [&](area_set& all) {
-        out = area_set::common_exposure(*common, archive_region);
+        out = common_exposure(*common, archive_region);
         return all.names();
     });
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
         auto added = on_loop_of<void>(*common, [&](area_set& all) {
-            all.add_exposure(name, archive_region, out);
+            add_exposure(all, name, archive_region, out);
             return result<void>{};
         });
         if (!added) return fail(added.error());
@@ -182,7 +186,7 @@ void replica::when_synced(std::string_view area, std::int64_t timeout_ms,
     member()->post_while_open(std::move(done), [name = std::string(area),
                                                 timeout_ms](const auto& self, const auto& answer) {
         if (auto good = check_area_name(name); !good && !name.empty()) return answer(good);
-        self->ties().all->when_synced(name, timeout_ms, answer);
+        when_area_is_synced(*self->ties().all, name, timeout_ms, answer);
     });
 }
 
@@ -197,7 +201,7 @@ void replica::release(std::string_view area, std::int64_t timeout_ms,
     member()->post_while_open(std::move(done), [name = std::string(area),
                                                 timeout_ms](const auto& self, const auto& answer) {
         if (auto good = check_area_name(name); !good) return answer(good);
-        self->ties().all->release(name, timeout_ms, answer);
+        release_area(*self->ties().all, name, timeout_ms, answer);
     });
 }
 
@@ -213,7 +217,8 @@ void replica::once_linked(std::function<void(replica&)> then) {
     if (driver_->is_common() || driver_->closed() || common->closed()) return then(*this);
     common->run().post([view = view_of(driver_), then = std::move(then)] {
         if (view->driver_->closed()) return then(*view);
-        view->driver_->ties().all->when_linked(view->area_name(), [view, then] { then(*view); });
+        view->driver_->ties().all->links().when_linked(view->area_name(),
+                                                       [view, then] { then(*view); });
     });
 }
 

@@ -4,8 +4,9 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/moved_attachments.hpp"
-#include "replica/areas/device_door.hpp"
+#include "replica/devices/device_serving.hpp"
 #include "replica/history/undo_plan.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
@@ -197,18 +198,20 @@ result<std::vector<std::string>> unheard_in(replica& area, bool with_devices) {
     if (!out || !with_devices || !member || holds_an_area_lock(*member)) return out;
     if (!member->run().in_loop_thread()) {
         (void)waited_for<result<void>>([&](auto answer) {
-            member->post_while_open<void>(
-                std::move(answer), [&](const auto& self, const auto& done) {
-                    area_set& all = *self->ties().all;
-                    if (all.unheard_devices(area.area_name()).empty() || all.door() == nullptr)
-                        return done({});
-                    all.when([&all] { return !all.door()->awaits_answers(); },
-                             limits::silence_ms_max, [done](bool) { done({}); });
-                });
+            member->post_while_open<void>(std::move(answer), [&](const auto& self,
+                                                                 const auto& done) {
+                area_set& all = *self->ties().all;
+                if (unheard_devices(all, features_of(all).door(), area.area_name()).empty() ||
+                    features_of(all).door() == nullptr)
+                    return done({});
+                all.wait({[&all] { return !features_of(all).door()->awaits_answers(); },
+                          all.now().after_ms(limits::silence_ms_max), [done](bool) { done({}); }});
+            });
         });
     }
     return on_loop_of<std::vector<std::string>>(*member, [&](area_set& all) {
-        for (const std::string& name : all.unheard_devices(area.area_name()))
+        for (const std::string& name :
+             unheard_devices(all, features_of(all).door(), area.area_name()))
             out->push_back(std::string(device_name_prefix) + name);
         return out;
     });

@@ -2,7 +2,7 @@
 #include "replica/api/attachments.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/member/member_features.hpp"
 
 #include <algorithm>
 
@@ -30,7 +30,7 @@ result<collect_report> collect_on_device(driver& member, driver& engine,
         how.unused_ms == 0 ? UINT64_MAX : now_ms - std::min(now_ms, how.unused_ms);
     using files = std::vector<found_part_file>;
     auto erase = [&](const auto& self, const auto& done) {
-        self->ties().all->attachments().erase_unlisted(engine, how.dry_run ? 0 : before_ms, done);
+        features_of(*self).attachments().erase_unlisted(engine, how.dry_run ? 0 : before_ms, done);
     };
     collect_report out;
     if (member.run().in_loop_thread()) {
@@ -131,7 +131,7 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     auto awaits_archive = [&](const attachment_entry& one) {
         return !member->options().archive.url.empty() &&
                on_loop_of<bool>(*member, [&](area_set& all) {
-                   return all.attachments().awaits_archive(area.area_name(), one);
+                   return features_of(all).attachments().awaits_archive(area.area_name(), one);
                }).value_or(true);
     };
     const std::uint64_t now_ms = area.wall_ms();
@@ -147,7 +147,7 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
         rest = rest.subspan(some.size());
     }
     auto erased = on_loop_of<void>(*member, [&](area_set& all) {
-        all.attachments().erase_unlisted(
+        features_of(all).attachments().erase_unlisted(
             engine, now_ms - std::min(now_ms, std::max(how.unused_ms, unlisted_part_ms_min)),
             [](const auto&) {});
         return result<void>();

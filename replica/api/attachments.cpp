@@ -4,7 +4,8 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/attachments/area_attachments.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 
@@ -27,7 +28,7 @@ template <class Outcome, class Use>
 void post_to_keeper(replica& area, std::function<void(result<Outcome>)> done, Use use) {
     area.engine().post_while_open(std::move(done),
                                   [use = std::move(use)](const auto& self, const auto& answer) {
-                                      use(self->ties().all->attachments(), answer);
+                                      use(features_of(*self).attachments(), answer);
                                   });
 }
 
@@ -154,15 +155,16 @@ result<void> check_notes_hold(replica& area, const attachment& what,
         return fail(errc::timed_out, "it is not known whether a member still has attachment " +
                                          what.sha256 + ": " + why);
     };
-    const bool may_ask = all.may_read(area.area_name());
-    for (const device_wait& one : all.status_of_device(*member).waits) {
+    const bool may_ask = all.hooks().may_read(area.area_name());
+    for (const device_wait& one : features_of(all).device()->status_of_device(*member).waits) {
         const errc why = one.why.code;
         bool differs =
             why == errc::not_here_yet || why == errc::outdated || why == errc::dot_reused;
         if (one.area.empty() || (one.area == area.area_name() && (differs || !may_ask)))
             return unknown(one.why.detail);
     }
-    if (!may_ask || all.attachments().is_shown(area.engine(), what.sha256, proof)) return {};
+    if (!may_ask || features_of(all).attachments().is_shown(area.engine(), what.sha256, proof))
+        return {};
     return unknown("no linked member has shown it");
 }
 
@@ -191,7 +193,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
         member->post_while_open<void>(
             [](const result<void>&) {},
             [all = std::move(drafts), of = tag](const auto& self, const auto&) {
-                self->ties().all->attachments().store().discard({all.begin(), all.end()}, of);
+                features_of(*self).attachments().store().discard({all.begin(), all.end()}, of);
             });
     }
 
@@ -482,7 +484,7 @@ result<attachment_status> find_attachment(const replica& area, std::string_view 
     auto entry = kept ? listed_entry(**kept, sha256) : fail(kept.error());
     if (!entry) return fail(entry.error());
     return ask_area_set<attachment_status>(**kept, [&](area_set& all) {
-        return all.attachments().status_of(area.area_name(), std::move(*entry));
+        return features_of(all).attachments().status_of(area.area_name(), std::move(*entry));
     });
 }
 
@@ -502,7 +504,8 @@ result<std::vector<attachment_status>> list_attachments(const replica& area, std
         std::vector<attachment_status> out;
         out.reserve(entries.size());
         for (attachment_entry& one : entries)
-            out.push_back(all.attachments().status_of(area.area_name(), std::move(one)));
+            out.push_back(
+                features_of(all).attachments().status_of(area.area_name(), std::move(one)));
         return out;
     });
 }
@@ -510,8 +513,9 @@ result<std::vector<attachment_status>> list_attachments(const replica& area, std
 result<std::vector<attachment_totals>> attachments_by_area(const replica& member) {
     auto kept = kept_area(member);
     if (!kept) return fail(kept.error());
-    return ask_area_set<std::vector<attachment_totals>>(
-        **kept, [](area_set& all) { return all.attachments_by_area(); });
+    return ask_area_set<std::vector<attachment_totals>>(**kept, [](area_set& all) {
+        return attachments_by_area(all, features_of(all).attachments());
+    });
 }
 
 void when_kept(const replica& area, const attachment& what, std::uint32_t members,
@@ -533,15 +537,15 @@ void when_kept(const replica& area, const attachment& what, std::uint32_t member
     };
     (*kept)->engine().post_while_open(std::move(done), [outcome, timeout_ms](const auto& self,
                                                                              const auto& answer) {
-        self->ties().all->when(
-            [outcome] {
-                auto now = outcome();
-                return now || now.error().code != errc::timed_out;
-            },
-            timeout_ms,
-            [outcome, answer, all = self->ties().all.get()](bool) {
-                answer(all->finishing() ? fail(errc::closed, "the replica is closed") : outcome());
-            });
+        self->ties().all->wait(
+            {[outcome] {
+                 auto now = outcome();
+                 return now || now.error().code != errc::timed_out;
+             },
+             self->now().after_ms(timeout_ms),
+             [outcome, answer, all = self->ties().all.get()](bool) {
+                 answer(all->finishing() ? fail(errc::closed, "the replica is closed") : outcome());
+             }});
     });
 }
 

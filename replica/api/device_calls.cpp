@@ -3,8 +3,9 @@
 #include "base/sha256.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/areas/device_door.hpp"
+#include "replica/areas/area_release.hpp"
 #include "replica/links/own_address.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/runtime/waited_for.hpp"
 #include "replica/state/device_list.hpp"
 #include "replica/state/device_pause.hpp"
@@ -130,7 +131,7 @@ result<std::vector<device_status>> described_devices(
         out.push_back(
             {std::move(one.name), std::move(one.settings), one.made_ms, std::move(one.made_at)});
     auto described = on_loop_of<void>(common, [&](area_set& all) {
-        if (device_door* door = all.door()) door->describe(out);
+        if (device_door* door = features_of(all).door()) door->describe(out);
         return result<void>();
     });
     if (!described) return fail(described.error());
@@ -144,7 +145,7 @@ result<replica::invited> replica::add_device(std::string_view name, device_setti
     std::shared_ptr<driver> common = member();
     if (common->closed()) return fail(common->why_closed());
     if (auto may = check_not_device(*common); !may) return fail(may.error());
-    const device_door* door = common->ties().all->door();
+    const device_door* door = features_of(*common).door();
     if (door == nullptr) {
         return fail(errc::invalid_argument,
                     "'" + common->options().name +
@@ -257,7 +258,7 @@ void replica::discard(std::string_view area, std::function<void(result<void>)> d
             return answer(fail(errc::invalid_argument,
                                "only a device can erase changes that nobody has confirmed"));
         constexpr std::int64_t snapshot_ms_max = 30'000; // one that is being written ends first
-        self->ties().all->release(name, snapshot_ms_max, answer, area_set::unconfirmed::is_erased);
+        release_area(*self->ties().all, name, snapshot_ms_max, answer, unconfirmed_work::is_erased);
     });
 }
 

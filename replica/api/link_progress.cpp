@@ -1,5 +1,6 @@
 #include "replica/api/link_progress.hpp"
 
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -58,13 +59,13 @@ void add_lags_in_areas(driver& member, replica_status& status) {
         return {};
     };
     if (peers.empty() || !member.ties().all->in_use()) return;
-    for (const auto& area : member.ties().all->open_engines()) (void)area->with_open_core(add);
+    for (const auto& area : open_engines(*member.ties().all)) (void)area->with_open_core(add);
 
     std::map<std::string, instant> absent; // since when
     for (const peer_status& one : peers) {
         if (one.state == peer_state::failed) absent[one.name] = member.now().after_ms(-one.lag_ms);
     }
-    if (!absent.empty()) status.areas.lacked_by_absent = member.ties().all->changed_since(absent);
+    if (!absent.empty()) status.areas.lacked_by_absent = changed_since(*member.ties().all, absent);
 }
 
 std::vector<link_progress> progress_of_links(driver& member, const attachment_traffic& files) {
@@ -86,7 +87,7 @@ std::vector<link_progress> progress_of_links(driver& member, const attachment_tr
     };
     if (!member.with_open_core(count) || links.empty()) return {};
     area_set& areas = *member.ties().all;
-    for (const auto& area : areas.open_engines()) (void)area->with_open_core(count);
+    for (const auto& area : open_engines(areas)) (void)area->with_open_core(count);
     std::vector<link_progress> all;
     for (const auto& [name, link] : links) {
         const auto& [line, waiting_bytes] = link;

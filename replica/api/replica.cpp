@@ -4,13 +4,10 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/link_progress.hpp"
 #include "replica/api/subscribing.hpp"
-#include "replica/areas/area_set.hpp"
-#include "replica/areas/attachment_keeper.hpp"
-#include "replica/areas/device_door.hpp"
-#include "replica/areas/own_device.hpp"
-#include "replica/areas/pending_watch.hpp"
-#include "replica/areas/wait_watch.hpp"
+#include "replica/areas/area_report.hpp"
+#include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/elector.hpp"
 #include "replica/runtime/waited_for.hpp"
@@ -41,7 +38,7 @@ std::int64_t initial_sync_wait_ms(driver& engine, const core& c) {
 void wait_for_initial_sync(driver& engine, std::int64_t most_ms) {
     (void)waited_for<result<void>>([&](std::function<void(result<void>)> done) {
         engine.post_while_open(std::move(done), [most_ms](const auto& self, const auto& answer) {
-            self->ties().all->when_no_state_comes(most_ms, answer);
+            when_no_state_comes(*self->ties().all, most_ms, answer);
         });
     });
 }
@@ -79,9 +76,9 @@ result<void> replica::may_write() {
     if (driver_->ties().all->in_use()) {
         if (auto alone = check_alone(); !alone) return alone;
     }
-    if (area_set& all = *driver_->ties().all; all.is_removed()) [[unlikely]] {
+    if (area_set& all = *driver_->ties().all; all.view().is_removed()) [[unlikely]] {
         auto member = check_member();
-        if (!member && all.may_warn_of_removal(driver_->now()))
+        if (!member && all.view().may_warn_of_removal(driver_->now()))
             driver_->environment().events.on(
                 {severity::warning, "member.removed_writes", member.error().detail});
     }
@@ -275,7 +272,7 @@ result<subscription_id> replica::on_area(area_callback callback) {
     if (!driver_->is_common()) return fail(refusal_at_area());
     return subscribe(std::move(callback),
                      [&](core&, area_callback pass) -> result<subscription_id> {
-                         return driver_->ties().all->subscribe(std::move(pass));
+                         return driver_->ties().all->subscribers().add(std::move(pass));
                      });
 }
 
@@ -286,7 +283,7 @@ result<subscription_id> replica::on_waiting(waiting_callback callback) {
                     "this is no device, and the changes of a member never wait");
     return subscribe(std::move(callback),
                      [&](core&, waiting_callback pass) -> result<subscription_id> {
-                         return driver_->ties().all->waits().subscribe(std::move(pass));
+                         return features_of(*driver_).device()->waits().subscribe(std::move(pass));
                      });
 }
 
@@ -491,9 +488,9 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
             auto then = [all = engine->ties().all, area = engine->area(), member = *name, what,
                          until, done](const result<void>& changes) {
                 if (!changes || what != peer_wait::until_it_has_all) return done(changes);
-                all->when_peer_has_rest(member, area, until, done);
+                features_of(*all).work().when_peer_has_rest(member, area, until, done);
             };
-            engine->is_common() ? engine->ties().all->when_peer(*name, what, until, then)
+            engine->is_common() ? engine->ties().all->links().when_peer(*name, what, until, then)
                                 : then({});
         };
     }
@@ -531,7 +528,7 @@ result<subscription_id> replica::on_peer_progress(progress_callback callback) {
             auto tell = newest_only<peer_progress>(
                 *driver_, std::move(pass), [](const peer_progress& one) { return one.peer; }, add);
             if (!driver_->is_common()) return c.subscribe_progress(std::move(tell));
-            return driver_->ties().all->watch_of_pending().subscribe_progress(c, std::move(tell));
+            return features_of(*driver_).watch_of_pending().subscribe_progress(c, std::move(tell));
         });
 }
 
@@ -581,18 +578,19 @@ result<replica_status> replica::status() const {
             out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
         out->writers_waiting = driver_->writers_waiting();
         if (driver_->is_common() && driver::entered_area() == nullptr) {
-            out->areas = driver_->ties().all->totals(out->areas.reaches_only_partial);
-            out->attachments = driver_->ties().all->attachments().traffic();
+            out->areas = totals_of(*driver_->ties().all, out->areas.reaches_only_partial);
+            out->attachments = features_of(*driver_).attachments().traffic();
             out->links = progress_of_links(*driver_, out->attachments);
             add_lags_in_areas(*driver_, *out);
             out->usage = driver_->links().usage();
             area_set& all = *driver_->ties().all;
-            if (const device_door* door = all.door()) out->devices = door->totals();
+            if (const device_door* door = features_of(all).door()) out->devices = door->totals();
             driver_->with_core([&](core& c) {
                 out->devices.enrolled = count_devices(c.state());
                 out->devices.paused = pauses_devices(c);
             });
-            if (all.device() != nullptr) out->device = all.status_of_device(*driver_);
+            if (features_of(all).device() != nullptr)
+                out->device = features_of(all).device()->status_of_device(*driver_);
         }
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {

@@ -46,6 +46,8 @@ public:
     // Its channels learn that they are closed.
     void remove_link(session_id id);
 
+    [[nodiscard]] bool has_link(session_id id) const { return links_.contains(id); }
+    [[nodiscard]] std::size_t link_count() const { return links_.size(); }
     // Whether that area has a channel on that link, also one that is closing.
     [[nodiscard]] bool has(session_id id, const std::string& area) const;
     [[nodiscard]] std::size_t count(session_id id) const { return links_.at(id).channels.size(); }

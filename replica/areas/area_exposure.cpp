@@ -1,6 +1,8 @@
-// What the areas of a member would lose with a region.
+#include "replica/areas/area_exposure.hpp"
+
 #include "replica/api/replica.hpp"
 #include "replica/api/replica_probe.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -72,10 +74,44 @@ void add_missing(region_exposure& sum, const region_exposure& more) {
     }
 }
 
+// A closed area does not remember who confirmed it. If in doubt, all of it counts as missing.
+region_exposure exposure_of(area_set& areas, held_area& area, const region_exposure& lost,
+                            bool archive_stays) {
+    area_summary summary = summary_now(areas, area);
+    if (summary.hash == 0 ||
+        (archive_stays && areas.archive().hash != 0 && summary.archived_at == areas.archive().hash))
+        return {};
+    // Whether those who confirmed the area before it was opened are outside of the region.
+    bool confirmed_outside = lost.members.size() == 1 && archive_stays;
+    for (const auto& [id, peer] : areas.links().peers()) {
+        if (!survives(peer.name, lost) || !peer.has(area.name)) continue;
+        if (areas.links().has_channel(id, area.name)) {
+            // Until the peer's Hello is here, nothing better is known.
+            confirmed_outside = confirmed_outside || (area.open && area.open->channels_to_come > 0);
+        } else if (!areas.links().offers().is_coming(id, area.name) && summary.only_here == 0) {
+            return {}; // a peer with another state would get a channel
+        }
+    }
+    if (confirmed_outside && summary.only_here == 0) return {};
+    bool was_closed = !area.open;
+    if (was_closed && area.whole_loss && area.whole_loss->first == summary.hash)
+        return area.whole_loss->second;
+    if (!areas.open_area(area)) return {{}, {}, {summary.only_here, summary.only_here, 0}, {}, {}};
+    std::shared_ptr<driver> engine = area.open->engine;
+    version_vector safe;
+    if (!was_closed) safe = safe_without(*engine, lost, archive_stays, areas.circle()->gone);
+    if (confirmed_outside) safe.join(area.open->confirmed);
+    region_exposure out = missing_beyond(*engine, *area.open->shown, safe);
+    if (safe.empty())
+        area.whole_loss =
+            std::make_unique<std::pair<std::uint64_t, region_exposure>>(summary.hash, out);
+    return out;
+}
+
 } // namespace
 
-std::vector<region_exposure>
-area_set::common_exposure(driver& member, const std::optional<std::string>& archive_region) {
+std::vector<region_exposure> common_exposure(driver& member,
+                                             const std::optional<std::string>& archive_region) {
     std::map<std::string, std::vector<std::string>> members;
     std::vector<std::string> unlinked;
     read_core(member, [&](core& c) {
@@ -90,7 +126,7 @@ area_set::common_exposure(driver& member, const std::optional<std::string>& arch
     out.reserve(members.size());
     for (auto& [region, names] : members)
         out.push_back({region, std::move(names), {}, {}, unlinked});
-    auto shown = replica::view_of(member.shared_from_this());
+    auto shown = area_set::view_of(member.shared_from_this());
     for (region_exposure& lost : out)
         add_missing(lost,
                     missing_beyond(member, *shown,
@@ -98,49 +134,15 @@ area_set::common_exposure(driver& member, const std::optional<std::string>& arch
     return out;
 }
 
-void area_set::add_exposure(const std::string& name,
-                            const std::optional<std::string>& archive_region,
-                            std::vector<region_exposure>& regions) {
-    if (member_ != nullptr && view_.is_stale()) follow_member();
+void add_exposure(area_set& areas, const std::string& name,
+                  const std::optional<std::string>& archive_region,
+                  std::vector<region_exposure>& regions) {
+    if (areas.is_running() && areas.view().is_stale()) areas.links().follow_member();
     for (region_exposure& lost : regions) {
-        held_area* area = member_ == nullptr ? nullptr : find(name);
-        if (area != nullptr && !survives(member_name_, lost))
-            add_missing(lost, exposure_of(*area, lost, archive_region != lost.region));
+        held_area* area = !areas.is_running() ? nullptr : areas.find(name);
+        if (area != nullptr && !survives(areas.member_name(), lost))
+            add_missing(lost, exposure_of(areas, *area, lost, archive_region != lost.region));
     }
-}
-
-// A closed area does not remember who confirmed it. If in doubt, all of it counts as missing.
-region_exposure area_set::exposure_of(held_area& area, const region_exposure& lost,
-                                      bool archive_stays) {
-    area_summary summary = summary_now(area);
-    if (summary.hash == 0 ||
-        (archive_stays && archive_.hash != 0 && summary.archived_at == archive_.hash))
-        return {};
-    // Whether those who confirmed the area before it was opened are outside of the region.
-    bool confirmed_outside = lost.members.size() == 1 && archive_stays;
-    for (const auto& [id, peer] : offers_.links()) {
-        if (!survives(peer.name, lost) || !peer.has(area.name)) continue;
-        if (channels_->has(id, area.name)) {
-            // Until the peer's Hello is here, nothing better is known.
-            confirmed_outside = confirmed_outside || (area.open && area.open->channels_to_come > 0);
-        } else if (!offers_.is_coming(id, area.name) && summary.only_here == 0) {
-            return {}; // a peer with another state would get a channel
-        }
-    }
-    if (confirmed_outside && summary.only_here == 0) return {};
-    bool was_closed = !area.open;
-    if (was_closed && area.whole_loss && area.whole_loss->first == summary.hash)
-        return area.whole_loss->second;
-    if (!open_area(area)) return {{}, {}, {summary.only_here, summary.only_here, 0}, {}, {}};
-    std::shared_ptr<driver> engine = area.open->engine;
-    version_vector safe;
-    if (!was_closed) safe = safe_without(*engine, lost, archive_stays, circle_->gone);
-    if (confirmed_outside) safe.join(area.open->confirmed);
-    region_exposure out = missing_beyond(*engine, *area.open->shown, safe);
-    if (safe.empty())
-        area.whole_loss =
-            std::make_unique<std::pair<std::uint64_t, region_exposure>>(summary.hash, out);
-    return out;
 }
 
 } // namespace weft

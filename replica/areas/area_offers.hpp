@@ -50,6 +50,7 @@ public:
     [[nodiscard]] bool has_work(session_id id) const;
     void remove_link(session_id id) { peers_.erase(id); }
     [[nodiscard]] std::map<session_id, peer>& links() { return peers_; }
+    [[nodiscard]] const std::map<session_id, peer>& links() const { return peers_; }
     [[nodiscard]] peer* find(session_id id);
 
     // That area needs a channel on that link. An urgent one does not wait for others to catch up. False

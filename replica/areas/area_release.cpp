@@ -1,11 +1,11 @@
-// How a partial member gives an area up.
+#include "replica/areas/area_release.hpp"
+
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/areas/area_removal.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/areas/attachment_keeper.hpp"
-#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -98,35 +98,65 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
            " did not confirm that. 'weft member remove' takes out a member that is gone for good";
 }
 
+// A file in the member's own directory says that the store still has bytes of a released area.
+void scrub(area_set& areas, area_answer done) {
+    std::string name = std::string(scrub_prefix) +
+                       to_string(replica_id{areas.member().environment().random.draw()});
+    (void)write_whole(*areas.store().directory(""), name, {});
+    areas.store().scrub_later([&areas, name, done = std::move(done)](const result<void>& outcome) {
+        if (outcome) (void)areas.store().directory("")->remove(name);
+        done(outcome);
+    });
+}
+
+void erase_released(area_set& areas, const std::string& name, area_answer done) {
+    std::shared_ptr<driver> engine = areas.engine_of(name);
+    engine->ties().why_closed =
+        error{errc::not_held, "area '" + name + "' was released by '" + areas.member_name() + "'"};
+    areas.links().withdraw(name);
+    if (auto closed = engine->close(); !closed) return done(closed);
+    areas.erase(name);
+
+    const std::vector<std::string>& named = areas.member().options().hold;
+    if (std::find(named.begin(), named.end(), name) != named.end()) {
+        areas.member().environment().events.on(
+            {severity::warning, "area.still_named",
+             "area '" + name +
+                 "' is released, and --hold names it: take it out there, or "
+                 "the next start takes the area again"});
+    }
+    // The store drops its callbacks when it closes. So the answer comes from a waiter.
+    auto scrubbed = std::make_shared<std::optional<result<void>>>();
+    scrub(areas, [&areas, scrubbed](const result<void>& outcome) {
+        *scrubbed = outcome;
+        areas.tick_soon();
+    });
+    areas.wait(
+        {[scrubbed] { return scrubbed->has_value(); }, instant::never(),
+         [scrubbed, name, done = std::move(done)](bool) {
+             done(scrubbed->value_or(fail(
+                 errc::closed, "area '" + name +
+                                   "' is released; the replica closed before its bytes left the "
+                                   "disk, and the next start removes them")));
+         }});
+}
+
 } // namespace
 
-void area_set::release(const std::string& name, std::int64_t timeout_ms, answer done,
-                       unconfirmed own) {
-    if (member_ != nullptr && !partial_) {
+void release_area(area_set& areas, const std::string& name, std::int64_t timeout_ms,
+                  area_answer done, unconfirmed_work own) {
+    if (areas.is_running() && !areas.is_partial()) {
         return done(
             fail(errc::invalid_argument,
-                 "'" + member_name_ +
+                 "'" + areas.member_name() +
                      "' is a full member, and holds all areas: only a member that was started "
                      "with --hold gives one up"));
     }
-    auto is_refused = [this] { // a revoked device keeps its last grants
-        return member_ != nullptr &&
-               std::ranges::any_of(status_of_device(*member_).waits, [](const device_wait& one) {
-                   return one.area.empty() && one.why.code == errc::forbidden;
-               });
-    };
-    if (devices_.own && std::ranges::count(devices_.own->named_areas(), name) > 0 &&
-        !is_refused()) {
-        return done(fail(errc::invalid_argument,
-                         "a grant names area '" + name +
-                             "', so this device would take it again: "
-                             "first take the grant away at a member, with 'weft device set'. A "
-                             "revoked device can release it once a member has refused its link"));
-    }
-    auto kept = open(name);
+    if (auto may = areas.hooks().check_release(name); !may) return done(may);
+    auto kept = areas.open(name);
     if (!kept) return done(fail(kept.error()));
-    std::shared_ptr<driver> engine = engine_of(name);
-    const bool keeps_own = own == unconfirmed::is_waited_for;
+    std::shared_ptr<driver> engine = areas.engine_of(name);
+    const bool keeps_own = own == unconfirmed_work::is_waited_for;
     if (keeps_own && engine->with_core([](core& c) { return c.links.forks.void_changes() > 0; })) {
         return done(fail(errc::outdated, "area '" + name +
                                              "' has void changes that only this member has: retry "
@@ -142,93 +172,62 @@ void area_set::release(const std::string& name, std::int64_t timeout_ms, answer 
         std::optional<std::string> waits_for;
     };
     auto so_far = std::make_shared<progress>();
-    auto is_handed_over = [this, name, engine, so_far, keeps_own] {
+    auto is_handed_over = [&areas, name, engine, so_far, keeps_own] {
         if (engine->closed()) return true;
-        link_now(name);
+        areas.links().link_now(name);
         so_far->waits_for = engine->with_core(
             [&](core& c) { return release_waits_for(c, so_far->target, engine->wall_ms()); });
-        if (auto why = devices_.own && keeps_own ? why_not_confirmed(*find(name)) : std::nullopt)
+        if (auto why =
+                keeps_own ? areas.hooks().why_not_confirmed(*areas.find(name)) : std::nullopt)
             so_far->waits_for = *why + ". With --accept-loss the changes are erased, too";
         if (!so_far->waits_for)
-            so_far->waits_for = attachments_->release_waits_for(*engine, keeps_own);
+            so_far->waits_for = areas.hooks().release_waits_for(*engine, keeps_own);
         return !so_far->waits_for;
     };
-    auto end = [this, name, engine, so_far, done = std::move(done)](bool handed_over) {
-        attachments_->end_release(name);
+    auto end = [&areas, name, engine, so_far, done = std::move(done)](bool handed_over) {
+        areas.hooks().on_release_ended(name);
         if (engine->closed()) return done(fail(engine->why_closed()));
-        if (handed_over) return erase(name, done);
+        if (handed_over) return erase_released(areas, name, done);
         engine->ties().releasing = false;
         engine->with_core([](core& c) {
             c.area->area_holders.leave(false);
             c.data.durability.confirm_at_most(std::nullopt);
         });
-        done(fail(errc::timed_out, "area '" + name + "' is still held" +
-                                       (devices_.own ? ": " : ", and takes writes again: ") +
-                                       so_far->waits_for.value_or("the replica closes")));
+        done(fail(errc::timed_out,
+                  "area '" + name + "' is still held" +
+                      (areas.hooks().is_device() ? ": " : ", and takes writes again: ") +
+                      so_far->waits_for.value_or("the replica closes")));
     };
-    wait({is_handed_over, now().after_ms(timeout_ms), end});
+    areas.wait({is_handed_over, areas.now().after_ms(timeout_ms), end});
 }
 
-// A file in the member's own directory says that the store still has bytes of a released area.
-void area_set::scrub(answer done) {
-    std::string name =
-        std::string(scrub_prefix) + to_string(replica_id{member_->environment().random.draw()});
-    (void)write_whole(*store_->directory(""), name, {});
-    store_->scrub_later([this, name, done = std::move(done)](const result<void>& outcome) {
-        if (outcome) (void)store_->directory("")->remove(name);
-        done(outcome);
-    });
-}
-
-void area_set::resume_scrubbing() {
-    auto own = store_->directory("");
+void resume_scrubbing(area_set& areas) {
+    auto own = areas.store().directory("");
     bool was_cut = false;
     for (const std::string& name : own->list().value_or(std::vector<std::string>())) {
         if (name.starts_with(scrub_prefix)) was_cut = own->remove(name).has_value() || was_cut;
     }
-    if (was_cut) scrub([](const result<void>&) {});
+    if (was_cut) scrub(areas, [](const result<void>&) {});
 }
 
-void area_set::erase(const std::string& name, answer done) {
-    std::shared_ptr<driver> engine = engine_of(name);
-    engine->ties().why_closed =
-        error{errc::not_held, "area '" + name + "' was released by '" + member_name_ + "'"};
-    for (auto& [id, peer] : offers_.links()) {
-        if (peer.has(name) || peer.offered.contains(name))
-            channels_->send(id, area_withdrawal{name});
-        peer.holds.erase(name);
-        peer.offered.erase(name);
-    }
-    if (auto closed = engine->close(); !closed) return done(closed);
-    joints_.forget(name);
-    store_->remove(name);
-    count_closed(*find(name), 0);
-    announce(*find(name), area_state::released);
-    std::unique_lock hold(mutex_);
-    held_.erase(name);
-    hold.unlock();
-
-    const std::vector<std::string>& named = member_->options().hold;
-    if (std::find(named.begin(), named.end(), name) != named.end()) {
-        member_->environment().events.on(
-            {severity::warning, "area.still_named",
-             "area '" + name +
-                 "' is released, and --hold names it: take it out there, or "
-                 "the next start takes the area again"});
-    }
-    // The store drops its callbacks when it closes. So the answer comes from a waiter.
-    auto scrubbed = std::make_shared<std::optional<result<void>>>();
-    scrub([this, scrubbed](const result<void>& outcome) {
-        *scrubbed = outcome;
-        tick_soon();
+// An area in which somebody has written meanwhile stays.
+void release_removed(area_set& areas, const std::string& name) {
+    std::shared_ptr<driver> engine = areas.engine_of(name);
+    if (!engine || engine->ties().releasing) return;
+    bool goes = engine->with_core([&](core& c) {
+        return is_asked_to_release(c.state(), c.name()) &&
+               end_release_request(c, engine->wall_ms()) && is_removed_area(c.state());
     });
-    wait({[scrubbed] { return scrubbed->has_value(); }, instant::never(),
-          [scrubbed, name, done = std::move(done)](bool) {
-              done(scrubbed->value_or(fail(
-                  errc::closed, "area '" + name +
-                                    "' is released; the replica closed before its bytes left the "
-                                    "disk, and the next start removes them")));
-          }});
+    if (!goes) return;
+    constexpr std::int64_t release_ms_max = 30'000;
+    release_area(areas, name, release_ms_max, [&areas, name](const result<void>& done) {
+        if (!areas.is_running()) return;
+        areas.member().environment().events.on(
+            {done ? severity::info : severity::warning, "area.removed",
+             "area '" + name + "' was removed, " +
+                 (done ? "and this member has released it"
+                       : "and 'weft release' has to give it up here: " + done.error().detail)});
+    });
 }
 
 } // namespace weft

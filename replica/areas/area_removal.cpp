@@ -2,7 +2,6 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -102,26 +101,6 @@ result<commit> replica::remove_area(std::string_view name) {
             done = open.data.changes.write_reserved(removed_area_key, {{"release", holder}, true});
         }
         return done;
-    });
-}
-
-// An area in which somebody has written meanwhile stays.
-void area_set::release_removed(const std::string& name) {
-    std::shared_ptr<driver> engine = engine_of(name);
-    if (!engine || engine->ties().releasing) return;
-    bool goes = engine->with_core([&](core& c) {
-        return is_asked_to_release(c.state(), c.name()) &&
-               end_release_request(c, engine->wall_ms()) && is_removed_area(c.state());
-    });
-    if (!goes) return;
-    constexpr std::int64_t release_ms_max = 30'000;
-    release(name, release_ms_max, [this, name](const result<void>& done) {
-        if (member_ == nullptr) return;
-        member_->environment().events.on(
-            {done ? severity::info : severity::warning, "area.removed",
-             "area '" + name + "' was removed, " +
-                 (done ? "and this member has released it"
-                       : "and 'weft release' has to give it up here: " + done.error().detail)});
     });
 }
 

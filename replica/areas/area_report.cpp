@@ -1,7 +1,7 @@
-// What an area_set says of its areas: their status, their totals, and events.
+#include "replica/areas/area_report.hpp"
+
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/areas/own_device.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -9,15 +9,45 @@
 
 namespace weft {
 
-area_summary area_set::summary_now(held_area& area) {
+std::optional<std::uint64_t> hash_while_closed(area_set& areas, const std::string& name) {
+    const held_area* area = areas.find(name);
+    if (area == nullptr) return 0;
+    if (area->open || area->stopped || !area->summary.closed) return std::nullopt;
+    return area->summary.hash;
+}
+
+std::uint64_t state_hash_of(area_set& areas, const std::string& name) {
+    held_area* area = areas.find(name);
+    if (area == nullptr) return 0;
+    if (area->stopped) return unknown_area_hash;
+    if (!area->open || area->open->closing) return area->summary.hash;
+    return area->open->engine->with_core(
+        [](core& c) { return area_hash(c.data.history.seen(), c.state().digest()); });
+}
+
+area_usage usage_of(area_set& areas, const std::string& name) {
+    auto hold = areas.lock();
+    const held_area* area = areas.find(name);
+    if (area == nullptr) return {};
+    if (!area->open || area->open->closing) {
+        const area_summary& was = area->summary;
+        return {was.state_bytes - was.expired_bytes, was.expired_bytes,
+                was.attachments ? was.attachments->bytes : 0};
+    }
+    std::shared_ptr<driver> engine = area->open->engine;
+    hold.unlock();
+    return engine->with_core([](core& c) { return c.data.history.usage(); });
+}
+
+area_summary summary_now(area_set& areas, held_area& area) {
     if (!area.open || area.open->closing) return area.summary;
     area_summary out = area.open->engine->with_core(
-        [&](core& c) { return summary_of(c, area.open->confirmed, archive_.hash); });
+        [&](core& c) { return summary_of(c, area.open->confirmed, areas.archive().hash); });
     out.doubted = area.summary.doubted;
     return out;
 }
 
-std::vector<area_status> area_set::status(bool with_holders) {
+std::vector<area_status> statuses_of(area_set& areas, bool with_holders) {
     struct entry {
         area_status shown;
         area_summary summary;
@@ -25,9 +55,9 @@ std::vector<area_status> area_set::status(bool with_holders) {
         version_vector confirmed;
     };
     std::vector<entry> all;
-    std::unique_lock hold(mutex_);
-    std::shared_ptr<const member_circle> circle = circle_;
-    for (const auto& [name, area] : held_) {
+    auto hold = areas.lock();
+    std::shared_ptr<const member_circle> circle = areas.circle();
+    for (const auto& [name, area] : areas.held()) {
         entry& one = all.emplace_back();
         one.shown.name = name;
         one.summary = area.summary;
@@ -48,7 +78,7 @@ std::vector<area_status> area_set::status(bool with_holders) {
             shown.open = true;
             shown.disk_bytes = engine->log_bytes();
             engine->with_core([&](core& c) {
-                summary = summary_of(c, each.confirmed, archive_.hash);
+                summary = summary_of(c, each.confirmed, areas.archive().hash);
                 if (auto why = why_stopped(c)) shown.error = to_string(*why);
                 shown.void_changes = c.links.forks.void_changes();
                 for (const snapshot_info& one : c.data.snapshots.kept().snapshots())
@@ -57,12 +87,12 @@ std::vector<area_status> area_set::status(bool with_holders) {
         } else {
             shown.disk_bytes = summary.disk_bytes;
         }
-        if (auto granted = devices_.own ? devices_.own->check_read(shown.name) : result<void>();
-            !granted)
+        if (auto granted = areas.hooks().check_read(shown.name); !granted)
             shown.error = "no more changes come: " + granted.error().detail;
         // Somebody only looked into it, or removed it.
         bool is_none = summary.hash == 0 || (summary.removed && shown.void_changes == 0);
-        if (!partial_ && is_none && !summary.awaits_state && shown.error.empty()) continue;
+        if (!areas.is_partial() && is_none && !summary.awaits_state && shown.error.empty())
+            continue;
         shown.state = engine && engine->ties().releasing ? area_state::releasing
                       : !shown.error.empty()             ? area_state::stopped
                       : summary.awaits_state             ? area_state::not_here_yet
@@ -80,33 +110,33 @@ std::vector<area_status> area_set::status(bool with_holders) {
         if (!with_holders) continue;
         std::set<std::string> holders = circle->full;
         holders.insert(summary.partial_holders.begin(), summary.partial_holders.end());
-        holders.insert(member_name_);
+        holders.insert(areas.member_name());
         std::set_difference(holders.begin(), holders.end(), circle->gone.begin(),
                             circle->gone.end(), std::back_inserter(out.back().holders));
     }
     return out;
 }
 
-std::vector<std::shared_ptr<driver>> area_set::open_engines() {
+std::vector<std::shared_ptr<driver>> open_engines(area_set& areas) {
     std::vector<std::shared_ptr<driver>> out;
-    std::lock_guard hold(mutex_);
-    for (const auto& [name, area] : held_) {
+    auto hold = areas.lock();
+    for (const auto& [name, area] : areas.held()) {
         if (area.open && !area.open->closing) out.push_back(area.open->engine);
     }
     return out;
 }
 
-std::map<std::string, std::uint64_t>
-area_set::changed_since(const std::map<std::string, instant>& members) {
+std::map<std::string, std::uint64_t> changed_since(area_set& areas,
+                                                   const std::map<std::string, instant>& members) {
     struct changed_area {
         instant at;
         std::vector<std::string> partial_holders;
         std::shared_ptr<driver> engine; // if it is open, only its core knows the holders
     };
     std::vector<changed_area> all;
-    std::unique_lock hold(mutex_);
-    std::shared_ptr<const member_circle> circle = circle_;
-    for (const auto& [name, area] : held_) {
+    auto hold = areas.lock();
+    std::shared_ptr<const member_circle> circle = areas.circle();
+    for (const auto& [name, area] : areas.held()) {
         std::int64_t changed_ns = area.changed_ns.load(std::memory_order_relaxed);
         if (changed_ns == INT64_MIN) continue;
         bool is_open = area.open && !area.open->closing;
@@ -130,12 +160,12 @@ area_set::changed_since(const std::map<std::string, instant>& members) {
     return out;
 }
 
-area_totals area_set::totals(bool reaches_only_partial) {
+area_totals totals_of(area_set& areas, bool reaches_only_partial) {
     area_totals out;
     out.reaches_only_partial = reaches_only_partial;
-    out.partial = partial_;
-    if (!in_use()) return out;
-    for (const area_status& one : status(false)) {
+    out.partial = areas.is_partial();
+    if (!areas.in_use()) return out;
+    for (const area_status& one : statuses_of(areas, false)) {
         ++out.held;
         out.open += one.open ? 1 : 0;
         out.not_here_yet += one.state == area_state::not_here_yet ? 1 : 0;
@@ -155,41 +185,32 @@ area_totals area_set::totals(bool reaches_only_partial) {
         out.conflicts_out_of_bounds += one.conflicts_out_of_bounds;
         out.unclaimed_counters += one.unclaimed_counters;
     }
-    out.disk_bytes = store_->size_bytes();
+    out.disk_bytes = areas.store().size_bytes();
     return out;
 }
 
 // The core of the common area keeps the history of each peer's lag, and warns of it.
-void area_set::report_lags() {
+instant report_lags(area_set& areas) {
     std::map<std::string, std::int64_t> longest_ms;
-    for (const std::string& name : open_) {
-        const held_area::in_memory& open = *find(name)->open;
+    for (const std::string& name : areas.open_names()) {
+        const held_area::in_memory& open = *areas.find(name)->open;
         if (!open.last.has_lag || open.closing) continue;
         open.engine->with_core([&](core& c) {
             for (const peer_entry& p : c.links.peers) {
                 if (!p.session || !c.links.sessions.at(*p.session).lag.probing) continue;
                 std::int64_t& longest = longest_ms[p.name];
-                longest = std::max(longest, c.links.lags.lag_ms(p, now()));
+                longest = std::max(longest, c.links.lags.lag_ms(p, areas.now()));
             }
         });
     }
-    pace_.next_lag_report =
-        longest_ms.empty() ? instant::never() : now().after_ms(limits::heartbeat_ms);
-    member_->with_core([&](core& c) { c.links.lags.follow_areas(std::move(longest_ms)); });
+    const instant next =
+        longest_ms.empty() ? instant::never() : areas.now().after_ms(limits::heartbeat_ms);
+    areas.member().with_core([&](core& c) { c.links.lags.follow_areas(std::move(longest_ms)); });
+    return next;
 }
 
-// A later task calls back, because a callback may do anything with areas.
-void area_set::announce(const held_area& area, area_state state) {
-    member_->run().post([self = shared_from_this(), what = area_event{area.name, state}] {
-        for (const auto& one : self->subscribers_.all()) {
-            if (self->member_ == nullptr) return;
-            self->member_->calls().add([callback = one.second, what] { callback(what); });
-        }
-    });
-}
-
-void area_set::report_rate_limited(const std::string& what, const std::string& text) {
-    member_->with_core([&](core& c) {
+void report_rate_limited(area_set& areas, const std::string& what, const std::string& text) {
+    areas.member().with_core([&](core& c) {
         c.basics.step.report_rate_limited(severity::warning, what, text, "see docs/areas.md");
     });
 }

@@ -4,15 +4,13 @@
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/areas/area_expiry.hpp"
+#include "replica/areas/area_messages.hpp"
+#include "replica/areas/area_release.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/deferred_directory.hpp"
-#include "replica/areas/device_door.hpp"
-#include "replica/areas/own_device.hpp"
-#include "replica/areas/pending_watch.hpp"
-#include "replica/areas/wait_watch.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 
 #include <xxhash.h>
 
@@ -31,27 +29,52 @@ std::string quoted(const std::vector<std::string>& names, std::size_t count) {
     return out;
 }
 
+error not_held_error(area_set& areas, const std::string& name) {
+    if (areas.hooks().is_device()) {
+        if (auto granted = areas.hooks().check_read(name); !granted) return granted.error();
+        return {errc::not_held, "this device may read area '" + name +
+                                    "', and does not hold it yet: take it with 'weft hold " +
+                                    word_for_shell(name) + "'"};
+    }
+    constexpr std::size_t named_max = 5;
+    std::vector<std::string> own;
+    for (auto at = areas.held().begin(); at != areas.held().end() && own.size() < named_max; ++at)
+        own.push_back(at->first);
+    std::vector<std::string> full(areas.circle()->full.begin(), areas.circle()->full.end());
+    full.resize(std::min(full.size(), named_max));
+    std::string who = full.empty() ? "full members hold"
+                                   : quoted(full, areas.circle()->full.size()) +
+                                         (areas.circle()->full.size() == 1 ? " holds" : " hold");
+    return {errc::not_held,
+            "'" + areas.member_name() + "' holds " +
+                (own.empty() ? "the common area alone" : quoted(own, areas.held().size())) + "; " +
+                who + " '" + name + "'. Ask there, or take it with 'weft hold " +
+                word_for_shell(name) + "'"};
+}
+
 } // namespace
 
-area_set::area_set(std::unique_ptr<area_store> store, opener open_area)
-    : store_(std::move(store)), open_area_(std::move(open_area)), joints_(*this, *store_) {}
+area_set::area_set(std::unique_ptr<area_store> store, opener open_area,
+                   const hooks_maker& make_hooks)
+    : store_(std::move(store)), open_area_(std::move(open_area)), joints_(*this, *store_),
+      hooks_(make_hooks(*this)) {}
 
-area_set::~area_set() = default;
+std::shared_ptr<replica> area_set::view_of(std::shared_ptr<driver> engine) {
+    return replica::view_of(std::move(engine));
+}
 
 instant area_set::now() const { return member_->now(); }
 
-result<void> area_set::start(const std::shared_ptr<driver>& member, device_entrance entrance,
-                             std::function<std::unique_ptr<worker>(loop&)> make_worker) {
+result<void> area_set::start(const std::shared_ptr<driver>& member) {
     member_ = member.get();
     const replica_options& options = member->options();
     partial_ = options.is_partial();
     in_use_ = partial_;
     member_name_ = options.name;
-    pending_ = std::make_shared<pending_watch>(*this, *member);
     read_confirmations(*member, false);
     if (const std::string& url = options.archive.url; !url.empty())
         archive_.hash = XXH3_64bits(url.data(), url.size()) | 1U;
-    channels_ = std::make_shared<area_channels>(member->run(), channel_listener());
+    links_.start();
     pace_.next = member->run().make_timer([this] { tick(); });
     store_->set_listener({.before_record = [this] { joints_.before_record_ends(); },
                           .disk_full =
@@ -70,14 +93,11 @@ result<void> area_set::start(const std::shared_ptr<driver>& member, device_entra
         count_closed(area, area.summary.state_bytes);
         in_use_ = true;
     }
-    start_attachments(std::move(make_worker));
-    if (auto started = start_devices(std::move(entrance)); !started) return started;
-    if (!partial_) discovery_.resume(*store_);
-    if (discovery_.is_active()) in_use_ = true;
+    if (auto started = hooks_->start(); !started) return started;
+    links_.resume_discovery();
     if (!in_use_) return {};
-    discovery_.state_features(*member_, !partial_);
-    resume_scrubbing();
-    follow_member();
+    resume_scrubbing(*this);
+    links_.follow_member();
     for (const std::string& name : names()) {
         if (open_.size() > limits::areas_open_max) close_idle(now()); // as after a restore
         held_area& area = *find(name);
@@ -87,9 +107,9 @@ result<void> area_set::start(const std::shared_ptr<driver>& member, device_entra
             archive_.lacks.push_back(name);
         }
     }
-    if (devices_.own) hold_granted();
+    hooks_->on_started();
     for (const std::string& name : options.hold) {
-        if (name.empty() || held_.contains(name) || devices_.own) continue;
+        if (name.empty() || held_.contains(name) || hooks_->is_device()) continue;
         if (auto taken = hold(name); !taken) return taken;
     }
     tick_soon();
@@ -118,13 +138,6 @@ std::vector<held_area*> area_set::all_held() {
     out.reserve(held_.size());
     for (auto& [name, area] : held_) out.push_back(&area);
     return out;
-}
-
-std::optional<std::uint64_t> area_set::hash_while_closed(const std::string& name) {
-    const held_area* area = find(name);
-    if (area == nullptr) return 0;
-    if (area->open || area->stopped || !area->summary.closed) return std::nullopt;
-    return area->summary.hash;
 }
 
 std::shared_ptr<replica> area_set::find_open(std::string_view name) {
@@ -173,7 +186,7 @@ result<held_area*> area_set::add(const std::string& name) {
 
 result<held_area*> area_set::open_area(const std::string& name) {
     if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
-    if (!holds(name)) return fail(not_held(name));
+    if (!holds(name)) return fail(not_held_error(*this, name));
     auto area = add(name);
     if (!area) return area;
     if (auto opened = open_area(**area); !opened) return fail(opened.error());
@@ -187,7 +200,7 @@ result<void> area_set::open_area(held_area& area) {
     }
     if (area.stopped) return fail(*area.stopped);
     if (finishing_) return fail(errc::closed, "the replica is closed");
-    if (view_.is_stale()) follow_member();
+    if (view_.is_stale()) links_.follow_member();
 
     area_opening how{area.name, std::make_unique<area_ties>(), store_->directory(area.name),
                      expects_state(area)};
@@ -229,7 +242,7 @@ result<void> area_set::open_area(held_area& area) {
             });
         }
         open->last = glance_at(c);
-        if (was_confirmed && !devices_.own) open->confirmed = c.applied();
+        if (was_confirmed && !hooks_->is_device()) open->confirmed = c.applied();
     });
     (*engine)->ties().awaits = open->last.awaits;
     (*engine)->ties().held = &area;
@@ -241,50 +254,28 @@ result<void> area_set::open_area(held_area& area) {
     }
     open_.insert(area.name);
     count_closed(area, 0);
-    if (!member_->options().listen_devices.empty()) read_backlogs(**engine);
-    read_confirmations(**engine, was_confirmed && devices_.own);
+    hooks_->on_opened(**engine);
+    read_confirmations(**engine, was_confirmed && hooks_->is_device());
     // The store reports a failure to its listener.
     (void)write_summary(*(deferred ? deferred->directory() : store_->directory(area.name)),
                         area.summary);
     if (deferred) deferred->store_at_next_write(true);
     if (disk_.published) (*engine)->happened(disk_state{true});
-    publish_circle(area);
-    if (area.open->last.awaits) link(area, false);
-    if (area.open->last.has_attachment_news) attachments_->look_at(area.name);
+    links_.publish_circle(area);
+    if (area.open->last.awaits) links_.link(area, false);
+    if (area.open->last.has_attachment_news) hooks_->on_attachment_news(area.name);
     pace_.next_idle_check =
         std::min(pace_.next_idle_check, now().after_ms(limits::area_idle_ms_min));
     tick_soon();
     return {};
 }
 
-error area_set::not_held(const std::string& name) const {
-    if (devices_.own) {
-        if (auto granted = devices_.own->check_read(name); !granted) return granted.error();
-        return {errc::not_held, "this device may read area '" + name +
-                                    "', and does not hold it yet: take it with 'weft hold " +
-                                    word_for_shell(name) + "'"};
-    }
-    constexpr std::size_t named_max = 5;
-    std::vector<std::string> own;
-    for (auto at = held_.begin(); at != held_.end() && own.size() < named_max; ++at)
-        own.push_back(at->first);
-    std::vector<std::string> full(circle_->full.begin(), circle_->full.end());
-    full.resize(std::min(full.size(), named_max));
-    std::string who = full.empty() ? "full members hold"
-                                   : quoted(full, circle_->full.size()) +
-                                         (circle_->full.size() == 1 ? " holds" : " hold");
-    return {errc::not_held,
-            "'" + member_name_ + "' holds " +
-                (own.empty() ? "the common area alone" : quoted(own, held_.size())) + "; " + who +
-                " '" + name + "'. Ask there, or take it with 'weft hold " + word_for_shell(name) +
-                "'"};
-}
-
 // A member that was partial or empty cannot tell which areas there are until another full member has given
 // them, or all partial ones have named theirs.
 bool area_set::expects_state(const held_area& area) const {
-    if (partial_ || area.expected || view_.awaits() || discovery_.knows_giver()) return true;
-    return discovery_.is_active() && (circle_->full.size() > 1 || view_.lacks_offers());
+    if (partial_ || area.expected || view_.awaits() || links_.discovery().knows_giver())
+        return true;
+    return links_.discovery().is_active() && (circle_->full.size() > 1 || view_.lacks_offers());
 }
 
 void area_set::count_closed(held_area& area, std::uint64_t state_bytes) {
@@ -298,6 +289,11 @@ void area_set::set_expected(held_area& area, bool expected) {
     area.expected = expected;
 }
 
+void area_set::set_circle(std::shared_ptr<const member_circle> circle) {
+    std::lock_guard hold(mutex_);
+    circle_ = std::move(circle);
+}
+
 result<void> area_set::hold(const std::string& name) {
     if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
     if (!partial_) return {};
@@ -306,57 +302,28 @@ result<void> area_set::hold(const std::string& name) {
         return fail(errc::outdated,
                     "area '" + name + "' is being released: take it again afterwards");
     }
-    if (auto may = check_hold(name); !may) return may;
-    if (view_.is_stale()) follow_member();
+    if (auto may = hooks_->check_hold(name); !may) return may;
+    if (view_.is_stale()) links_.follow_member();
     auto area = add(name);
     if (!area) return fail(area.error());
     if (auto opened = open_area(**area); !opened) return opened;
-    for (const auto& [id, peer] : offers_.links()) offer(id, {*area}, false);
+    for (const auto& [id, peer] : links_.peers()) links_.offer(id, {*area}, false);
     store_->sync_later([](const result<void>&) {}); // so that it is still held after a power cut
     return {};
 }
 
-void area_set::when_no_state_comes(std::int64_t timeout_ms, answer done) {
-    auto is_over = [this] {
-        return !member_->with_core([](core& c) { return c.links.peers.state_comes(); });
-    };
-    wait({is_over, now().after_ms(timeout_ms), [done = std::move(done)](bool) { done({}); }});
+bool area_set::may_open_now(const std::string& name) const {
+    return name.empty() || open_.contains(name) || open_.size() < limits::areas_open_max * 7 / 8;
 }
 
-void area_set::when_member_is_synced(std::int64_t timeout_ms, answer done) {
-    auto is_synced = [this] {
-        return !member_->with_core([](core& c) { return c.data.initial_sync.awaits(); });
-    };
-    wait({is_synced, now().after_ms(timeout_ms), [this, done = std::move(done)](bool in_time) {
-              if (in_time) return done({});
-              if (member_ == nullptr || member_->closed())
-                  return done(fail(errc::closed, "the replica is closed"));
-              done(fail(
-                  errc::timed_out,
-                  "this replica started empty, and the state of its peers is not here yet: " +
-                      member_->with_core([](core& c) { return c.links.peers.why_no_state(); })));
-          }});
-}
-
-void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, answer done) {
-    if (name.empty() && devices_.own) return done(devices_.own->check_read(name));
-    if (name.empty()) return when_member_is_synced(timeout_ms, std::move(done));
-    auto kept = open(name);
-    if (!kept) return done(fail(kept.error()));
-    driver* engine = &(*kept)->engine();
-    wait({[engine] { return engine->closed() || !engine->ties().awaits; },
-          now().after_ms(timeout_ms),
-          [this, name, kept = *kept, engine, done = std::move(done)](bool in_time) {
-              if (engine->closed()) return done(fail(engine->why_closed()));
-              if (in_time) return done({});
-              bool asked = std::any_of(offers_.links().begin(), offers_.links().end(),
-                                       [](const auto& e) { return e.second.full; });
-              std::string why = asked ? "it is on its way" : "no full member is linked";
-              if (!asked && devices_.own && member_ != nullptr)
-                  why = member_->with_core([](core& c) { return c.links.peers.why_no_state(); });
-              done(fail(errc::timed_out,
-                        "area '" + name + "' is held, and its state is not here yet: " + why));
-          }});
+// A later task calls back, because a callback may do anything with areas.
+void area_set::announce(const held_area& area, area_state state) {
+    member_->run().post([self = shared_from_this(), what = area_event{area.name, state}] {
+        for (const auto& one : self->subscribers_.all()) {
+            if (self->member_ == nullptr) return;
+            self->member_->calls().add([callback = one.second, what] { callback(what); });
+        }
+    });
 }
 
 // ---- turns
@@ -364,18 +331,16 @@ void area_set::when_synced(const std::string& name, std::int64_t timeout_ms, ans
 void area_set::stepped(driver& engine, const core_glance& glance) {
     if (member_ == nullptr) return;
     if (glance.has_attachment_news) [[unlikely]]
-        attachments_->look_at(engine.area());
+        hooks_->on_attachment_news(engine.area());
     if (&engine == member_) {
-        pending_->on_news(false);
-        if (glance.has_confirmation_news) on_confirmation_news(engine, glance);
+        hooks_->on_step(false);
+        if (glance.has_confirmation_news) confirmations_.on_news(engine, glance);
         if (joints_.depends())
             joints_.confirm(engine.with_core([](core& c) { return c.data.durability.durable(); }));
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
-        if (devices_.own && has_unsaved_clock()) tick_soon();
-        if (changed) attachments_->on_member_changed();
-        if (changed && devices_.door) devices_.door->on_member_changed();
-        bool discovers = discovery_.is_active() || discovery_.has_news(glance);
+        hooks_->after_member_step(changed);
+        bool discovers = links_.discovery().is_active() || links_.discovery().has_news(glance);
         if (!awaiting_writes_.empty() || (changed && (in_use() || discovers || !waiters_.empty())))
             tick_soon();
         return;
@@ -384,23 +349,18 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (area == nullptr || area->open->closing) return;
     held_area::in_memory& open = *area->open;
     core_glance before = std::exchange(open.last, glance);
-    pending_->on_news(glance.operations != before.operations);
-    if (glance.has_confirmation_news) on_confirmation_news(engine, glance);
+    hooks_->on_step(glance.operations != before.operations);
+    if (glance.has_confirmation_news) confirmations_.on_news(engine, glance);
     if (glance.operations != before.operations) {
         open.used = now();
         area->changed_ns.store(open.used.ns, std::memory_order_relaxed);
-        if (devices_.own) attachments_->on_area_changed(area->name);
-        if (!open.linked || partial_) link(*area, false);
+        hooks_->on_operations(area->name);
+        if (!open.linked || partial_) links_.link(*area, false);
     }
-    if (devices_.door && (glance.operations != before.operations || glance.awaits != before.awaits))
-        devices_.door->on_area_changed(area->name);
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
-    // A decision must be used up before anything that is written now can be lost.
-    if (devices_.own && glance != before && accepted_loss_ms() > 0 && engine.mending())
-        engine.mending()->on_terms();
-    if (glance.backlogs != before.backlogs) store_backlogs(engine);
+    hooks_->after_area_step(engine, before, glance);
     if (glance.wants_archive_listing) member_->port().ask_for_archive_listing(area->name);
-    if (glance.wants_links && !open.linked) link(*area, false);
+    if (glance.wants_links && !open.linked) links_.link(*area, false);
     if (before.awaits && !glance.awaits) {
         engine.ties().awaits = false;
         announce(*area, area_state::here);
@@ -409,13 +369,12 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
             if (!self || self->member_ == nullptr) return;
             // Or a power cut would leave the area waiting for its state, perhaps offline.
             if (self->partial_) self->store_->sync_later([](const result<void>&) {});
-            self->strike_holders_of(name);
+            self->links_.strike_holders_of(name);
         });
     }
     if (area->expected && !glance.awaits) {
         set_expected(*area, false);
-        discovery_.on_arrived(area->name);
-        if (discovery_.is_active()) tick_soon();
+        links_.on_arrived(area->name);
     }
     if (glance.expires && pace_.next_expiry_check == instant::never()) {
         pace_.next_expiry_check = now();
@@ -432,7 +391,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     if (glance.stopped && !before.stopped) announce(*area, area_state::stopped);
     if (open.catching_up && glance.caught_up && open.channels_to_come == 0) {
         open.catching_up = false;
-        for (const auto& [id, peer] : offers_.links()) offers_.caught_up(id, area->name);
+        links_.on_caught_up(area->name);
         tick_soon();
     }
     if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty()) tick_soon();
@@ -472,8 +431,8 @@ void area_set::tick() {
     auto keep = shared_from_this();
     auto member = engine_of("");
     if (!member) return;
-    if (view_.is_stale()) follow_member();
-    if (member_ != nullptr) tick_discovery();
+    if (view_.is_stale()) links_.follow_member();
+    if (member_ != nullptr) links_.tick_discovery();
     if (std::exchange(disk_.published, disk_.full) != disk_.full) {
         member->environment().events.on(
             {disk_.full ? severity::error : severity::info, "disk.space",
@@ -483,14 +442,16 @@ void area_set::tick() {
             if (auto engine = engine_of(name)) engine->happened(disk_state{disk_.published});
         }
     }
-    if (member_ != nullptr && now() >= pace_.next_expiry_check) check_expiries();
-    if (member_ != nullptr && now() >= pace_.next_lag_report) report_lags();
-    if (member_ != nullptr && now() >= pace_.next_storing) store_all_confirmations();
-    if (member_ != nullptr && has_unsaved_clock()) save_clock();
-    if (member_ != nullptr) open_channels();
+    if (member_ != nullptr && now() >= pace_.next_expiry_check)
+        check_expiries(*this, pace_.next_expiry_check);
+    if (member_ != nullptr && now() >= pace_.next_lag_report)
+        pace_.next_lag_report = report_lags(*this);
+    if (member_ != nullptr && now() >= confirmations_.due()) confirmations_.store_all();
+    if (member_ != nullptr) hooks_->on_tick();
+    if (member_ != nullptr) links_.open_channels();
     if (member_ != nullptr) joints_.tick(now());
-    if (member_ != nullptr) check_awaited_writes();
-    for (const std::string& name : std::exchange(removed_, {})) release_removed(name);
+    if (member_ != nullptr) check_awaited_writes(*this, awaiting_writes_);
+    for (const std::string& name : std::exchange(removed_, {})) release_removed(*this, name);
     for (auto at = waiters_.begin(); member_ != nullptr && at != waiters_.end();) {
         bool over = at->is_over();
         if (!over && now() < at->until) {
@@ -507,14 +468,14 @@ void area_set::tick() {
         if (held_area* area = find(archive_.lacks.back())) (void)open_area(*area);
         archive_.lacks.pop_back();
     }
-    if (devices_.own && now() >= pace_.next_idle_check) trim_closed_logs();
+    if (member_ != nullptr && now() >= pace_.next_idle_check) hooks_->before_idle_check();
     if (member_ == nullptr) return;
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());
     if (member_ == nullptr) return;
+    if (member_->options().checks_steps) check_invariants();
 
-    instant due = std::min({pace_.next_idle_check, pace_.next_storing, pace_.next_expiry_check,
-                            pace_.next_lag_report, discovery_.due(now()),
-                            view_.awaits() ? instant::never() : offers_.due()});
+    instant due = std::min({pace_.next_idle_check, confirmations_.due(), pace_.next_expiry_check,
+                            pace_.next_lag_report, links_.due()});
     if (!waiters_.empty() || joints_.waits() || !awaiting_writes_.empty())
         due = std::min(due, now().after_ms(waiters_poll_ms));
     if (due == instant::never()) return pace_.next->cancel();
@@ -530,11 +491,11 @@ bool area_set::begin_closing(held_area& area, bool must) {
     auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
     if (is_kept() || open.channels_to_come > 0 || disk_.full) return false;
     if (open.engine->with_core([](core& c) { return is_in_use(c); })) return false;
-    area_summary summary = summary_now(area);
+    area_summary summary = summary_now(*this, area);
     if (summary.state_bytes > limits::area_stays_bytes) return false;
     bool has_channel =
-        std::any_of(offers_.links().begin(), offers_.links().end(),
-                    [&](const auto& e) { return channels_->has(e.first, area.name); });
+        std::any_of(links_.peers().begin(), links_.peers().end(),
+                    [&](const auto& e) { return links_.has_channel(e.first, area.name); });
     bool owes = (summary.only_here > 0 && has_channel) || summary.archived_at != archive_.hash;
     if (!must && (owes || open.last.stopped)) return false;
     // From here on no caller gets the area. One may have written, or subscribed, just before.
@@ -582,8 +543,9 @@ void area_set::finish(std::function<void()> over) {
         if (!engine) continue;
         engine->happened(woken{}); // what was written last asks for channels
         auto is_linked = [this, name] {
-            return std::none_of(offers_.links().begin(), offers_.links().end(),
-                                [&](const auto& e) { return offers_.is_coming(e.first, name); });
+            return std::none_of(links_.peers().begin(), links_.peers().end(), [&](const auto& e) {
+                return links_.offers().is_coming(e.first, name);
+            });
         };
         wait({is_linked, now().after_ms(limits::handshake_ms_max),
               [engine, all](bool) { engine->finish([all](const result<void>&) {}); }});
@@ -600,9 +562,8 @@ void area_set::before_close(driver& engine) {
     if (member_ == nullptr) return;
     if (&engine == member_) {
         finishing_ = true;
-        store_confirmations(engine);
-        if (devices_.own) save_clock();
-        if (devices_.door) devices_.door->stop();
+        confirmations_.store(engine);
+        hooks_->before_member_closes();
         for (const std::string& name : std::set(open_)) {
             if (auto one = engine_of(name)) (void)one->close();
         }
@@ -614,10 +575,9 @@ void area_set::before_close(driver& engine) {
         c.data.history.seal();
         return summary_of(c, area->open->confirmed, archive_.hash);
     });
-    store_confirmations(engine);
-    summary.pending = pending_at_close(engine);
+    confirmations_.store(engine);
     summary.doubted = area->summary.doubted;
-    summary.attachments = attachments_->totals_of(engine);
+    hooks_->complete_summary(engine, summary);
     if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);
     bool lists_void = engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
     summary.closed = !engine.ties().opens_at_start && !lists_void;
@@ -654,6 +614,15 @@ void area_set::after_close(driver& engine, result<void>& outcome) {
         archive_.lacks.insert(archive_.lacks.begin(), name);
 }
 
+void area_set::erase(const std::string& name) {
+    joints_.forget(name);
+    store_->remove(name);
+    count_closed(*find(name), 0);
+    announce(*find(name), area_state::released);
+    std::lock_guard hold(mutex_);
+    held_.erase(name);
+}
+
 void area_set::abandon(const std::optional<error>& why) {
     if (member_ == nullptr) return;
     finishing_ = true;
@@ -679,12 +648,9 @@ void area_set::end() {
 void area_set::stop() {
     auto keep = shared_from_this();
     member_ = nullptr;
-    if (devices_.door) devices_.door->stop();
-    if (devices_.waits) devices_.waits->stop();
-    if (pending_) pending_->stop();
-    if (attachments_) attachments_->stop();
+    hooks_->stop();
     pace_.next.reset();
-    channels_.reset();
+    links_.stop();
     std::vector<std::unique_ptr<held_area::in_memory>> were_open;
     std::unique_lock hold(mutex_);
     for (const std::string& name : std::exchange(open_, {})) {
@@ -695,6 +661,20 @@ void area_set::stop() {
     subscribers_.clear();
     retired_.clear();
     for (waiter& one : std::exchange(waiters_, {})) one.then(false);
+}
+
+void area_set::check_invariants() const {
+    for (const std::string& name : open_) {
+        const auto found = held_.find(name);
+        WEFT_CHECK(found != held_.end());
+        const held_area& area = found->second;
+        WEFT_CHECK(area.open && !area.stopped && area.closed_bytes == 0);
+        WEFT_CHECK(area.name == name && area.open->engine->ties().held == &area);
+    }
+    auto is_open = [](const auto& e) { return e.second.open != nullptr; };
+    WEFT_CHECK(std::ranges::count_if(held_, is_open) == std::ssize(open_));
+    WEFT_CHECK(held_.empty() || in_use());
+    links_.check_invariants();
 }
 
 } // namespace weft

@@ -1,8 +1,8 @@
 #include "replica/areas/held_area.hpp"
 
 #include "replica/areas/area_removal.hpp"
-#include "replica/areas/device_refusal.hpp"
 #include "replica/core.hpp"
+#include "replica/devices/device_refusal.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "replica/state/digest_ranges.hpp"
 #include "replica/status_report.hpp"

@@ -4,6 +4,7 @@
 #include "replica/types/region_exposure.hpp"
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -14,6 +15,8 @@ class core;
 class deferred_files;
 class replica;
 struct state_digest;
+
+using area_answer = std::function<void(result<void>)>;
 
 // One area that a member holds. A closed area takes no memory beyond this struct.
 //

@@ -1,6 +1,7 @@
 #include "replica/areas/joint_changes.hpp"
 
 #include "base/limits.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -191,7 +192,8 @@ void joint_changes::on_parts_reported(const change_parts& parts_report, instant 
     known_change& known = known_.at(parts_report.number);
     known.reported_at = now;
     known.all_held = known.all_held || !parts_report.unsure;
-    if (areas_.is_partial() && !known.all_held) (void)areas_.ask_for_parts(parts_report.number);
+    if (areas_.is_partial() && !known.all_held)
+        (void)areas_.links().ask_for_parts(parts_report.number);
 }
 
 void joint_changes::on_ready(const std::string& area, const part_ready& ready, instant now) {
@@ -221,8 +223,8 @@ void joint_changes::tick(instant now) {
         if (whole) last_whole_ = now;
         if (!whole && !change.ready.empty()) {
             const std::string& area = change.ready.begin()->first;
-            areas_.report_rate_limited(
-                "change.part_missing",
+            report_rate_limited(
+                areas_, "change.part_missing",
                 "change " + to_string(change.ready.begin()->second) + " in " +
                     (area.empty() ? "the common area" : "area '" + area + "'") + " has " +
                     std::to_string(change.parts) + " parts, and not all came within " +
@@ -246,15 +248,15 @@ bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, insta
     std::vector<part_place> parts = parts_of(number);
     bool whole = areas_.is_partial() || parts.size() >= change.parts;
     if (areas_.is_partial() && !known_.at(number).all_held && parts.size() < change.parts) {
-        if (now >= change.next_question && areas_.ask_for_parts(number))
+        if (now >= change.next_question && areas_.links().ask_for_parts(number))
             change.next_question = now.after_ms(parts_question_ms);
         // A link may have ended only for a moment. So the first change of an outage waits for it.
         const bool has_asked = now < change.next_question;
         unaided_since_ = has_asked ? instant::never() : std::min(unaided_since_, now);
         whole = !has_asked && now.ms_since(unaided_since_) >= limits::parts_wait_ms;
         if (whole)
-            areas_.report_rate_limited(
-                "change.part_missing",
+            report_rate_limited(
+                areas_, "change.part_missing",
                 "no full member is linked that could say whether a change has more parts in the "
                 "areas that are held here. Such parts are applied when they come");
     }
@@ -269,7 +271,7 @@ bool joint_changes::is_awaited(const part_place& part) {
     if (!engine || !*engine || (*engine)->ties().releasing) return false;
     bool lacks = (*engine)->with_core(
         [&](core& c) { return !c.applied().covers(part.last) && !why_stopped(c); });
-    if (lacks && !part.area.empty()) areas_.link_now(part.area);
+    if (lacks && !part.area.empty()) areas_.links().link_now(part.area);
     return lacks;
 }
 

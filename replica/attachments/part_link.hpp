@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/state/attachment_table.hpp"
+#include "replica/areas/area_frame.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -7,26 +7,6 @@
 #include <string>
 
 namespace weft {
-
-// What two replicas say about a part: docs/internals/protocol.md, "Attachments".
-struct part_frame {
-    enum class step : std::uint8_t {
-        ask,         // for the bytes from `offset` on. It replaces an earlier request for that part
-        ask_checked, // the same, after the giver has checked its file
-        data,        // the bytes at `offset`
-        lacking, // the giver does not have it, and says `is_here` of each part that this area gets
-        is_here,
-        ask_kept, // for a proof that the giver's file is intact. It replaces no request for bytes
-        ask_archived, // the same, but the answer is `lacking` while an archive may lack the part
-        is_kept,      // that proof. `offset` is the step that has asked for it
-    };
-    step what{};
-    part_id part;
-    std::uint32_t offset = 0;
-    bytes data = {};
-
-    bool operator==(const part_frame&) const = default;
-};
 
 // A link with a member or a device, as the transfer of parts sees it.
 struct part_link {

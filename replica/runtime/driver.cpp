@@ -68,7 +68,7 @@ result<void> driver::start() {
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
     auto drained = [this] {
         if (on_loop([this] { return core_->waits_for_room(); })) happened(woken{});
-        if (common_) common_->areas().on_drained();
+        if (common_) common_->areas().links().on_drained();
     };
     if (common_) common_->start_callbacks();
     connections_.use_pieces(parts_.environment, options_);
@@ -131,7 +131,7 @@ result<void> driver::takes_writes() const {
 [[gnu::noinline]] result<void> driver::check_writes() const {
     if (finishing() || ties().all->finishing()) return fail(why_closed());
     if (options_.is_device()) [[unlikely]] {
-        if (auto granted = ties().all->check_write(area()); !granted) return granted;
+        if (auto granted = ties().all->hooks().check_write(area()); !granted) return granted;
     }
     if (options_.read_only) {
         return fail(errc::read_only,
@@ -334,7 +334,7 @@ void driver::perform(mend& what) {
 void driver::perform(send_message& what) {
     if (const auto* runs = std::get_if<runs_message>(&what.what);
         runs && !connections_.is_of_device(what.session))
-        ties().all->sends(*this, what.session, *runs);
+        ties().all->links().sends(*this, what.session, *runs);
     if (writes_.may_send(what)) connections_.send(what.session, what.what);
 }
 

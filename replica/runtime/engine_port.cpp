@@ -1,5 +1,6 @@
 #include "replica/runtime/engine_port.hpp"
 
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
@@ -256,7 +257,7 @@ void engine_port::set_discovery_warning(std::string text) {
 }
 
 bool engine_port::awaits_data() {
-    return driver_.ties().all->lacks_areas() ||
+    return driver_.ties().all->circle()->lacks_areas ||
            driver_.with_core([](core& c) { return c.data.initial_sync.is_on_its_way(); });
 }
 
@@ -381,10 +382,12 @@ result<std::shared_ptr<replica>> engine_port::open_area(const std::string& name)
 }
 
 std::optional<std::uint64_t> engine_port::hash_of_closed_area(const std::string& name) {
-    return driver_.ties().all->hash_while_closed(name);
+    return weft::hash_while_closed(*driver_.ties().all, name);
 }
 
-bool engine_port::has_unarchived_areas() const { return driver_.ties().all->has_unarchived(); }
+bool engine_port::has_unarchived_areas() const {
+    return !driver_.ties().all->archive().lacks.empty();
+}
 
 bool engine_port::area_awaits_state() const { return !is_common() && driver_.ties().awaits; }
 

@@ -1,7 +1,7 @@
 #include "replica/runtime/member_services.hpp"
 
-#include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/elector.hpp"
 
@@ -47,7 +47,7 @@ bool member_services::take(const received& frame) {
     }
     if (const auto* carried = std::get_if<area_message>(&frame.what)) {
         driver_.on_loop([&] { links.count_came(frame.session, frame.frame_bytes, driver_.now()); });
-        areas().on_frame(frame.session, *carried);
+        areas().links().on_frame(frame.session, *carried);
         return true;
     }
     return false;
@@ -59,7 +59,8 @@ void member_services::notify_elector() {
 
 void member_services::unsubscribe(subscription_id id) {
     elector_->unsubscribe(static_cast<std::uint64_t>(id));
-    areas().unsubscribe(id);
+    areas().subscribers().remove(id);
+    features_of(driver_).unsubscribe(id);
 }
 
 } // namespace weft

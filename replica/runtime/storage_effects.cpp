@@ -1,8 +1,8 @@
 #include "replica/runtime/storage_effects.hpp"
 
 #include "base/limits.hpp"
-#include "replica/areas/area_set.hpp"
 #include "replica/difference/sliced_work.hpp"
+#include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -31,7 +31,9 @@ void storage_effects::perform(find_log_cut& what) {
         return driver_.happened(log_cut_found{log.find_cut(what.before, what.seen, most)});
     // A device cannot give its state in place of its runs. So unconfirmed runs stay in any case, and
     // confirmed ones stay while there is room, because a restored member may need them again.
-    most = std::min(most, driver_.ties().all->confirmed_bytes_allowed());
+    if (const device_areas* device =
+            features_of(driver_).device()) // null while the common area starts
+        most = std::min(most, device->confirmed_bytes_allowed());
     const version_vector gone = log.find_cut(log.first(), {}, UINT64_MAX).floor;
     what.seen.join(gone);
     what.of_others.join(gone);

@@ -355,8 +355,8 @@ AREA_BUGS = [
      "std::exchange(job_->mine.objects, {}),\n"
      "PLANTED && cluster_.find('/') != std::string::npos ? version_vector{} : job_->mine.header.vector()}"),
     ("what_is_not_held_reads_empty", "replica/areas/area_set.cpp",
-     "    if (!holds(name)) return fail(not_held(name));",
-     "    if (!PLANTED && !holds(name)) return fail(not_held(name));"),
+     "    if (!holds(name)) return fail(",
+     "    if (!PLANTED && !holds(name)) return fail("),
     ("digest_counts_what_is_not_held", "replica/api/replica.cpp",
      "        out->audit_bytes = driver_->audit_bytes();",
      "        if (PLANTED) out->digest.words[0] += out->areas.objects;\n"
@@ -374,7 +374,7 @@ AREA_BUGS = [
      "    if (PLANTED) return {};\n    for (const held_rights& one : all) {"),
     ("release_leaves_bytes", "recovery/disk/volume_files.cpp",
      "    if (!log_.segments().empty()) scrub_before_", "    if (!PLANTED && !log_.segments().empty()) scrub_before_"),
-    ("release_leaves_the_name", "replica/areas/area_release.cpp",
+    ("release_leaves_the_name", "replica/areas/area_set.cpp",
      "    joints_.forget(name);", "    if (!PLANTED) joints_.forget(name);"),
 
     # Changes in several areas.
@@ -508,17 +508,17 @@ FEATURE_BUGS = [
      "    return (one.area == 0 ? applied_", "    return PLANTED || (one.area == 0 ? applied_"),
     # Devices
     ("device_releases_its_only_copy", "replica/areas/area_release.cpp",
-     "devices_.own && keeps_own ?", "devices_.own && keeps_own && !PLANTED ?"),
-    ("uploaded_ignores_closed_areas", "replica/areas/area_pending.cpp",
-     "        work = pending_while_closed(area);",
-     "        if (!PLANTED || !devices_.own) work = pending_while_closed(area);"),
+     "keeps_own ?", "keeps_own && !PLANTED ?"),
+    ("uploaded_ignores_closed_areas", "replica/member/pending_work.cpp",
+     "        work = pending_while_closed(areas_, area);",
+     "        if (!PLANTED || !device_) work = pending_while_closed(areas_, area);"),
     ("confirmations_survive_a_restore", "replica/links/confirmations.cpp",
      "    if (shown) earlier.meet(*shown);",
      "    if (PLANTED && options_.is_device()) earlier = confirmed_; else if (shown) earlier.meet(*shown);"),
     ("confirmations_survive_a_restore", "replica/links/confirmations.cpp",
      "WEFT_CHECK(!shown ||", "WEFT_CHECK(PLANTED || !shown ||"),
     # Attachments
-    ("uploaded_ignores_files", "replica/areas/area_pending.cpp",
+    ("uploaded_ignores_files", "replica/member/pending_work.cpp",
      "        ++into.attachments;", "        if (PLANTED) return;\n        ++into.attachments;"),
     ("release_waits_for_no_file", "replica/areas/area_release.cpp",
      "        if (!so_far->waits_for)\n", "        if (!so_far->waits_for && !PLANTED)\n"),

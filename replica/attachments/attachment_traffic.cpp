@@ -1,6 +1,6 @@
 // What an attachment_keeper says of the files that are on their way, or stuck.
 #include "replica/areas/area_set.hpp"
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -37,7 +37,7 @@ void attachment_keeper::for_each_only_here(
             // hears no more notes, so it answers only for its own files.
             if (std::ranges::none_of(one.kept_by, keeps) &&
                 (std::ranges::count(one.attached_by, member_.options().name) > 0 ||
-                 (areas_.may_read(engine.area()) && is_here(engine.area(), one))))
+                 (areas_.hooks().may_read(engine.area()) && is_here(engine.area(), one))))
                 visit(one);
             return true;
         });
@@ -124,7 +124,7 @@ attachment_traffic attachment_keeper::measure_traffic() {
         out.stuck += outgoing_.sizes.size();
         out.why_stuck =
             shown_attachment(area, {sha256}) +
-            (areas_.may_read(area)
+            (areas_.hooks().may_read(area)
                  ? " is only here, and no linked member fetches it. The member's status may say why"
                  : " may have arrived, but without a grant to read the area this device hears no "
                    "confirmation");
@@ -141,7 +141,7 @@ void attachment_keeper::offer_last_copies(instant now) {
     std::size_t offered = 0;
     for (const auto& [file, entry] : outgoing_.of_others) {
         if (offered >= offered_parts_many) break;
-        for (std::size_t i = 0; areas_.may_read(file.first) && i < entry.parts.size();
+        for (std::size_t i = 0; areas_.hooks().may_read(file.first) && i < entry.parts.size();
              ++i, ++offered) {
             for (const auto& [id, link] : links_)
                 link.send({part_frame::step::is_here, entry.part(file.first, i)}, {});

@@ -13,17 +13,17 @@
 
 namespace weft {
 
-class area_set;
 class core;
 class driver;
+class pending_work;
 
 // Owns those who wait for, or have subscribed to, the pending work of all areas or the progress of peers in
-// them. Decides when the area_set is asked again: soon after each step, but with at most a tenth of the
+// them. Decides when pending_work is asked again: soon after each step, but with at most a tenth of the
 // loop's time.
 class pending_watch : public std::enable_shared_from_this<pending_watch> {
 public:
     // Both outlive `stop`.
-    pending_watch(area_set& areas, driver& common) : areas_(areas), common_(common) {}
+    pending_watch(pending_work& work, driver& common) : work_(work), common_(common) {}
 
     // From any thread. The callbacks are called on the loop, and must not block.
     [[nodiscard]] subscription_id subscribe(pending_callback callback);
@@ -39,9 +39,6 @@ public:
         if (is_watched_.load(std::memory_order_relaxed)) look_at(rested_at_);
     }
     void stop();
-
-    // Set until a rejoin has written the old member's changes again; it says why, if that has failed.
-    std::optional<std::string> rejoin;
 
 private:
     struct subscriber {
@@ -63,7 +60,7 @@ private:
     void tell(const pending_status& now, std::vector<std::function<void()>>& calls);
     void tell(const peer_progress& now, std::vector<std::function<void()>>& calls);
 
-    area_set& areas_;
+    pending_work& work_;
     driver& common_;
     std::list<question> questions_;
     std::unique_ptr<timer> timer_;

@@ -1,13 +1,15 @@
-#include "replica/areas/device_door.hpp"
+#include "replica/devices/device_door.hpp"
 
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
 #include "base/one_line.hpp"
 #include "base/sha256.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/areas/attachment_keeper.hpp"
-#include "replica/areas/device_refusal.hpp"
+#include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
+#include "replica/devices/device_refusal.hpp"
+#include "replica/devices/device_serving.hpp"
 #include "replica/links/device_gate.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
@@ -74,10 +76,10 @@ bool pauses_devices(core& common) {
     return are_devices_paused(common.state(), common.name(), ids_of_directory(common));
 }
 
-device_door::device_door(area_set& areas, driver& member, transport_registry& transports,
-                         std::function<std::string()> pin)
-    : areas_(areas), member_(member), transports_(transports), pin_(std::move(pin)),
-      links_(member.options().buffer_bytes_max),
+device_door::device_door(area_set& areas, attachment_keeper& attachments, driver& member,
+                         transport_registry& transports, std::function<std::string()> pin)
+    : areas_(areas), attachments_(attachments), member_(member), transports_(transports),
+      pin_(std::move(pin)), links_(member.options().buffer_bytes_max),
       channels_(areas, links_, member.run(), [this] { tick_soon(); }),
       commons_(std::make_shared<device_commons>(
           device_commons{[&time = member.environment().time] { return time.processor_ns(); },
@@ -115,7 +117,7 @@ void device_door::stop() {
     links_.close_all();
     for (const auto& [id, one] : std::exchange(guests_, {})) {
         channels_.remove_link(id);
-        areas_.attachments().remove_device(id);
+        attachments_.remove_device(id);
     }
     count([](device_totals& all) { all.linked = all.waiting = 0; });
 }
@@ -162,9 +164,9 @@ void device_door::forget(session_id id, const error& why) {
         {severity::info, "device.unlinked",
          device.account->name + " (" + device.url + "): " + why.detail});
     channels_.remove_link(id);
-    areas_.attachments().remove_device(id);
+    attachments_.remove_device(id);
     if (!device.account->held_up.empty())
-        areas_.shut_out(device.account->name, std::exchange(device.account->held_up, {}));
+        shut_out_device(areas_, device.account->name, std::exchange(device.account->held_up, {}));
 }
 
 // ---- what a device says
@@ -210,7 +212,7 @@ result<void> device_door::deliver(session_id id, const message& what) {
         (void)guests_.at(id).device->account->frames.take(
             offer->areas.size(), limits::device_frames_per_s, frames_saved_ms, member_.now());
     if (const auto* part = std::get_if<part_frame>(&*frame)) {
-        areas_.attachments().on_frame_of_device(id, *part);
+        attachments_.on_frame_of_device(id, *part);
         return {};
     }
     return channels_.take(id, std::move(*frame), member_.now());
@@ -318,9 +320,8 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
     greet(id, hello);
     if ((hello.features & feature_attachments) != 0)
-        areas_.attachments().add_device(id, device.account,
-                                        (hello.features & feature_many_parts) != 0,
-                                        [this, id] { return links_.line(id); });
+        attachments_.add_device(id, device.account, (hello.features & feature_many_parts) != 0,
+                                [this, id] { return links_.line(id); });
     return {};
 }
 
@@ -428,7 +429,7 @@ void device_door::look_at_member() {
     restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
     if (is_list_stale_ || commons_->known_members.empty())
         member_.with_core([this](core& c) { read_decisions(c); });
-    commons_->unoffered = restored_ms_ > 0 ? areas_.unoffered() : std::set<std::string>();
+    commons_->unoffered = restored_ms_ > 0 ? areas_.view().unoffered() : std::set<std::string>();
     // A grant to write shows that all members were new enough, even if a restore has lost their levels.
     auto has_older = [](core& c) {
         return !c.basics.formats.all_read(devices_level) &&
@@ -447,7 +448,7 @@ void device_door::look_at_member() {
     count([this](device_totals& all) {
         all.why_all_wait = commons_->why_all_wait.value_or(error{}).detail;
     });
-    commons_->has_room_for_areas = areas_.held_count() < limits::areas_max / 4 * 3;
+    commons_->has_room_for_areas = areas_.held().size() < limits::areas_max / 4 * 3;
 }
 
 void device_door::read_decisions(core& common) {
@@ -481,7 +482,7 @@ void device_door::follow_recovery(known_device& device) {
         device.recovery = waits;
     } else if (device.recovery != healed) {
         const bool is_level = account.has_offered && account.ahead_in.empty() &&
-                              !areas_.attachments().fetches_from_device(*device.link);
+                              !attachments_.fetches_from_device(*device.link);
         device.recovery = is_level ? healed : catching_up;
     }
 }
@@ -497,7 +498,7 @@ void device_door::look_at_quotas(instant now) {
             next_quota_look_ = next_quota_look_.after_ms(1);
             if (warning.empty() && account.settings.grants.may_write(area))
                 warning = why_nearly_full({account.name, account.settings.quota}, area,
-                                          areas_.usage_of(area));
+                                          usage_of(areas_, area));
         }
     }
     count([&](device_totals& all) { all.nearly_full = warning; });
@@ -568,7 +569,7 @@ bool device_door::awaits_answers() const {
 
 void device_door::describe(std::vector<device_status>& all) {
     std::map<std::string, std::uint64_t> lacked;
-    for (const auto& engine : areas_.open_engines()) {
+    for (const auto& engine : open_engines(areas_)) {
         engine->with_core([&](core& c) {
             if (!c.links.devices) return;
             for (const auto& [id, s] : c.links.devices->table())

@@ -1,5 +1,5 @@
 // How an attachment_keeper frees the parts that no entry needs.
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 

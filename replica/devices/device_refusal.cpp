@@ -1,4 +1,4 @@
-#include "replica/areas/device_refusal.hpp"
+#include "replica/devices/device_refusal.hpp"
 
 #include "replica/core.hpp"
 

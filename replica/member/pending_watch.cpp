@@ -1,8 +1,8 @@
-#include "replica/areas/pending_watch.hpp"
+#include "replica/member/pending_watch.hpp"
 
 #include "base/limits.hpp"
-#include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/member/pending_work.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -39,7 +39,7 @@ subscription_id pending_watch::subscribe_progress(core& common, progress_callbac
         common.subscribe_progress([weak = weak_from_this(), callback](const peer_progress& now) {
             auto self = weak.lock();
             if (!self || self->is_stopped_) return;
-            self->areas_.has_areas_or_files() ? self->on_news(true) : callback(now);
+            self->work_.has_areas_or_files() ? self->on_news(true) : callback(now);
         });
     std::lock_guard hold(mutex_);
     of_progress_[id] = {std::move(callback)};
@@ -91,13 +91,13 @@ void pending_watch::look() {
 
     const instant began = common_.now();
     std::vector<std::function<void()>> calls;
-    if (wants_progress && areas_.has_areas_or_files()) {
-        for (const peer_progress& one : areas_.progress_of_peers()) tell(one, calls);
+    if (wants_progress && work_.has_areas_or_files()) {
+        for (const peer_progress& one : work_.progress_of_peers()) tell(one, calls);
     }
-    const auto now = wants_pending ? areas_.pending() : std::nullopt;
+    const auto now = wants_pending ? work_.pending() : std::nullopt;
     if (is_stopped_) return;
     if (now) tell(*now, calls);
-    if (now && !questions_.empty()) areas_.ask_for_confirmations();
+    if (now && !questions_.empty()) work_.ask_for_confirmations();
     rested_at_ = began.after_ms(std::max(pending_rest_ms, 10 * common_.now().ms_since(began)));
     look_at(wants_pending && !now ? began : rested_at_.after_ms(pending_poll_ms));
     for (const question& one : questions_) look_at(one.until.value_or(began));

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/areas/device_channels.hpp"
+#include "replica/devices/device_channels.hpp"
 #include "replica/runtime/connections.hpp"
 #include "replica/state/accepted_losses.hpp"
 #include "transport/registry.hpp"
@@ -12,6 +12,7 @@
 
 namespace weft {
 
+class attachment_keeper;
 class core;
 class driver;
 
@@ -27,8 +28,8 @@ class driver;
 class device_door : public std::enable_shared_from_this<device_door> {
 public:
     // `pin` gives the pin of the listeners' key.
-    device_door(area_set& areas, driver& member, transport_registry& transports,
-                std::function<std::string()> pin);
+    device_door(area_set& areas, attachment_keeper& attachments, driver& member,
+                transport_registry& transports, std::function<std::string()> pin);
 
     [[nodiscard]] result<void> start();
     void stop();
@@ -107,6 +108,7 @@ private:
     void tick();
 
     area_set& areas_;
+    attachment_keeper& attachments_;
     driver& member_;
     transport_registry& transports_;
     std::function<std::string()> pin_;

@@ -1,7 +1,9 @@
-#include "replica/areas/device_channels.hpp"
+#include "replica/devices/device_channels.hpp"
 
 #include "base/limits.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/devices/device_serving.hpp"
 #include "replica/runtime/connections.hpp"
 
 namespace weft {
@@ -30,7 +32,7 @@ device_channels::device_channels(area_set& areas, connections& links, loop& run,
                  .closing =
                      [this](const std::string& area) {
                          return is_refusing_ ? channel_close{{area, unknown_area_hash}}
-                                             : areas_.closing_of(area);
+                                             : areas_.links().closing_of(area);
                      },
                  .ended = [this](session_id over, const channel_close& ours,
                                  const channel_close& theirs) { on_ended(over, ours, theirs); },
@@ -74,7 +76,7 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
         channels->take(from, *closes);
     } else if (const auto* offered = std::get_if<area_offer>(&frame)) {
         for (const auto& [area, hash] : offered->areas) {
-            if (!hold(from, area) || areas_.state_hash_of(area) == hash) continue;
+            if (!hold(from, area) || state_hash_of(areas_, area) == hash) continue;
             if (!channels->has(from, area)) accounts_.at(from)->ahead_in.insert(area);
             want(from, area);
         }
@@ -125,15 +127,15 @@ void device_channels::on_changed(const std::string& area) {
 bool device_channels::open(session_id id, const std::string& area) {
     std::shared_ptr<device_account> account = accounts_.at(id);
     if (!account->may_ask(now_)) return false;
-    auto opened = areas_.open_for_devices(area);
+    auto opened = open_for_devices(areas_, area);
     if (!opened && opened.error().code == errc::not_held) account->waits[area] = opened.error();
     if (!opened || !accounts_.contains(id)) return false;
     // The new session finds at once what still holds, but for changes that the member lacks.
     std::erase_if(account->waits, [&](const auto& e) {
         return e.first == area && e.second.code != errc::outdated;
     });
-    areas_.adopt_channel(area, channels_->open(id, {area, areas_.state_hash_of(area)}),
-                         std::move(account));
+    areas_.links().adopt_channel(area, channels_->open(id, {area, state_hash_of(areas_, area)}),
+                                 std::move(account));
     return true;
 }
 
@@ -158,7 +160,7 @@ void device_channels::on_ended(session_id over, const channel_close& ours,
     if (!ours.idle && !theirs.idle) {
         offers_.want_again(over, area, now_);
         has_work_();
-    } else if (areas_.state_hash_of(area) != (theirs.idle ? theirs.of.hash : ours.of.hash)) {
+    } else if (state_hash_of(areas_, area) != (theirs.idle ? theirs.of.hash : ours.of.hash)) {
         want(over, area);
     }
 }

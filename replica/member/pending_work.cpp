@@ -1,10 +1,12 @@
-// What an area_set says of the work that is not uploaded.
+#include "replica/member/pending_work.hpp"
+
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
+#include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/areas/attachment_keeper.hpp"
-#include "replica/areas/pending_watch.hpp"
+#include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
+#include "replica/devices/device_areas.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
 
@@ -76,10 +78,10 @@ std::string_view to_string(sync_state state) {
 }
 
 // Of an open area. False if the budget was too little; `into` then has what is known.
-bool area_set::count_pending(driver& engine, std::int64_t& budget_bytes, area_pending& into) {
+bool pending_work::count_pending(driver& engine, std::int64_t& budget_bytes, area_pending& into) {
     into = {};
     const bool is_counted = engine.ties().pending.count(engine, budget_bytes, into);
-    attachments_->for_each_only_here(engine, [&](const attachment_entry& one) {
+    attachments_.for_each_only_here(engine, [&](const attachment_entry& one) {
         ++into.attachments;
         into.attachment_bytes += one.size;
     });
@@ -88,35 +90,24 @@ bool area_set::count_pending(driver& engine, std::int64_t& budget_bytes, area_pe
 }
 
 // A full member that is alone has a long unconfirmed log, and its close must not read all of that.
-area_pending area_set::pending_at_close(driver& engine) {
+area_pending pending_work::pending_at_close(driver& engine) {
     area_pending out;
-    std::int64_t budget_bytes = partial_ ? INT64_MAX : counted_at_once_bytes;
+    std::int64_t budget_bytes = areas_.is_partial() ? INT64_MAX : counted_at_once_bytes;
     (void)count_pending(engine, budget_bytes, out);
     return out;
 }
 
-// A summary of 0.4.0 does not say who has confirmed, but for a device that was a full member.
-area_pending area_set::pending_while_closed(const held_area& area) const {
-    const area_summary& known = area.summary;
-    if (known.closed && known.pending) return *known.pending;
-    const bool is_clear =
-        known.hash == 0 || (devices_.own && known.only_here == 0 && known.attachments &&
-                            known.attachments->only_here == 0);
-    return known.closed && is_clear ? area_pending()
-                                    : area_pending{.is_exact = false, .needs_channel = true};
-}
-
 // Adds one area. `reason` gets the first thing that blocks.
-bool area_set::add_pending(const std::string& name, std::int64_t& budget_bytes,
-                           std::uint64_t& weight, pending_status& sum) {
+bool pending_work::add_pending(const std::string& name, std::int64_t& budget_bytes,
+                               std::uint64_t& weight, pending_status& sum) {
     area_pending work;
     std::string why;
     bool has_void = false;
-    if (std::shared_ptr<driver> engine = engine_of(name)) {
+    if (std::shared_ptr<driver> engine = areas_.engine_of(name)) {
         if (!count_pending(*engine, budget_bytes, work)) return false;
         if (work.empty() &&
             engine->with_core([](core& c) { return glance_at(c).has_confirmation_news; }))
-            store_confirmations(*engine); // so a kill does not change the answer
+            areas_.confirmations().store(*engine); // so a kill does not change the answer
         has_void = engine->mending() && engine->mending()->has_set_aside();
         engine->with_core([&](core& c) {
             sum.void_changes += c.links.forks.void_changes();
@@ -126,11 +117,11 @@ bool area_set::add_pending(const std::string& name, std::int64_t& budget_bytes,
             if (auto stopped = why_stopped(c)) why = stopped->detail;
         });
     } else {
-        const held_area& area = *find(name);
-        work = pending_while_closed(area);
+        const held_area& area = *areas_.find(name);
+        work = pending_while_closed(areas_, area);
         if (area.stopped && sum.reason.empty()) sum.reason = area.stopped->detail;
     }
-    if (!work.empty() && !name.empty() && !may_read(name))
+    if (!work.empty() && !name.empty() && !areas_.hooks().may_read(name))
         why = "without a grant to read, no member confirms this device's work there";
     if (sum.reason.empty() && !why.empty()) sum.reason = about_area(name, why);
     if (!work.empty() || has_void) sum.areas.push_back(name);
@@ -141,35 +132,36 @@ bool area_set::add_pending(const std::string& name, std::int64_t& budget_bytes,
     return true;
 }
 
-std::optional<pending_status> area_set::pending() {
-    if (member_ == nullptr) return std::nullopt;
+std::optional<pending_status> pending_work::pending() {
+    if (!areas_.is_running()) return std::nullopt;
     pending_status out;
-    out.reason = pending_->rejoin.value_or("");
-    if (is_removed()) out.reason = "this member was removed from its cluster";
-    if (devices_.own) {
-        const std::vector<device_wait> waits = status_of_device(*member_).waits;
+    out.reason = rejoin.value_or("");
+    if (areas_.view().is_removed()) out.reason = "this member was removed from its cluster";
+    if (device_ != nullptr) {
+        const std::vector<device_wait> waits = device_->status_of_device(areas_.member()).waits;
         if (!waits.empty()) out.reason = about_area(waits.front().area, waits.front().why.detail);
     }
     std::int64_t budget_bytes = counted_at_once_bytes;
     std::uint64_t weight = 0;
     if (!add_pending("", budget_bytes, weight, out)) return std::nullopt;
-    for (const auto& [name, area] : held_) {
+    for (const auto& [name, area] : areas_.held()) {
         if (!add_pending(name, budget_bytes, weight, out)) return std::nullopt;
     }
     out.changes = (weight + change_weight - 1) / change_weight;
     // A full member that asks for a file may be the successor of the one that has noted it.
-    out.uploaded = out.areas.empty() && !pending_->rejoin && !devices_.fears_restore &&
-                   !view_.glance().hears_of_restore &&
-                   !(partial_ && attachments_->is_asked_by_full_member());
-    const attachment_traffic files = attachments_->measure_traffic();
+    out.uploaded = out.areas.empty() && !rejoin &&
+                   (device_ == nullptr || !device_->fears_restore()) &&
+                   !areas_.view().glance().hears_of_restore &&
+                   !(areas_.is_partial() && attachments_.is_asked_by_full_member());
+    const attachment_traffic files = attachments_.measure_traffic();
     out.incoming_attachments = files.wanted;
     out.incoming_bytes = files.wanted_bytes;
 
-    const full_links full = member_->with_core([](core& c) { return full_links_of(c); });
+    const full_links full = areas_.member().with_core([](core& c) { return full_links_of(c); });
     out.uploaded = out.uploaded && !full.are_all_removed;
     if (full.heard) {
-        const auto ago_ms = static_cast<std::uint64_t>(now().ms_since(*full.heard));
-        out.last_contact_ms = std::max(member_->wall_ms(), ago_ms) - ago_ms;
+        const auto ago_ms = static_cast<std::uint64_t>(areas_.now().ms_since(*full.heard));
+        out.last_contact_ms = std::max(areas_.member().wall_ms(), ago_ms) - ago_ms;
     }
     if (out.reason.empty()) out.reason = files.why_stuck;
     if (!out.reason.empty()) {
@@ -187,9 +179,9 @@ std::optional<pending_status> area_set::pending() {
 }
 
 // A member with the sync policy `none` syncs only if it is asked.
-void area_set::ask_for_confirmations() {
-    std::vector<std::shared_ptr<driver>> all = open_engines();
-    all.push_back(engine_of(""));
+void pending_work::ask_for_confirmations() {
+    std::vector<std::shared_ptr<driver>> all = open_engines(areas_);
+    all.push_back(areas_.engine_of(""));
     for (const auto& engine : all) {
         engine->with_core([](core& c) {
             const version_vector& confirmed = c.links.holders.of_full().confirmed();
@@ -201,31 +193,61 @@ void area_set::ask_for_confirmations() {
     }
 }
 
+// Why this device may have the only copy of something in that open area.
+std::optional<std::string> pending_work::why_not_confirmed(held_area& area) {
+    pending_status left;
+    std::int64_t budget_bytes = INT64_MAX;
+    std::uint64_t weight = 0;
+    (void)add_pending(area.name, budget_bytes, weight, left);
+    if (weight > 0 || !left.is_exact)
+        return "no member has confirmed all of this device's changes there";
+    if (left.attachments > 0)
+        return "no member has all bytes of " + std::to_string(left.attachments) +
+               " of its attachments yet";
+    if (!left.areas.empty()) return "a reset has left changes that only this device has";
+    if (device_->fears_restore())
+        return "a member may have been restored, and has not confirmed this device's changes since";
+    for (const device_wait& one : device_->status_of_device(areas_.member()).waits) {
+        if (one.area == area.name) return one.why.detail;
+    }
+    if (areas_.links().peers().empty() || !areas_.hooks().may_read(area.name)) return std::nullopt;
+    bool is_shown = area.open->engine->with_core([](core& c) {
+        return std::ranges::any_of(c.links.sessions, [](const auto& e) {
+            const session& s = e.second;
+            return s.open && !s.stands_still() && s.their_applied.covers(s.greeting.our_start);
+        });
+    });
+    if (is_shown) return std::nullopt;
+    return "no linked member has shown that it has all changes that this device has there";
+}
+
 // ---- single peers
 
-bool area_set::has_areas_or_files() const { return in_use() || attachments_->store().has_folder(); }
+bool pending_work::has_areas_or_files() const {
+    return areas_.in_use() || attachments_.store().has_folder();
+}
 
 // A device has no channel for an area that it may not read.
-std::optional<std::string> area_set::area_without_grant() {
-    for (auto& [name, area] : held_) {
-        if (!devices_.own) break;
-        if (!may_read(name) && summary_now(area).only_here > 0) return name;
+std::optional<std::string> pending_work::area_without_grant() {
+    for (auto& [name, area] : areas_.held()) {
+        if (device_ == nullptr) break;
+        if (!areas_.hooks().may_read(name) && summary_now(areas_, area).only_here > 0) return name;
     }
     return std::nullopt;
 }
 
-peer_progress area_set::progress_of(const std::string& peer) {
-    peer_progress out = member_->with_core([&](core& c) { return progress_in(c, peer); });
+peer_progress pending_work::progress_of(const std::string& peer) {
+    peer_progress out = areas_.member().with_core([&](core& c) { return progress_in(c, peer); });
     out.has_all =
-        out.has_all && attachments_->unnoted_for(peer, "").empty() && !area_without_grant();
-    if (in_use() && view_.is_stale()) return {peer};
-    for (const auto& [id, link] : offers_.links()) {
+        out.has_all && attachments_.unnoted_for(peer, "").empty() && !area_without_grant();
+    if (areas_.in_use() && areas_.view().is_stale()) return {peer};
+    for (const auto& [id, link] : areas_.links().peers()) {
         if (link.name != peer) continue;
-        if (!link.named_all || offers_.has_work(id)) return {peer};
-        for (const std::string& name : open_) {
-            const held_area::in_memory& open = *find(name)->open;
-            if (!link.has(name) || !may_read(name)) continue;
-            const bool has_channel = channels_->has(id, name);
+        if (!link.named_all || areas_.links().offers().has_work(id)) return {peer};
+        for (const std::string& name : areas_.open_names()) {
+            const held_area::in_memory& open = *areas_.find(name)->open;
+            if (!link.has(name) || !areas_.hooks().may_read(name)) continue;
+            const bool has_channel = areas_.links().has_channel(id, name);
             const peer_progress there = open.engine->with_core([&](core& c) {
                 if (has_channel) return progress_in(c, peer);
                 // The next step asks for a channel if something was written.
@@ -240,9 +262,9 @@ peer_progress area_set::progress_of(const std::string& peer) {
     return out;
 }
 
-std::vector<peer_progress> area_set::progress_of_peers() {
+std::vector<peer_progress> pending_work::progress_of_peers() {
     std::vector<peer_progress> out;
-    member_->with_core([&](core& c) {
+    areas_.member().with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
             if (s.open) out.push_back({s.name});
         }
@@ -251,38 +273,23 @@ std::vector<peer_progress> area_set::progress_of_peers() {
     return out;
 }
 
-void area_set::when_peer_has_rest(const std::string& peer, const std::string& area, instant until,
-                                  answer done) {
-    if (member_ == nullptr) return done(fail(errc::closed, "the replica is closed"));
-    auto is_over = [this, area, files = attachments_->unnoted_for(peer, area)]() mutable {
-        while (!files.empty() && !attachments_->is_unnoted(files.back())) files.pop_back();
+void pending_work::when_peer_has_rest(const std::string& peer, const std::string& area,
+                                      instant until, area_answer done) {
+    if (!areas_.is_running()) return done(fail(errc::closed, "the replica is closed"));
+    auto is_over = [this, area, files = attachments_.unnoted_for(peer, area)]() mutable {
+        while (!files.empty() && !attachments_.is_unnoted(files.back())) files.pop_back();
         return files.empty() && !(area.empty() && area_without_grant());
     };
     if (is_over()) return done({});
-    wait({is_over, until, [this, done = std::move(done)](bool in_time) {
-              if (in_time) return done({});
-              if (member_ == nullptr) return done(fail(errc::closed, "the replica is closed"));
-              auto name = area_without_grant();
-              done(fail(errc::timed_out,
-                        name ? about_area(*name, "this device has changes there, and no grant")
-                             : "the peer has all changes, but not all attachments yet"));
-          }});
-}
-
-// ---- for the simulator
-
-bool engine_port::has_same_areas(engine_port& other) {
-    area_set& ours = *driver_.ties().all;
-    area_set& theirs = *other.driver_.ties().all;
-    auto is_shared = [&](const std::string& area) {
-        return theirs.holds(area) && ours.may_read(area) && theirs.may_read(area);
-    };
-    for (const std::string& area : ours.names()) {
-        if (is_shared(area) && ours.state_hash_of(area) != theirs.state_hash_of(area)) return false;
-    }
-    return std::ranges::none_of(ours.attachments().wanted_parts(), [&](const part_id& part) {
-        return is_shared(part.area) && other.has_part(part);
-    });
+    areas_.wait(
+        {is_over, until, [this, done = std::move(done)](bool in_time) {
+             if (in_time) return done({});
+             if (!areas_.is_running()) return done(fail(errc::closed, "the replica is closed"));
+             auto name = area_without_grant();
+             done(fail(errc::timed_out,
+                       name ? about_area(*name, "this device has changes there, and no grant")
+                            : "the peer has all changes, but not all attachments yet"));
+         }});
 }
 
 } // namespace weft

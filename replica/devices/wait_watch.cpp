@@ -1,4 +1,4 @@
-#include "replica/areas/wait_watch.hpp"
+#include "replica/devices/wait_watch.hpp"
 
 #include "replica/runtime/driver.hpp"
 

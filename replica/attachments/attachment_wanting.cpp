@@ -1,5 +1,5 @@
 // Which of the missing files an attachment_keeper fetches.
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/attachment_marks.hpp"

@@ -1,4 +1,4 @@
-#include "replica/areas/attachment_keeper.hpp"
+#include "replica/attachments/attachment_keeper.hpp"
 
 #include "base/file_owner.hpp"
 #include "base/reserved_key.hpp"
@@ -168,8 +168,8 @@ void attachment_keeper::follow_member() {
     for (auto& [id, link] : open) {
         if (links_.contains(link_of_member(id))) continue;
         link.gives = [this, over = id, is_full = link.is_full](const std::string& area) {
-            return areas_.may_read(area) &&
-                   (is_full || area.empty() || areas_.is_held_at(over, area));
+            return areas_.hooks().may_read(area) &&
+                   (is_full || area.empty() || areas_.links().is_held_at(over, area));
         };
         link.takes = [](const std::string&) { return true; };
         add_link(link_of_member(id), std::move(link),
@@ -447,11 +447,11 @@ bool attachment_keeper::is_shown(driver& engine, const std::string& sha256,
 // ---- releasing
 
 // A note may have outlived the disk of its member, or a file there. A device that cannot ask goes by the
-// notes, which area_set::why_not_confirmed has checked. But for its own files it waits for a link.
+// notes, which pending_work::why_not_confirmed has checked. But for its own files it waits for a link.
 std::optional<std::string> attachment_keeper::hand_over(driver& engine) {
     const std::string& area = engine.area();
     follow_member();
-    if (!areas_.may_read(area)) return std::nullopt;
+    if (!areas_.hooks().may_read(area)) return std::nullopt;
     const bool asks_for_all = !member_.options().is_device() || !links_.empty();
     part_roll_call fresh;
     std::size_t unnoted = 0;

@@ -1,4 +1,4 @@
-#include "replica/areas/own_device.hpp"
+#include "replica/devices/own_device.hpp"
 
 #include "base/file_owner.hpp"
 #include "replica/areas/area_summary.hpp"
