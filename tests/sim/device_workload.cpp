@@ -367,6 +367,12 @@ bool device_workload::asks_for_holders() const {
 void device_workload::check_healed() {
     for (const device& one : devices_) {
         for (const std::string& area : one.areas) check_area(one, area);
+        // A file of two parts takes many minutes on some links.
+        for (int minutes = 0; minutes < 30; ++minutes) {
+            const pending_status left = (*one.machine)->pending().value();
+            if (left.attachments == 0 || left.state != sync_state::syncing) break;
+            in_.cluster.run_ms(60'000);
+        }
         if (auto left = (*one.machine)->pending().value(); !left.uploaded && !one.may_wait)
             in_.problem("in a healed world " + one.machine->name() + " has not uploaded " +
                         std::to_string(left.changes) + " changes and " +
