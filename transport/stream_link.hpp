@@ -3,8 +3,8 @@
 #include "base/part_checksums.hpp"
 #include "transport/arrivals.hpp"
 #include "transport/byte_stream.hpp"
-#include "transport/link.hpp"
 #include "transport/stream_handshakes.hpp"
+#include "transport/link.hpp"
 
 #include <cstddef>
 #include <exception>

@@ -191,7 +191,6 @@ result<void> wal::begin_anew(const segment_header& only) {
     segments_.clear();
     segments_.push_back(std::move(added));
     reader_.reset();
-    skipped_ = {};
     last_.clear();
     end_ = durable_end_ = only.first;
     durable_position_ = position();

@@ -568,9 +568,7 @@ result<replica_status> replica::status() const {
     auto out = driver_->with_core([&](core& c) -> result<replica_status> {
         if (driver_->closed()) return fail(driver_->why_closed());
         driver_->see_time();
-        replica_status now = status_of(c);
-        if (auto damage = driver_->storage().found_damage()) now.damage = damage->detail;
-        return now;
+        return status_of(c);
     });
     if (out) {
         out->log_bytes = driver_->log_bytes();

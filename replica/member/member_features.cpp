@@ -40,7 +40,6 @@ result<void> member_features::start() {
     watch_ =
         std::make_shared<pending_watch>(pending_.emplace(areas_, *attachments_, device()), member);
     start_attachments(areas_, *attachments_);
-    check_.emplace(member.environment(), std::vector<lazy_check*>{&member.log(), &areas_.store()});
     if (!given) return fail(given.error());
     if (device_) return device_->start();
     auto paused = take_pause(areas_);
@@ -61,7 +60,6 @@ void member_features::before_member_closes() {
 }
 
 void member_features::stop() {
-    check_.reset();
     if (door_) door_->stop();
     if (device_) device_->waits().stop();
     if (watch_) watch_->stop();

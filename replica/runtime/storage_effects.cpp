@@ -1,7 +1,6 @@
 #include "replica/runtime/storage_effects.hpp"
 
 #include "base/limits.hpp"
-#include "replica/core.hpp"
 #include "replica/difference/sliced_work.hpp"
 #include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
@@ -20,28 +19,9 @@ void storage_effects::perform(read_log& what) {
         log_rest rest{parts_.log->bytes_from(behind), parts_.log->end()};
         driver_.post(log_read{what.session, first, std::move(*runs), what.for_check, rest});
     } else {
-        on_unreadable_log(what.session, runs.error());
+        driver_.fatal(runs.error());
     }
 }
-
-std::optional<error> storage_effects::found_damage() const {
-    auto in_areas = driver_.ties().all->store().found_damage();
-    return in_areas ? in_areas : parts_.log->found_damage();
-}
-
-void storage_effects::on_unreadable_log(session_id of, const error& why) {
-    if (of == session_id{} || why.code != errc::log_damaged || !found_damage())
-        return driver_.fatal(why);
-    driver_.with_core([&](core& c) {
-        sessions& table = c.table_of(of);
-        if (session* s = table.find(of))
-            table.block(*s,
-                        {errc::io_failed, "'" + c.name() + "' cannot read its log: " + why.detail});
-        c.basics.step.again();
-    });
-}
-
-void storage_effects::perform(end_log_segment& what) { parts_.log->end_segment_at(what.at); }
 
 void storage_effects::perform(find_log_cut& what) {
     std::uint64_t most = log_bytes_allowed();
