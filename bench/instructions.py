@@ -13,8 +13,7 @@ import sys
 
 BUILD = pathlib.Path("build/release")
 RECORD = pathlib.Path("bench/instructions.json")
-OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record",
-              "frozen read", "state transfer"]
+OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record"]
 MORE_MAX = 0.03
 
 

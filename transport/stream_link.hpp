@@ -3,7 +3,6 @@
 #include "base/part_checksums.hpp"
 #include "transport/arrivals.hpp"
 #include "transport/byte_stream.hpp"
-#include "transport/stream_handshakes.hpp"
 #include "transport/link.hpp"
 
 #include <cstddef>
@@ -18,8 +17,8 @@ struct stream_links {
     static constexpr std::size_t read_bytes = 256U << 10U;
 
     std::shared_ptr<arrivals> arriving;
-    event_sink* events = nullptr; // may be null
-    handshake_queue handshakes = {};
+    event_sink* events = nullptr;      // may be null
+    std::size_t greeting = 0;          // how many connections are being upgraded now
     bytes scratch = bytes(read_bytes); // all links read into it, so idle ones need no buffer
     part_checksums checksums = {};
 };

@@ -128,7 +128,7 @@ bool device_channels::open(session_id id, const std::string& area) {
     std::shared_ptr<device_account> account = accounts_.at(id);
     if (!account->may_ask(now_)) return false;
     auto opened = open_for_devices(areas_, area);
-    if (!opened && opened.error().code != errc::closed) account->waits[area] = opened.error();
+    if (!opened && opened.error().code == errc::not_held) account->waits[area] = opened.error();
     if (!opened || !accounts_.contains(id)) return false;
     // The new session finds at once what still holds, but for changes that the member lacks.
     std::erase_if(account->waits, [&](const auto& e) {

@@ -97,7 +97,7 @@ result<void> device_door::start() {
                                  if (const auto* down = std::get_if<link_down>(&what))
                                      forget(down->session, down->why);
                              },
-                         .drained = [this](session_id) { channels_.on_drained(); }});
+                         .drained = [this] { channels_.on_drained(); }});
     for (const std::string& url : member_.options().listen_devices) {
         auto made = transports_.listen(url, [weak = weak_from_this()](std::unique_ptr<link> fresh) {
             if (auto self = weak.lock(); self && !self->is_stopped_)
@@ -114,7 +114,6 @@ void device_door::stop() {
     is_stopped_ = true;
     timer_.reset();
     listeners_.clear();
-    by_token_hash_.clear();
     links_.close_all();
     for (const auto& [id, one] : std::exchange(guests_, {})) {
         channels_.remove_link(id);
@@ -154,7 +153,6 @@ void device_door::forget(session_id id, const error& why) {
     auto gone = guests_.extract(id);
     if (gone.empty() || gone.mapped().device == nullptr) return;
     known_device& device = *gone.mapped().device;
-    by_token_hash_.erase(gone.mapped().token_hash);
     follow_recovery(device);
     device.link.reset();
     device.heard = gone.mapped().heard;
@@ -279,16 +277,15 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
             "this device has asked for too much, or sent what it may not; it is served again soon");
     if (device.link) {
         const guest& older = guests_.at(*device.link);
-        const bool lives = now.ms_since(older.heard) < limits::silence_ms_max;
-        if (older.nonce == hello.process_nonce && older.dialed != hello.url &&
-            answers(*device.link, now))
+        bool lives = now.ms_since(older.heard) < older.keep_alive_ms + limits::silence_ms_max;
+        if (lives && older.nonce == hello.process_nonce && older.dialed != hello.url)
             return fail(errc::invalid_argument,
                         "the device is linked with this member at another address already");
         const bool is_other = older.nonce != hello.process_nonce;
         // A quiet link outlives a restart of its device unnoticed. But a process that has ended does not
         // return.
         if (is_other &&
-            ((lives && !older.is_metered) || device.replaced_nonce == hello.process_nonce)) {
+            ((lives && older.keep_alive_ms == 0) || device.replaced_nonce == hello.process_nonce)) {
             report(severity::warning, "device.twice", hello.name,
                    "a second process shows its token, and replaces the link of the first. Unless "
                    "the device was "
@@ -312,7 +309,6 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     device.link = id;
     device.url = one.url;
     one.device = &device;
-    by_token_hash_[token_hash] = id;
     one.token_hash = std::move(token_hash);
     one.dialed = hello.url;
     one.nonce = hello.process_nonce;
@@ -329,27 +325,14 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     return {};
 }
 
-// Whether that link may be alive. A quiet one gets a ping, so that a later call knows more.
-bool device_door::answers(session_id id, instant now) {
-    guest& one = guests_.at(id);
-    const std::int64_t silent_ms = now.ms_since(one.heard);
-    if (silent_ms >= one.keep_alive_ms + limits::silence_ms_max) return false;
-    if (one.is_metered || silent_ms < limits::silence_ms_max) return true;
-    if (one.pinged > one.heard) return now.ms_since(one.pinged) < recently_heard_ms;
-    one.pinged = now;
-    send_heartbeat(id, 0);
-    return true;
-}
-
 // ---- what the door says
 
 void device_door::greet(session_id id, const hello_message& hello) {
-    guests_.at(id).is_metered = (hello.features & feature_metered) != 0;
-    if ((hello.features & (feature_metered | feature_rare_pings)) != 0) {
+    if ((hello.features & feature_metered) != 0) {
         guests_.at(id).keep_alive_ms = std::clamp<std::int64_t>(
             hello.keep_alive_ms, limits::heartbeat_ms, device_keep_alive_ms_max);
+        links_.packer(id)->begin_packing(0);
     }
-    if (guests_.at(id).is_metered) links_.packer(id)->begin_packing(0);
     hello_message ours;
     ours.protocol_min = ours.protocol_max = protocol_version;
     ours.cluster = member_.options().cluster;
@@ -357,7 +340,7 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(ours.name))) | 1U};
     ours.process_nonce = nonce_;
     ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet |
-                    feature_attachments | feature_many_parts | feature_rare_pings;
+                    feature_attachments | feature_many_parts;
     ours.formats = {{ours.name, format_level, 1}};
     ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));
@@ -531,32 +514,12 @@ void device_door::tick_soon() {
     });
 }
 
-// Reads the entries of devices that have changed. False if all have to be read.
-bool device_door::reread_changed(instant now) {
-    const auto changed = member_.with_core([](core& c) {
-        auto hashes = c.data.history.take_changed_devices();
-        const bool serves = !c.data.initial_sync.awaits() && !c.links.membership.knows_removal() &&
-                            !pauses_devices(c);
-        return serves ? hashes : std::nullopt;
-    });
-    if (!changed) return false;
-    look_at_member();
-    is_list_stale_ = false;
-    for (const std::string& hash : *changed) {
-        if (auto found = by_token_hash_.find(hash); found != by_token_hash_.end())
-            watch(found->second, now, true);
-    }
-    return true;
-}
-
 // Whatever is called here may close links, or the member.
 void device_door::tick() {
     auto keep = shared_from_this();
     if (is_stopped_) return;
     instant now = member_.now();
-    const bool rereads = is_list_stale_ && !reread_changed(now);
-    if (is_stopped_) return;
-    if (now >= next_watch_ || rereads) {
+    if (now >= next_watch_ || is_list_stale_) {
         next_watch_ = now.after_ms(door_watch_ms);
         for (session_id id : links_.take_heard(now)) {
             auto found = guests_.find(id);
@@ -565,7 +528,7 @@ void device_door::tick() {
         }
         look_at_member();
         if (now >= next_quota_look_) look_at_quotas(now);
-        if (rereads) is_list_stale_ = false;
+        bool rereads = std::exchange(is_list_stale_, false);
         std::vector<session_id> all;
         for (const auto& [id, one] : guests_) {
             all.push_back(id);
@@ -577,11 +540,7 @@ void device_door::tick() {
     }
     channels_.tick(now);
     if (is_stopped_) return;
-    if (member_.options().checks_steps) {
-        links_.check_invariants();
-        channels_.check_invariants();
-        WEFT_CHECK(by_token_hash_.size() == totals_.linked);
-    }
+    if (member_.options().checks_steps) links_.check_invariants();
     if (!guests_.empty()) timer_->set(std::min(next_watch_, channels_.due()));
 }
 

@@ -1,7 +1,6 @@
 #include "replica/links/heartbeats.hpp"
 
 #include "base/limits.hpp"
-#include "replica/state/limits.hpp"
 
 #include <algorithm>
 
@@ -27,7 +26,7 @@ std::int64_t beat_ms(std::size_t links) {
 
 version_vector vector_for_answer(const session& s, const version_vector& applied, bool sparing) {
     if (applied.size() <= (sparing ? 1 : answer_entries_max)) return applied;
-    auto grown = applied.above(s.acked_applied());
+    auto grown = applied.above(s.acks.reported_applied);
     version_vector out;
     if (grown.size() > answer_entries_max) return out;
     for (const auto& e : grown) out.advance(e.replica, e.counter);
@@ -67,14 +66,7 @@ void heartbeats::send(session& s, std::uint64_t pong) {
         s.expect_answer({step_.now.ns + 1});
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool sent = std::exchange(s.beats.sent_applied, hash) == hash;
-        if ((s.device || options_.is_device()) &&
-            history_.applied().size() > limits::device_writers_many) {
-            // Every release joins this vector with the Acks that came before it.
-            for (const auto& e : history_.applied().above(s.acked_applied()))
-                beat.applied.advance(e.replica, e.counter);
-        } else if (!sent || links_for_pace(s) <= few_links) {
-            beat.applied = history_.applied();
-        }
+        if (!sent || links_for_pace(s) <= few_links) beat.applied = history_.applied();
     }
     if ((pong == 0 || s.is_quiet()) && history_.own().is_sealed()) {
         beat.applied_hash = hash_of_vector(history_.applied());
@@ -92,10 +84,9 @@ void heartbeats::tick(session& s) {
         s.beats.sent_applied != hash_of_vector(history_.applied()))
         s.beats.next_heartbeat =
             step_.now.after_ms(std::max<std::int64_t>(limits::heartbeat_ms, s.beats.keep_alive_ms));
-    bool is_overdue =
-        s.is_quiet() && options_.is_common() && s.expects_answer() &&
-        s.beats.pinged < s.last_heard &&
-        step_.now.ms_since(s.beats.expects_from) >= (s.beats.is_prompt ? 0 : unanswered_ms);
+    bool is_overdue = s.is_quiet() && options_.is_common() && s.expects_answer() &&
+                      s.beats.pinged < s.last_heard &&
+                      step_.now.ms_since(s.beats.expects_from) >= unanswered_ms;
     if (step_.now < s.beats.next_heartbeat && !is_overdue) return;
     send(s, 0);
     s.beats.next_heartbeat = instant::never();

@@ -46,7 +46,6 @@ void session::take_interest(interest_message fresh) {
     } else {
         known.join(fresh.applied);
     }
-    if (device) fresh.applied = {};
     sending.interest = std::move(fresh);
     // The list is searched for each run.
     std::sort(sending.interest.except.begin(), sending.interest.except.end());
@@ -79,14 +78,6 @@ std::optional<ack_message> session::make_ack(const version_vector& applied,
     return out;
 }
 
-std::optional<ack_message> session::make_ack(const std::shared_ptr<const acked_vectors>& now) {
-    if (acks.shared == now && flow.taken_bytes == acks.reported_bytes) return std::nullopt;
-    const auto before = std::exchange(acks.shared, now);
-    acks.reported_bytes = flow.taken_bytes;
-    return ack_message{now->applied.above(before->applied), now->durable.above(before->durable),
-                       flow.taken_bytes};
-}
-
 void session::check_invariants() const {
     // Who is there.
     WEFT_CHECK(!device || (!peer && !dialed));
@@ -107,7 +98,7 @@ void session::check_invariants() const {
     WEFT_CHECK(flow.shared_runs.empty() || flow.undrained_bytes > 0);
     WEFT_CHECK(sending.wanted || (flow.sent_bytes == 0 && !sending.reading));
     WEFT_CHECK(!state.serving || state.serve_until <= state.serving->size);
-    WEFT_CHECK(beats.keep_alive_ms >= 0 && (!beats.is_prompt || is_quiet()));
+    WEFT_CHECK(beats.keep_alive_ms >= 0);
 }
 
 } // namespace weft

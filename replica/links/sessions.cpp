@@ -138,8 +138,7 @@ void sessions::count_sent(session_id id, std::size_t frame_bytes, bool owed, ins
     s->flow.frames_bytes += frame_bytes;
     // What follows a frame of the peer so soon is taken for an answer itself.
     constexpr std::int64_t answering_ms = 2'500;
-    if (owed || s->beats.is_prompt || when.ms_since(s->last_heard) > answering_ms)
-        s->expect_answer(when);
+    if (owed || when.ms_since(s->last_heard) > answering_ms) s->expect_answer(when);
     if (owed) s->flow.owed_end = s->flow.frames_bytes;
 }
 
@@ -188,13 +187,12 @@ void sessions::count_drained(session_id id, instant when) {
     release_undrained(*s);
 }
 
-bool sessions::waits_for_room(const session& s) const {
-    return s.open && (s.state.serving || s.state.difference.is_given ||
-                      s.sending.cursor < history_.tail().end());
-}
-
 bool sessions::waits_for_room() const {
-    return std::ranges::any_of(all_, [this](const auto& e) { return waits_for_room(e.second); });
+    return std::any_of(all_.begin(), all_.end(), [this](const auto& e) {
+        const session& s = e.second;
+        return s.open && (s.state.serving || s.state.difference.is_given ||
+                          s.sending.cursor < history_.tail().end());
+    });
 }
 
 // ---- version vectors

@@ -14,8 +14,6 @@ static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_
 // any link waits less.
 constexpr std::int64_t quiet_answer_ms = 15'000;
 constexpr std::int64_t suspect_answer_ms = 3'000;
-// What an area has sent is noticed up to one heartbeat later.
-constexpr std::int64_t prompt_answer_ms = limits::silence_ms_max - limits::heartbeat_ms;
 
 // When a session that is not open has to end. Our Hello may be the answer to a preface, and then the peer
 // needs another round trip.
@@ -39,10 +37,8 @@ instant watchdog::doubted_from(const session& s) const {
     if (s.open && s.beats.is_suspect && s.expects_answer())
         return s.beats.expects_from.after_ms(suspect_answer_ms - doubt_ms);
     if (s.is_quiet())
-        return s.expects_answer()
-                   ? s.beats.expects_from.after_ms(
-                         (s.beats.is_prompt ? prompt_answer_ms : quiet_answer_ms) - doubt_ms)
-                   : instant::never();
+        return s.expects_answer() ? s.beats.expects_from.after_ms(quiet_answer_ms - doubt_ms)
+                                  : instant::never();
     return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
                   : hello_due(s).after_ms(-doubt_ms);
 }

@@ -151,7 +151,7 @@ void connections::on_drained(session_id id) {
         if (line->waiting_bytes("") > 0) return; // the link drains again behind these
     }
     drained_.insert(id);
-    listener_.drained(id);
+    listener_.drained();
 }
 
 void connections::on_frame(session_id id, bytes body) {
@@ -164,7 +164,10 @@ void connections::on_frame(session_id id, bytes body) {
         heard_[id] += std::exchange(size, 0);
         auto whole = over.own_line->take(frame.view);
         if (!whole) return refuse(id, whole.error());
-        if (!*whole) return check_queues();
+        if (!*whole) {
+            if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
+            return;
+        }
         frame = std::move(**whole);
     }
     auto decoded = decode_message(std::move(frame));
@@ -215,7 +218,7 @@ void connections::send(session_id id, const message& what) {
         send_frame(id, over, what);
     }
     queued_since_check_ += std::max(over.queued_bytes(), before) - before;
-    check_queues();
+    if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
 }
 
 void connections::send_frame(session_id id, open_link& over, const message& what) {
@@ -246,10 +249,6 @@ void connections::send_frame(session_id id, open_link& over, const message& what
 // Runs are sent only within the budget for buffers. Answers are not limited so: a peer that asks and never
 // reads could fill the memory. Over the budget, the link with the longest queue is closed.
 void connections::check_queues() {
-    constexpr std::size_t unchecked_bytes_per_link = 256; // the check visits all links
-    if (queued_since_check_ <
-        std::max(limits::batch_bytes_target, links_.size() * unchecked_bytes_per_link))
-        return;
     queued_since_check_ = 0;
     std::size_t most = limits::buffer_share(buffer_bytes_max_) + limits::frame_bytes_max;
     std::size_t queued = 0;
@@ -298,8 +297,7 @@ void connections::report_to(core& decisions, instant now) {
     for (const auto& [id, what] : sent_)
         decisions.table_of(id).count_sent(id, what.bytes, what.owed, now);
     sent_.clear();
-    const bool counts = now >= next_count_;
-    if (counts) {
+    if (now >= next_count_) {
         next_count_ = now.after_ms(count_links_ms);
         for (const auto& [id, one] : links_) {
             decisions.table_of(id).count_taken(id, one.wire->taken_bytes(), now);
@@ -313,10 +311,9 @@ void connections::report_to(core& decisions, instant now) {
                 "raises it");
         }
     }
-    if (now >= next_line_poll_ || (counts && decisions.links.devices)) {
+    if (now >= next_line_poll_) {
         next_line_poll_ = now.after_ms(line_poll_ms);
         for (const auto& [id, one] : links_) {
-            if (one.of_device && !counts) continue; // there are many, and their waits are long
             if (const paced_line* line = one.line())
                 decisions.table_of(id).count_line(id, line->confirmed_at(), line->peer_backlog_at(),
                                                   line->is_fast_for_peer());
