@@ -1,8 +1,10 @@
 // A device that writes, and a fleet of devices. A benchmark with two cases takes turns between them, and
 // gives their medians and the median of the rounds' ratios.
+#include "bench/support/process.hpp"
 #include "bench/support/support.hpp"
 #include "transport/tls_keys.hpp"
 
+#include <ctime>
 #include <fstream>
 #include <sys/resource.h>
 
@@ -130,65 +132,97 @@ void flood(benchmark::State& state) {
 }
 BENCHMARK(flood)->Iterations(rounds)->Unit(benchmark::kMillisecond);
 
-// One member with 10,000 devices. 1,000 are linked over TLS, and hold an area of their own and a shared one.
+double seconds_of(const std::function<void()>& work) {
+    auto began = bench::clock::now();
+    work();
+    return bench::seconds_since(began);
+}
+
+// The member of `fleet`. It enrolls 10,000 devices, tells some invitations, and then answers each command
+// with its processor time in seconds.
+void serve_fleet(const bench::scratch& place, std::size_t linked, bench::channel line) {
+    std::ofstream(place.path / "devices.key") << new_tls_secret();
+    replica_options options{.listen_devices = {"tls://127.0.0.1:0"},
+                            .device_key = place.path / "devices.key"};
+    std::optional<durable_replica> hub = bench::open(place, "hub", options);
+    options.listen_devices = (*hub)->status()->devices.listening;
+    for (std::size_t i = 0; i < bench::sized(10'000); ++i) {
+        auto added = (*hub)->add_device("d" + std::to_string(i), {{{"prices"}}});
+        if (i < linked) line.tell(added->invitation);
+    }
+    for (std::string command = line.hear(); command != "end"; command = line.hear()) {
+        if (command == "write") (void)(*hub)->area("prices").counter("n").increment();
+        if (command == "revoke") (void)(*hub)->revoke_device("d0");
+        if (command == "restart") {
+            hub.reset();
+            hub = bench::open(place, "hub", options);
+        }
+        line.tell(command == "memory" ? bench::rss_bytes()
+                                      : static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+    }
+}
+
+// What a member in a process of its own spends for each linked device. They read one area, over TLS.
 void fleet(benchmark::State& state) {
-    const std::size_t enrolled = bench::sized(10'000);
+    const std::size_t count =
+        std::max<std::size_t>(2, bench::sized(static_cast<std::size_t>(state.range(0))));
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
     setrlimit(RLIMIT_NOFILE, &files);
-    auto seconds_of = [](const std::function<void()>& work) {
-        auto began = bench::clock::now();
-        work();
-        return bench::seconds_since(began);
-    };
     for (auto _ : state) {
         bench::scratch place;
-        std::ofstream(place.path / "devices.key") << new_tls_secret();
-        replica_options of_hub{.listen_devices = {"tls://127.0.0.1:0"},
-                               .device_key = place.path / "devices.key"};
-        std::optional<durable_replica> hub = bench::open(place, "hub", of_hub);
-        of_hub.listen_devices = (*hub)->status()->devices.listening;
-        std::vector<std::string> invitations;
-        state.counters["enroll_s"] = seconds_of([&] {
-            for (std::size_t i = 0; i < enrolled; ++i) {
-                std::string name = "d" + std::to_string(i);
-                invitations.push_back((*hub)->add_device(name, {{{"prices"}, {name}}})->invitation);
-            }
-        });
-        state.counters["status_ms"] = 1e3 * seconds_of([&] { (void)(*hub)->status(); });
+        bench::process hub([&](bench::channel line) { serve_fleet(place, count, line); });
+        auto ask = [&](std::string_view command) {
+            hub.line().tell(command);
+            return hub.line().hear_number();
+        };
+        auto us_each = [&](const std::function<void()>& work) {
+            const double before = ask("time");
+            work();
+            return 1e6 * (ask("time") - before) / static_cast<double>(count);
+        };
+        std::vector<std::string> invitations(count);
+        for (std::string& one : invitations) one = hub.line().hear();
         std::vector<durable_replica> linked;
-        for (std::size_t i = 0; i < enrolled / 10; ++i) {
-            linked.push_back(
-                bench::open(place, "device/d" + std::to_string(i),
-                            {.sync = sync_policy::interval, .invitation = invitations[i]}));
-        }
         std::int64_t price = 0;
         auto tell_all = [&] {
-            (void)(*hub)->area("prices").counter("n").increment();
+            ask("write");
             ++price;
             for (durable_replica& one : linked)
                 bench::wait_until([&] { return one->area("prices").counter("n").read() == price; });
         };
-        tell_all();
-        state.counters["linked"] = static_cast<double>((*hub)->status()->devices.linked);
-        std::vector<double> told_s;
-        std::vector<double> revoked_s;
-        for (int i = 0; i < rounds; ++i) told_s.push_back(seconds_of(tell_all));
-        state.counters["change_reaches_all_ms"] = 1e3 * bench::quantile(told_s, 0.5);
-        hub.reset();
-        hub = bench::open(place, "hub", of_hub);
-        state.counters["all_back_after_restart_s"] = seconds_of(tell_all);
-        for (int i = 0; i < rounds; ++i) {
-            durable_replica& one = linked.at(static_cast<std::size_t>(i));
-            revoked_s.push_back(seconds_of([&] {
-                (void)(*hub)->revoke_device(one->name());
-                bench::wait_until([&] { return !one->status()->device->waits.empty(); });
-            }));
+        double bytes_with_one = 0;
+        for (const std::string& invitation : invitations) {
+            linked.push_back(
+                bench::open(place, "device/d" + std::to_string(linked.size()),
+                            {.sync = sync_policy::interval, .invitation = invitation}));
+            if (linked.size() > 1) continue;
+            tell_all();
+            bytes_with_one = ask("memory");
         }
-        state.counters["revocation_max_ms"] = 1e3 * bench::quantile(revoked_s, 1);
+        tell_all();
+        state.counters["KiB_each"] =
+            (ask("memory") - bytes_with_one) / 1024 / static_cast<double>(count - 1);
+        std::vector<double> change_us(rounds);
+        for (double& one : change_us) one = us_each(tell_all);
+        state.counters["change_us_each"] = bench::quantile(change_us, 0.5);
+        ask("restart");
+        state.counters["restart_us_each"] =
+            us_each([&] { state.counters["all_back_s"] = seconds_of(tell_all); });
+        const std::chrono::duration<double> idle = std::chrono::milliseconds(bench::sized(50'000));
+        std::this_thread::sleep_for(idle); // the area closes
+        state.counters["idle_us_each/s"] =
+            us_each([&] { std::this_thread::sleep_for(idle); }) / idle.count();
+        state.counters["revocation_ms"] =
+            1e3 * seconds_of([&] {
+                ask("revoke");
+                bench::wait_until([&] { return !linked.front()->status()->device->waits.empty(); });
+            });
+        hub.line().tell("end");
     }
 }
-BENCHMARK(fleet)->Iterations(1)->Unit(benchmark::kMillisecond);
+BENCHMARK(fleet)->ArgName("devices")->Arg(100)->Arg(300)->Iterations(1)->Unit(
+    benchmark::kMillisecond);
 
 } // namespace

@@ -13,7 +13,8 @@ import sys
 
 BUILD = pathlib.Path("build/release")
 RECORD = pathlib.Path("bench/instructions.json")
-OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record"]
+OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record",
+              "frozen read", "state transfer"]
 MORE_MAX = 0.03
 
 

@@ -1,9 +1,11 @@
+#include "bench/support/orders.hpp"
 #include "bench/support/process.hpp"
 #include "bench/support/support.hpp"
 #include "tests/seeds.hpp"
 #include "transport/tls_keys.hpp"
 
 #include <algorithm>
+#include <ctime>
 #include <fstream>
 #include <memory>
 #include <sys/socket.h>
@@ -73,6 +75,28 @@ bool load(replica& r, std::size_t operations, std::size_t batch, std::size_t val
 void wait_for_operations(replica& r, std::size_t operations) {
     bench::wait_until([&] { return r.status()->vector.operations_beyond({}) >= operations; });
 }
+
+// How much processor time does an order with five lines take from A to B, at both ends together?
+void records_from_a_to_b(benchmark::State& state) {
+    const std::size_t count = bench::sized(20'000);
+    std::vector<double> each_us;
+    for (auto _ : state) {
+        bench::scratch place;
+        auto b = bench::open(place, "b", bench::plain({"tcp://127.0.0.1:0"}));
+        auto a = bench::open(place, "a", bench::plain({}, b->listening()));
+        auto orders = a->documents<bench::order>("order:");
+        bench::wait_until(
+            [&] { return orders.put("order:first", bench::order_of(0)).has_value(); });
+        const std::clock_t began = std::clock();
+        for (std::size_t i = 0; i < count; ++i)
+            (void)orders.put(bench::order_key(i), bench::order_of(i)).value();
+        a->wait_for_peer("b", peer_wait::until_it_has_all, 60'000).value();
+        each_us.push_back(1e6 * static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC /
+                          static_cast<double>(count));
+    }
+    state.counters["us_each"] = bench::quantile(each_us, 0.5);
+}
+BENCHMARK(records_from_a_to_b)->Iterations(5)->Unit(benchmark::kMillisecond);
 
 // How many register sets a second go from a thread in process A into the state and the log of process B,
 // over loopback, with TLS or a WebSocket where `scheme` says so? With `commit` they leave only once they are

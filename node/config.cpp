@@ -280,7 +280,7 @@ void command_line::describe_serve() {
     time("--snapshot-interval", o.snapshot_interval_ms,
          "write a snapshot of the common area after so long, if it changed; 0 for never, 3600 by "
          "default");
-    time("--keep-alive", o.keep_alive_ms, "with --line metered: ping so often; 50 by default");
+    time("--keep-alive", o.keep_alive_ms, "ping so often: 50 if metered, 25 on other devices");
     time("--lag-warning", o.lag_warning_ms,
          "log an event when a peer is so far behind; 0 for never, 10 by default");
     time("--lag-critical", o.lag_critical_ms,

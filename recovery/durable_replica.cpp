@@ -19,6 +19,7 @@
 #include "replica/api/replica_probe.hpp"
 #include "replica/devices/own_device.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/limits.hpp"
 #include "transport/adapter/adapter.hpp"
 #include "transport/asio_loop.hpp"
 #include "transport/http_proxy.hpp"
@@ -366,6 +367,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.events.on_event = std::move(on_event);
     p.transports->arriving()->set_limit(limits::buffer_share(options.buffer_bytes_max));
     p.device_transports->arriving()->set_limit(limits::buffer_share(options.buffer_bytes_max));
+    p.device_transports->arriving()->set_links_max(limits::device_links_max);
     const transport_context with{p.run, p.transports->arriving(), &p.events};
     auto added = *invited ? add_transports_of_device(*p.transports, with, options, (*invited)->pin)
                           : add_transports(*p.transports, with, options);

@@ -71,6 +71,7 @@ bool core::is_for_devices(const What& what) {
         if (!is_of_device(what.session)) return false;
         if constexpr (same_as<What, received>) links.devices->on_received(what);
         if constexpr (same_as<What, link_down>) links.devices->forget(what.session);
+        if constexpr (same_as<What, link_drained>) links.devices->on_event_of(what.session);
         if constexpr (same_as<What, log_read>) links.devices->on_log_read(what);
         if constexpr (same_as<What, state_read>) links.devices->on_state_read(what);
         return true;
@@ -285,9 +286,10 @@ retention::fetchers core::fetchers() const {
     };
 }
 
-bool core::waits_for_room() const {
-    return links.sessions.waits_for_room() ||
-           (links.devices && links.devices->table().waits_for_room());
+bool core::waits_for_room(session_id drained) const {
+    if (!is_of_device(drained)) return links.sessions.waits_for_room();
+    const sessions& table = links.devices->table();
+    return table.waits_for_room(table.at(drained));
 }
 
 void core::on_compared(const compare_log& asked, std::vector<finding> findings,

@@ -85,7 +85,7 @@ public:
     // The table that has that session: of devices, or else of members.
     [[nodiscard]] sessions& table_of(session_id id);
     // As in sessions, over both tables.
-    [[nodiscard]] bool waits_for_room() const;
+    [[nodiscard]] bool waits_for_room(session_id drained) const;
     // Answers compare_log, as forks::on_compared does.
     void on_compared(const compare_log& asked, std::vector<finding> findings,
                      version_vector stamps);

@@ -3,9 +3,10 @@
 namespace weft {
 
 std::size_t arrivals::room(part& of, std::size_t wanted, instant now) {
-    constexpr std::size_t small = limits::link_arriving_bytes_min;
+    constexpr std::size_t reserve = limits::peers_max * limits::link_arriving_bytes_min;
+    const std::size_t small = reserve / links_max_;
     std::size_t out = wanted;
-    bool full = bytes_ + wanted + limits::peers_max * small > bytes_max_;
+    bool full = bytes_ + wanted + reserve > bytes_max_;
     if (full && favored_ != &of) {
         if (of.bytes < small) {
             out = small - of.bytes;

@@ -24,6 +24,9 @@ public:
 
     // The bound for all links together. The default is their share of limits::buffer_bytes_max.
     void set_limit(std::size_t bytes_max) { bytes_max_ = bytes_max; }
+    // How many links one listener accepts. The more there may be, the less each may hold at the bound.
+    void set_links_max(std::size_t count) { links_max_ = count; }
+    [[nodiscard]] std::size_t links_max() const { return links_max_; } // as it was set
 
     // How many bytes the link may read now, at most `wanted`.
     [[nodiscard]] std::size_t room(part& of, std::size_t wanted, instant now);
@@ -39,6 +42,7 @@ public:
 
 private:
     std::size_t bytes_max_ = limits::buffer_share(limits::buffer_bytes_max);
+    std::size_t links_max_ = limits::peers_max;
     std::atomic<std::size_t> bytes_ = 0;
     const part* favored_ = nullptr;
     instant favored_since_;

@@ -53,6 +53,8 @@ inline constexpr std::uint64_t feature_state_comes =
 inline constexpr std::uint64_t feature_attachments = 524'288; // bit 19: parts of attachments
 // Bit 20: it queues limits::parts_asked_wide_max requests for parts, and knows `ask_archived`.
 inline constexpr std::uint64_t feature_many_parts = 1'048'576;
+// Bit 21: an idle link between a device and a member has rare pings, also if it is not metered.
+inline constexpr std::uint64_t feature_rare_pings = 2'097'152;
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -76,7 +78,7 @@ struct hello_message { // the first message of both sides
     std::string url = {};    // where other members reach it; empty if it only dials
     std::string region = {}; // as in its entry in the list of members
     bool observer = false;   // as in that entry, too
-    std::uint32_t keep_alive_ms = 0; // if its line is metered
+    std::uint32_t keep_alive_ms = 0; // if its line is metered, or with bit 21
     std::string token = {};          // of a device, for the listener that it dialed
 
     bool operator==(const hello_message&) const = default;

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstring>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -37,6 +38,19 @@ std::uint64_t unsent_bytes(int descriptor) {
 void await_socket(int descriptor, bool to_write) {
     pollfd one{descriptor, static_cast<short>(to_write ? POLLOUT : POLLIN), 0};
     while (::poll(&one, 1, -1) < 0 && errno == EINTR) continue;
+}
+
+bool is_closed_by_peer(int descriptor) {
+    pollfd asked{descriptor, POLLRDHUP, 0};
+    return ::poll(&asked, 1, 0) > 0;
+}
+
+std::uint32_t ms_since_arrival(int descriptor) {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    return ::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
+               ? info.tcpi_last_data_recv
+               : 0;
 }
 
 std::optional<char> next_byte(int descriptor) {

@@ -40,6 +40,10 @@ void close_socket(int descriptor);
 void await_socket(int descriptor, bool to_write);
 // The next byte that has arrived. It stays there to be read.
 [[nodiscard]] std::optional<char> next_byte(int descriptor);
+// Whether the peer has closed its side, even if some of its bytes are still unread.
+[[nodiscard]] bool is_closed_by_peer(int descriptor);
+// For how long nothing has arrived on a TCP connection, also before it was accepted; 0 if that is not known.
+[[nodiscard]] std::uint32_t ms_since_arrival(int descriptor);
 // How many bytes were written to the socket and not sent yet; 0 if the system does not tell.
 [[nodiscard]] std::uint64_t unsent_bytes(int descriptor);
 

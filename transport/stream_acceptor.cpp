@@ -23,6 +23,8 @@ using stream = net::generic::stream_protocol;
 using boost::system::error_code;
 
 constexpr milliseconds accept_retry{100};
+// A dialer that has waited so long gives up before a handshake can end.
+constexpr std::uint32_t dial_waited_ms_max = limits::handshake_ms_max * 3 / 4;
 
 std::string peer_of(const stream::socket& socket, std::string_view scheme) {
     error_code gone;
@@ -120,9 +122,9 @@ stream_acceptor::accept([[maybe_unused]] std::shared_ptr<stream_acceptor> self) 
         if (failure) { // no descriptors or memory, or the peer left: all of these may pass
             pause_.expires_after(accept_retry);
             co_await pause_.async_wait(no_throw);
-        } else if (slots_.full()) {
+        } else if (slots_.full(shared_->arriving->links_max())) {
             // It closes at once: the peer sees link_lost and comes back later.
-            refused_.add(url_, "there are " + std::to_string(limits::peers_max) +
+            refused_.add(url_, "there are " + std::to_string(shared_->arriving->links_max()) +
                                    " connections already; find out who connects so often");
         } else if (!leaves_free(socket.native_handle(),
                                 limits::files_for_disk + limits::files_for_owner)) {
@@ -140,7 +142,9 @@ void stream_acceptor::hand_over(stream::socket socket) {
         net::co_spawn(socket_.get_executor(),
                       greet(shared_from_this(), std::move(raw), std::move(peer), slots_.take()),
                       rethrow);
-    } else {
+    } else if (const int descriptor = raw->socket().native_handle();
+               ms_since_arrival(descriptor) < dial_waited_ms_max ||
+               !is_closed_by_peer(descriptor)) {
         give(std::move(raw), std::move(peer), slots_.take());
     }
 }
@@ -176,21 +180,16 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
         refused_.add(url_, "it sent nothing; it may be a member that dials tcp: by mistake", from);
         co_return;
     }
-    net::steady_timer pause(socket_.get_executor());
-    while (shared_->greeting >= limits::listener_handshakes_max) {
-        pause.expires_after(milliseconds(10));
-        co_await pause.async_wait(no_throw);
-    }
-    struct counted {
-        std::size_t& all;
-        explicit counted(std::size_t& of) : all(of) { ++all; }
-        counted(const counted&) = delete;
-        counted& operator=(const counted&) = delete;
-        ~counted() { --all; }
-    };
+    if (auto turn = shared_->handshakes.enter(socket_.get_executor()))
+        co_await turn->async_wait(no_throw);
+    // Handshakes for dials that were given up would make the next dials wait too long, too.
     result<std::unique_ptr<byte_stream>> made;
-    {
-        counted one(shared_->greeting);
+    if (is_closed_by_peer(raw->socket().native_handle())) {
+        made = fail(errc::link_lost, "it closed the connection before the handshake");
+    } else if (ms_since_arrival(raw->socket().native_handle()) >= dial_waited_ms_max) {
+        made = fail(errc::timed_out,
+                    "it waited too long for its handshake, because this member is busy");
+    } else {
         auto end = [](stream::socket& slow, const std::string& /*why*/) {
             error_code ignored;
             slow.shutdown(stream::socket::shutdown_both, ignored);
@@ -200,6 +199,7 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
         std::unique_ptr<byte_stream> watched = watch.stream();
         made = co_await upgrade_(std::move(watched), std::string());
     }
+    shared_->handshakes.leave();
     if (made) {
         give(std::move(*made), std::move(peer), std::move(slot));
     } else {

@@ -4,6 +4,7 @@
 #include "transport/arrivals.hpp"
 #include "transport/byte_stream.hpp"
 #include "transport/link.hpp"
+#include "transport/stream_handshakes.hpp"
 
 #include <cstddef>
 #include <exception>
@@ -17,8 +18,8 @@ struct stream_links {
     static constexpr std::size_t read_bytes = 256U << 10U;
 
     std::shared_ptr<arrivals> arriving;
-    event_sink* events = nullptr;      // may be null
-    std::size_t greeting = 0;          // how many connections are being upgraded now
+    event_sink* events = nullptr; // may be null
+    handshake_queue handshakes = {};
     bytes scratch = bytes(read_bytes); // all links read into it, so idle ones need no buffer
     part_checksums checksums = {};
 };

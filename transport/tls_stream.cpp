@@ -270,7 +270,7 @@ void tls_stream::send_out(error_code& failure) {
     outgoing_sent_ += below_->write({rest}, failure);
     if (outgoing_sent_ < outgoing_.size()) return;
     outgoing_sent_ = 0;
-    outgoing_ = {};
+    outgoing_ = std::vector<std::byte>(); // `= {}` would keep the memory of each idle link
 }
 
 // Goes on after `send_out` has failed, if that can help. A WebSocket takes only writes that wait.
@@ -290,7 +290,10 @@ net::awaitable<error_code> tls_stream::wait_to_send(error_code why) {
 
 std::size_t tls_stream::write(const buffers& parts, error_code& failure) {
     if (plain_bytes_ == 0) {
-        outgoing_.reserve(2 * write_bytes);
+        constexpr std::size_t record_overhead = 32; // for each part, and each 16 KiB
+        const std::size_t plain = std::min(net::buffer_size(parts), write_bytes);
+        outgoing_.reserve(plain +
+                          record_overhead * (parts.size() + plain / SSL3_RT_MAX_PLAIN_LENGTH));
         for (const net::const_buffer& part : parts) {
             std::size_t put = 0;
             std::size_t size = std::min(part.size(), write_bytes - plain_bytes_);

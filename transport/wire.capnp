@@ -166,7 +166,7 @@ struct Hello {
   # sender may enter it with this.  At most url_bytes_max bytes.
 
   keepAliveMs @21 :UInt32;
-  # If its line is metered: the time between two pings that it wants.  The lower of two holds.
+  # With bit 11 or 21: the time between two pings that it wants.  The lower of two holds.
 
   token @22 :Text;
   # Only from a device, to a listener for devices whose key it has checked: the secret of its

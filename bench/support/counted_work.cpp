@@ -77,6 +77,26 @@ void records(sim::simulation& world, replica& member, bool updates) {
         count);
 }
 
+// For each map with one field: a read from a frozen state, or its way to a member that takes the area.
+void whole_state(sim::simulation& world, replica& member, bool transfers) {
+    replica area = member.area("site");
+    for (std::size_t at = 0; at < keys; ++at)
+        WEFT_CHECK(area.map(fmt::format("user:{:06}", at)).put("visits", 1));
+    world.run_ms(5'000);
+    auto read_all = [](replica of) {
+        std::size_t sum = 0;
+        const auto now = of.freeze();
+        for (frozen_object one : now->objects("user:"))
+            sum += one.field<std::size_t>("visits").value_or(0);
+        WEFT_CHECK(sum == keys);
+    };
+    if (!transfers) return counted([&] { read_all(member.area("site")); }, keys);
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}, .hold = {"site"}});
+    WEFT_CHECK(b.start());
+    counted([&] { world.run_ms(10'000); }, keys);
+    read_all(b->area("site"));
+}
+
 // Pipelines of 16, from their bytes to the answers.
 void redis_commands(sim::simulation& world, replica& a, std::string_view pattern) {
     const std::vector<std::string> requests = random_names(pattern);
@@ -117,6 +137,8 @@ int main(int argc, char** argv) try {
         registers(world, *a, what);
     } else if (what == "put record" || what == "update record") {
         records(world, *a, what == "update record");
+    } else if (what == "frozen read" || what == "state transfer") {
+        whole_state(world, *a, what == "state transfer");
     } else {
         redis_commands(world, *a, commands.at(what));
     }

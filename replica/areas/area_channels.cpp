@@ -88,6 +88,7 @@ void area_channels::add_link(session_id id, std::string url) { links_[id].url = 
 void area_channels::remove_link(session_id id) {
     auto gone = links_.extract(id);
     if (gone.empty()) return;
+    busy_.erase(id);
     for (const auto& [area, one] : gone.mapped().channels)
         one->lost = error{errc::link_lost, "the link of the two members ended"};
     for (const auto& [area, one] : gone.mapped().channels) one->deliver();
@@ -172,6 +173,7 @@ void area_channels::queue(session_id id, const area_frame& what, std::shared_ptr
     paced_line* line = listener_.line(id);
     if (line == nullptr) {
         over->second.waiting.push_back({encode_area_frame(what), std::move(of), counted});
+        busy_.insert(id);
         return pump_soon();
     }
     queued_frame frame{encode_area_in_parts({shared_bytes(encode_area_frame(what))})};
@@ -214,16 +216,16 @@ void area_channels::pump_soon() {
 void area_channels::pump() {
     auto keep = shared_from_this();
     pump_posted_ = false;
-    std::vector<session_id> busy;
-    for (const auto& [id, over] : links_) {
-        if (!over.waiting.empty()) busy.push_back(id);
-    }
-    for (session_id id : busy) pump(id);
+    for (session_id id : std::set(busy_)) pump(id);
     for (const auto& one : std::exchange(drained_, {})) {
         if (!one->handlers || !one->handlers->on_drained || one->queued_data_frames > 0) continue;
         auto on_drained = one->handlers->on_drained;
         on_drained();
     }
+}
+
+void area_channels::check_invariants() const {
+    for (const auto& [id, over] : links_) WEFT_CHECK(over.waiting.empty() != busy_.contains(id));
 }
 
 // Sending may end the link, so the link is looked up for each frame.
@@ -233,6 +235,7 @@ void area_channels::pump(session_id id) {
          over = links_.find(id)) {
         waiting_frame next = std::move(over->second.waiting.front());
         over->second.waiting.pop_front();
+        if (over->second.waiting.empty()) busy_.erase(id);
         listener_.send(id, std::move(next.content));
         if (!next.of) continue;
         next.of->queued_bytes -= next.counted_bytes;

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -63,6 +64,7 @@ public:
 
     // Hands waiting frames to the links that have room.
     void pump();
+    void check_invariants() const;
 
 private:
     struct channel;
@@ -89,6 +91,7 @@ private:
     loop& run_;
     listener listener_;
     std::map<session_id, member_link> links_;
+    std::set<session_id> busy_;                     // the links with waiting frames
     std::vector<std::shared_ptr<channel>> drained_; // whose cores are yet to be notified
     bool pump_posted_ = false;
 };

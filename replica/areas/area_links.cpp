@@ -72,6 +72,8 @@ instant area_links::due() const {
 }
 
 void area_links::check_invariants() const {
+    offers_.check_invariants();
+    channels_->check_invariants();
     WEFT_CHECK(channels_->link_count() == offers_.links().size());
     for (const auto& [id, peer] : offers_.links())
         WEFT_CHECK(channels_->has_link(id) && (!peer.full || peer.holds.empty()));

@@ -1,5 +1,6 @@
 #include "replica/areas/area_offers.hpp"
 
+#include "base/check.hpp"
 #include "base/limits.hpp"
 
 #include <algorithm>
@@ -32,6 +33,7 @@ bool area_offers::want(session_id id, const std::string& area, bool urgent) {
     auto [place, is_new] = to->waiting_.try_emplace(area, urgent);
     if (!is_new && (!urgent || std::exchange(place->second, true))) return false;
     (urgent ? to->urgent_ : to->wanted_).push_back(area);
+    busy_.insert(id);
     return true;
 }
 
@@ -48,6 +50,7 @@ void area_offers::want_again(session_id id, const std::string& area, instant now
     std::int64_t pause_ms = std::int64_t{limits::backoff_ms_min} << std::min(again.failures++, 8U);
     again.at = now.after_ms(std::min<std::int64_t>(pause_ms, limits::backoff_ms_max));
     again.failed = now;
+    busy_.insert(id);
     to->waiting_.erase(area);
 }
 
@@ -72,7 +75,10 @@ std::set<std::string> area_offers::coming(session_id id) const {
 }
 
 std::optional<area_offers::next_channel> area_offers::next(instant now) {
-    for (auto& [id, to] : peers_) {
+    for (auto at = busy_.begin(); at != busy_.end();
+         at = has_work(*at) ? std::next(at) : busy_.erase(at)) {
+        const session_id id = *at;
+        peer& to = peers_.at(id);
         for (auto& [area, again] : to.retries_) {
             if (now < again.at) continue;
             again.at = instant::never();
@@ -97,9 +103,14 @@ void area_offers::caught_up(session_id id, const std::string& area) {
     if (peer* to = find(id)) to->catching_up_.erase(area);
 }
 
+void area_offers::check_invariants() const {
+    for (const auto& [id, to] : peers_) WEFT_CHECK(!has_work(id) || busy_.contains(id));
+}
+
 instant area_offers::due() const {
     instant out = instant::never();
-    for (const auto& [id, to] : peers_) {
+    for (session_id id : busy_) {
+        const peer& to = peers_.at(id);
         for (const auto& [area, again] : to.retries_) out = std::min(out, again.at);
         if (to.wanted_.empty()) continue;
         for (const auto& [area, until] : to.catching_up_) out = std::min(out, until);

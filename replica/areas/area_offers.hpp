@@ -48,7 +48,10 @@ public:
     void add_link(session_id id, std::string name, bool full);
     // Whether some channel is to be opened, or is catching up.
     [[nodiscard]] bool has_work(session_id id) const;
-    void remove_link(session_id id) { peers_.erase(id); }
+    void remove_link(session_id id) {
+        peers_.erase(id);
+        busy_.erase(id);
+    }
     [[nodiscard]] std::map<session_id, peer>& links() { return peers_; }
     [[nodiscard]] const std::map<session_id, peer>& links() const { return peers_; }
     [[nodiscard]] peer* find(session_id id);
@@ -72,9 +75,11 @@ public:
     void caught_up(session_id id, const std::string& area);
     // When `next` may give something though nothing else happens.
     [[nodiscard]] instant due() const;
+    void check_invariants() const;
 
 private:
     std::map<session_id, peer> peers_;
+    std::set<session_id> busy_; // at least the peers that have work
 };
 
 } // namespace weft

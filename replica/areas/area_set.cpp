@@ -490,7 +490,9 @@ bool area_set::begin_closing(held_area& area, bool must) {
     held_area::in_memory& open = *area.open;
     auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
     if (is_kept() || open.channels_to_come > 0 || disk_.full) return false;
-    if (open.engine->with_core([](core& c) { return is_in_use(c); })) return false;
+    if (open.engine->with_core(
+            [must](core& c) { return is_in_use(c) || (!must && is_costly_to_link(c)); }))
+        return false;
     area_summary summary = summary_now(*this, area);
     if (summary.state_bytes > limits::area_stays_bytes) return false;
     bool has_channel =

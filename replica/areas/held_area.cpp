@@ -5,6 +5,7 @@
 #include "replica/devices/device_refusal.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "replica/state/digest_ranges.hpp"
+#include "replica/state/limits.hpp"
 #include "replica/status_report.hpp"
 
 #include <algorithm>
@@ -108,6 +109,13 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     if (seen.empty() || (archived && archived->upto.covers(seen))) out.archived_at = archive;
     out.partial_holders = decisions.area->area_holders.partial();
     return out;
+}
+
+bool is_costly_to_link(const core& decisions) {
+    const link_parts& links = decisions.links;
+    return decisions.applied().size() > limits::device_writers_many &&
+           (links.devices ? links.devices->table().size() > 0
+                          : decisions.basics.options.is_device() && links.sessions.size() > 0);
 }
 
 bool is_in_use(const core& decisions) {

@@ -69,6 +69,10 @@ struct held_area {
 [[nodiscard]] area_summary summary_of(core& decisions, const version_vector& confirmed,
                                       std::uint64_t archive);
 
+// Whether the area has a channel between a device and a member, and so many writers that new Hellos would
+// cost far more than the next change.
+[[nodiscard]] bool is_costly_to_link(const core& decisions);
+
 // Whether closing the area would end something that a caller or a peer waits for.
 [[nodiscard]] bool is_in_use(const core& decisions);
 

@@ -196,6 +196,11 @@ void part_fetcher::place(wanted& part) {
     const instant now = environment_.time.now();
     part_list* best = &parked_;
     int best_rank = INT32_MAX;
+    for (const std::string& name : part.attached_by) {
+        if (auto link = device_links_.find(name);
+            link != device_links_.end() && links_.contains(link->second))
+            sources_.try_emplace(link->second);
+    }
     for (auto& [id, from] : sources_) {
         auto own = now < from.rests_until ? std::nullopt : rank(part, id);
         if (!own || std::pair(*own, from.queued.size()) >= std::pair(best_rank, best->size()))
@@ -217,14 +222,19 @@ void part_fetcher::release(source& from) {
 bool part_fetcher::has_work_for(part_link_id id) const {
     auto found = sources_.find(id);
     auto link = links_.find(id);
-    if (found == sources_.end() || link == links_.end()) return false;
-    return !found->second.queued.empty() || !found->second.asked.empty() ||
+    if (link == links_.end()) return false;
+    return (found != sources_.end() &&
+            !(found->second.queued.empty() && found->second.asked.empty())) ||
            std::ranges::any_of(parked_, [&](const wanted* part) {
                return part->attached_by.contains(link->second.name);
            });
 }
 
 void part_fetcher::on_link(part_link_id id) {
+    if (const part_link& link = links_.at(id); link.is_device) {
+        device_links_[link.name] = id;
+        if (parked_.empty()) return;
+    }
     sources_[id].is_fresh = true;
     if (!parked_.empty()) listener_.has_work();
 }
@@ -254,6 +264,11 @@ instant part_fetcher::tick() {
         }
         for (const wanted* part : from.asked) asked_bytes_ += part->id->size;
     }
+    std::erase_if(sources_, [&](const auto& e) {
+        const source& from = e.second;
+        return from.queued.empty() && from.asked.empty() && !from.is_fresh &&
+               now.ms_since(from.heard) > part_requests_saved_ms && links_.at(e.first).is_device;
+    });
     auto at = sources_.lower_bound(next_turn_);
     for (std::size_t left = sources_.size(); left > 0; --left, ++at) {
         if (at == sources_.end()) at = sources_.begin();
@@ -361,7 +376,7 @@ void part_fetcher::take_data(wanted& part, part_link_id from, const part_frame& 
 
 void part_fetcher::restart(wanted& part) {
     part.drafted_bytes = 0;
-    part.unwritten = {};
+    part.unwritten = bytes();
     part.draft = next_draft_++;
     place(part);
 }

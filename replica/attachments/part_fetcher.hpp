@@ -118,10 +118,11 @@ private:
     // By area and hash: the parts that are missing.
     std::map<std::pair<std::string, std::string>, std::vector<wanted*>> attachments_;
     part_list parked_;
-    std::map<part_link_id, source> sources_;
-    std::size_t unwritten_bytes_ = 0; // that wait for the store's worker
-    std::uint64_t asked_bytes_ = 0;   // of all links, as `tick` has counted
-    part_link_id next_turn_{};        // links take turns at what all of them share
+    std::map<part_link_id, source> sources_; // all members, and the devices that had work lately
+    std::map<std::string, part_link_id> device_links_; // the newest of each name; it may have ended
+    std::size_t unwritten_bytes_ = 0;                  // that wait for the store's worker
+    std::uint64_t asked_bytes_ = 0;                    // of all links, as `tick` has counted
+    part_link_id next_turn_{};                         // links take turns at what all of them share
     std::uint64_t next_draft_ = 1;
     std::optional<error> why_paused_; // until a part is stored again
     instant paused_until_;

@@ -32,6 +32,10 @@ public:
     void on_changed(const std::string& area);
     void tick(instant now);
     [[nodiscard]] instant due() const { return offers_.due(); }
+    void check_invariants() const {
+        offers_.check_invariants();
+        channels_->check_invariants();
+    }
 
     // The areas that the device has offered on that link, and may read.
     [[nodiscard]] const std::set<std::string>& held_on(session_id id) {

@@ -26,6 +26,7 @@ namespace {
 constexpr std::int64_t door_watch_ms = 1'000;
 constexpr std::int64_t door_ping_ms = 1'500; // so about every second watch
 constexpr std::int64_t recently_heard_ms = 3'000;
+constexpr std::int64_t watched_ms = 600'000;
 constexpr std::int64_t offence_pause_ms = 10'000; // for which the device is then refused
 constexpr std::int64_t frames_saved_ms = 5'000;   // as limits::device_frames_per_s says
 constexpr std::int64_t device_keep_alive_ms_max = 3'600'000;
@@ -97,7 +98,7 @@ result<void> device_door::start() {
                                  if (const auto* down = std::get_if<link_down>(&what))
                                      forget(down->session, down->why);
                              },
-                         .drained = [this] { channels_.on_drained(); }});
+                         .drained = [this](session_id) { channels_.on_drained(); }});
     for (const std::string& url : member_.options().listen_devices) {
         auto made = transports_.listen(url, [weak = weak_from_this()](std::unique_ptr<link> fresh) {
             if (auto self = weak.lock(); self && !self->is_stopped_)
@@ -114,6 +115,7 @@ void device_door::stop() {
     is_stopped_ = true;
     timer_.reset();
     listeners_.clear();
+    by_token_hash_.clear();
     links_.close_all();
     for (const auto& [id, one] : std::exchange(guests_, {})) {
         channels_.remove_link(id);
@@ -153,6 +155,7 @@ void device_door::forget(session_id id, const error& why) {
     auto gone = guests_.extract(id);
     if (gone.empty() || gone.mapped().device == nullptr) return;
     known_device& device = *gone.mapped().device;
+    by_token_hash_.erase(gone.mapped().token_hash);
     follow_recovery(device);
     device.link.reset();
     device.heard = gone.mapped().heard;
@@ -177,6 +180,9 @@ void device_door::on_received(const received& got) {
     known_device* device = found->second.device;
     std::string url = found->second.url;
     if (device != nullptr) found->second.heard = member_.now();
+    found->second.sends_since = std::holds_alternative<heartbeat_message>(got.what)
+                                    ? instant::never()
+                                    : std::min(found->second.sends_since, found->second.heard);
     auto allowed = let_in_from_device(got.what, gate_place::door);
     result<void> done = allowed ? result<void>() : fail(allowed.error());
     if (device != nullptr && !device->account->frames.take(1, limits::device_frames_per_s,
@@ -277,15 +283,16 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
             "this device has asked for too much, or sent what it may not; it is served again soon");
     if (device.link) {
         const guest& older = guests_.at(*device.link);
-        bool lives = now.ms_since(older.heard) < older.keep_alive_ms + limits::silence_ms_max;
-        if (lives && older.nonce == hello.process_nonce && older.dialed != hello.url)
+        const bool lives = now.ms_since(older.heard) < limits::silence_ms_max;
+        if (older.nonce == hello.process_nonce && older.dialed != hello.url &&
+            answers(*device.link, now))
             return fail(errc::invalid_argument,
                         "the device is linked with this member at another address already");
         const bool is_other = older.nonce != hello.process_nonce;
         // A quiet link outlives a restart of its device unnoticed. But a process that has ended does not
         // return.
         if (is_other &&
-            ((lives && older.keep_alive_ms == 0) || device.replaced_nonce == hello.process_nonce)) {
+            ((lives && !older.is_metered) || device.replaced_nonce == hello.process_nonce)) {
             report(severity::warning, "device.twice", hello.name,
                    "a second process shows its token, and replaces the link of the first. Unless "
                    "the device was "
@@ -309,6 +316,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     device.link = id;
     device.url = one.url;
     one.device = &device;
+    by_token_hash_[token_hash] = id;
     one.token_hash = std::move(token_hash);
     one.dialed = hello.url;
     one.nonce = hello.process_nonce;
@@ -325,14 +333,27 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     return {};
 }
 
+// Whether that link may be alive. A quiet one gets a ping, so that a later call knows more.
+bool device_door::answers(session_id id, instant now) {
+    guest& one = guests_.at(id);
+    const std::int64_t silent_ms = now.ms_since(one.heard);
+    if (silent_ms >= one.keep_alive_ms + limits::silence_ms_max) return false;
+    if (one.is_metered || silent_ms < limits::silence_ms_max) return true;
+    if (one.pinged > one.heard) return now.ms_since(one.pinged) < recently_heard_ms;
+    one.pinged = now;
+    send_heartbeat(id, 0);
+    return true;
+}
+
 // ---- what the door says
 
 void device_door::greet(session_id id, const hello_message& hello) {
-    if ((hello.features & feature_metered) != 0) {
+    guests_.at(id).is_metered = (hello.features & feature_metered) != 0;
+    if ((hello.features & (feature_metered | feature_rare_pings)) != 0) {
         guests_.at(id).keep_alive_ms = std::clamp<std::int64_t>(
             hello.keep_alive_ms, limits::heartbeat_ms, device_keep_alive_ms_max);
-        links_.packer(id)->begin_packing(0);
     }
+    if (guests_.at(id).is_metered) links_.packer(id)->begin_packing(0);
     hello_message ours;
     ours.protocol_min = ours.protocol_max = protocol_version;
     ours.cluster = member_.options().cluster;
@@ -340,7 +361,7 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(ours.name))) | 1U};
     ours.process_nonce = nonce_;
     ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet |
-                    feature_attachments | feature_many_parts;
+                    feature_attachments | feature_many_parts | feature_rare_pings;
     ours.formats = {{ours.name, format_level, 1}};
     ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));
@@ -413,7 +434,11 @@ void device_door::watch(session_id id, instant now, bool rereads) {
         if (*settings != account.settings)
             return close(id, {errc::closed, "its settings have changed"}, false);
     }
-    bool pings = one.keep_alive_ms == 0 && now.ms_since(one.pinged) >= door_ping_ms;
+    // On a slow line, the device's own ping waits behind its data.
+    const bool is_active =
+        one.sends_since <= now.after_ms(-door_watch_ms) || now < one.device->watched_until;
+    bool pings = (one.keep_alive_ms == 0 || (is_active && !one.is_metered)) &&
+                 now.ms_since(one.pinged) >= door_ping_ms;
     if (pings) one.pinged = now;
     if (one.told_waits != waits_of(account, false) ||
         (rereads && one.told_loss_ms != accepted_loss_ms_of(account)))
@@ -514,21 +539,42 @@ void device_door::tick_soon() {
     });
 }
 
+// Reads the entries of devices that have changed. False if all have to be read.
+bool device_door::reread_changed(instant now) {
+    const auto changed = member_.with_core([](core& c) {
+        auto hashes = c.data.history.take_changed_devices();
+        const bool serves = !c.data.initial_sync.awaits() && !c.links.membership.knows_removal() &&
+                            !pauses_devices(c);
+        return serves ? hashes : std::nullopt;
+    });
+    if (!changed) return false;
+    look_at_member();
+    is_list_stale_ = false;
+    for (const std::string& hash : *changed) {
+        if (auto found = by_token_hash_.find(hash); found != by_token_hash_.end())
+            watch(found->second, now, true);
+    }
+    return true;
+}
+
 // Whatever is called here may close links, or the member.
 void device_door::tick() {
     auto keep = shared_from_this();
     if (is_stopped_) return;
     instant now = member_.now();
-    if (now >= next_watch_ || is_list_stale_) {
+    const bool rereads = is_list_stale_ && !reread_changed(now);
+    if (is_stopped_) return;
+    if (now >= next_watch_ || rereads) {
         next_watch_ = now.after_ms(door_watch_ms);
         for (session_id id : links_.take_heard(now)) {
             auto found = guests_.find(id);
-            if (found != guests_.end() && found->second.device != nullptr)
-                found->second.heard = now;
+            if (found == guests_.end() || found->second.device == nullptr) continue;
+            found->second.heard = now;
+            found->second.sends_since = now.after_ms(-door_watch_ms);
         }
         look_at_member();
         if (now >= next_quota_look_) look_at_quotas(now);
-        bool rereads = std::exchange(is_list_stale_, false);
+        if (rereads) is_list_stale_ = false;
         std::vector<session_id> all;
         for (const auto& [id, one] : guests_) {
             all.push_back(id);
@@ -540,13 +586,19 @@ void device_door::tick() {
     }
     channels_.tick(now);
     if (is_stopped_) return;
-    if (member_.options().checks_steps) links_.check_invariants();
+    if (member_.options().checks_steps) {
+        links_.check_invariants();
+        channels_.check_invariants();
+        WEFT_CHECK(by_token_hash_.size() == totals_.linked);
+    }
     if (!guests_.empty()) timer_->set(std::min(next_watch_, channels_.due()));
 }
 
 bool device_door::has_all_of(const std::string& device, const std::string& area) {
     auto found = known_.find(std::string(device_name_prefix) + device);
-    if (found == known_.end() || !found->second.link) return false;
+    if (found == known_.end()) return false;
+    found->second.watched_until = member_.now().after_ms(watched_ms);
+    if (!found->second.link) return false;
     const device_account& account = *found->second.account;
     guest& one = guests_.at(*found->second.link);
     const instant now = member_.now();
@@ -563,6 +615,7 @@ bool device_door::awaits_answers() const {
     return std::ranges::any_of(guests_, [now = member_.now()](const auto& e) {
         const guest& one = e.second;
         return one.keep_alive_ms > 0 && one.pinged > one.heard &&
+               now.ms_since(one.heard) > recently_heard_ms &&
                now.ms_since(one.pinged) < recently_heard_ms / 2;
     });
 }

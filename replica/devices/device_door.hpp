@@ -65,6 +65,7 @@ private:
         // How far it has come since the restore of that time.
         device_recovery recovery = device_recovery::unheard;
         std::uint64_t restored_ms = 0;
+        instant watched_until = {}; // `has_all_of` was asked, and may be asked again
     };
     struct guest {
         std::string url;
@@ -75,7 +76,9 @@ private:
         std::string dialed = {};
         std::uint64_t nonce = 0;
         std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
+        bool is_metered = false;
         instant pinged = {};
+        instant sends_since = instant::never(); // data has come, but no heartbeat behind it
         std::vector<device_wait> told_waits = {};
         std::uint64_t told_loss_ms = 0;
     };
@@ -94,6 +97,8 @@ private:
     void forget(session_id id, const error& why);
     void report(severity level, std::string what, const std::string& where,
                 const std::string& text);
+    [[nodiscard]] bool answers(session_id id, instant now);
+    [[nodiscard]] bool reread_changed(instant now);
     void look_at_member();
     void read_decisions(core& common);
     [[nodiscard]] std::uint64_t accepted_loss_ms_of(const device_account& account) const;
@@ -116,6 +121,7 @@ private:
     connections links_;
     device_channels channels_;
     std::map<session_id, guest> guests_;
+    std::map<std::string, session_id> by_token_hash_;        // the guests that were let in
     std::map<std::string, known_device, std::less<>> known_; // by the name of its replica
     std::shared_ptr<device_commons> commons_;
     mutable std::mutex totals_mutex_; // the loop reads them without it

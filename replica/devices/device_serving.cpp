@@ -5,6 +5,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_door.hpp"
+#include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/device_pause.hpp"
 
@@ -77,7 +78,10 @@ result<void> open_for_devices(area_set& areas, const std::string& name) {
         return fail(errc::not_held,
                     "the member does not have this area's state now; 'weft areas' there says why");
     if ((*area)->open->closing) return fail(errc::closed, "the area is closing");
-    return {};
+    return (*area)->open->engine->with_core([&](core& c) {
+        return c.links.devices ? c.links.devices->check_room((*area)->open->channels_to_come + 1)
+                               : result<void>();
+    });
 }
 
 void shut_out_device(area_set& areas, const std::string& device, const std::string& why) {

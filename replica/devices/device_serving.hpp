@@ -14,7 +14,8 @@ class driver;
 // The devices that may write in that area, unless they are linked here and have given all their changes.
 [[nodiscard]] std::vector<std::string> unheard_devices(area_set& areas, device_door* door,
                                                        const std::string& name);
-// Opens the area. not_held if it cannot be opened, or awaits its first state.
+// Opens the area. not_held if it cannot be opened, awaits its first state, or has
+// no room for another device.
 [[nodiscard]] result<void> open_for_devices(area_set& areas, const std::string& name);
 // That device is not served until an operator allows it.
 void shut_out_device(area_set& areas, const std::string& device, const std::string& why);

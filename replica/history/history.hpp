@@ -232,6 +232,7 @@ public:
     // last `take_reserved_change`.
     [[nodiscard]] bool reserved_changed() const { return reserved_.has_settings(); }
     bool take_reserved_change() { return reserved_.take_settings(); }
+    [[nodiscard]] auto take_changed_devices() { return reserved_.take_devices(); }
     // The entries of attachments that may have changed since the last take_attachment_news.
     [[nodiscard]] bool has_attachment_news() const { return reserved_.has_attachments(); }
     [[nodiscard]] attachment_news take_attachment_news() { return reserved_.take_attachments(); }

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 namespace weft {
@@ -16,8 +17,9 @@ public:
     // Reports of expiry come every second, and nobody has to read the other keys again for them.
     void note(const operation& op) {
         if (op.path.front() != attachments_key) {
-            has_settings_ = has_settings_ || op.path.front() != expiry_reports_key;
-            return;
+            if (op.path.front() == expiry_reports_key) return;
+            has_settings_ = true;
+            return note_device(op);
         }
         if (op.path.size() == 1) attachments_ = uncounted_ = {true};
         if (!uncounted_.all) uncounted_.hashes.emplace(op.path[1]);
@@ -25,12 +27,18 @@ public:
     }
     void note_other_state(const keyspace& before, const keyspace& next) {
         has_settings_ = true;
+        devices_.reset();
         uncounted_ = {true};
         if (has_attachment_table(before) || has_attachment_table(next)) attachments_ = {true};
     }
 
     [[nodiscard]] bool has_settings() const { return has_settings_; }
     bool take_settings() { return std::exchange(has_settings_, false); }
+    // The token hashes of the devices that were added, changed or revoked. Nothing if other settings have
+    // changed, too.
+    [[nodiscard]] std::optional<std::set<std::string>> take_devices() {
+        return std::exchange(devices_, std::set<std::string>());
+    }
     [[nodiscard]] bool has_attachments() const { return !attachments_.empty(); }
     [[nodiscard]] attachment_news take_attachments() { return std::exchange(attachments_, {}); }
     // The sum of the sizes of all attachments. A roll-back is not noted, so while a change is open, its
@@ -54,6 +62,16 @@ public:
     }
 
 private:
+    void note_device(const operation& op) {
+        constexpr std::size_t noted_max = 1'000;
+        const bool names_one = op.path.front() == access_key &&
+                               ((op.path.size() == 4 && op.path[1] == devices_field) ||
+                                (op.path.size() == 3 && op.path[1] == revoked_devices_field));
+        if (!devices_ || !names_one || devices_->size() == noted_max) return devices_.reset();
+        devices_->emplace(op.path.back());
+    }
+
+    std::optional<std::set<std::string>> devices_;
     bool has_settings_ = true;
     attachment_news attachments_{true}; // so a replay collects nothing
     attachment_news uncounted_{true};   // in the next two

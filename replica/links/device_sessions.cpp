@@ -48,6 +48,28 @@ void device_sessions::begin_step() {
     if (std::exchange(greeted_as_, ids_.id()) != ids_.id()) close();
 }
 
+void device_sessions::on_event_of(session_id id) {
+    only_ = id;
+    active_.insert(id);
+}
+
+// A session that has caught up keeps two vectors. A fifth of the budget is left for those that catch up.
+result<void> device_sessions::check_room(std::size_t more) {
+    const std::size_t writers = history_.applied().size();
+    if ((table_.size() + more) * 2 * writers * sizeof(version_vector::entry) <=
+        limits::buffer_share(options_.buffer_bytes_max) / 5 * 4)
+        return {};
+    const std::string why = "the member has no memory for more devices in an area with so many "
+                            "writers. Raise --buffer-bytes-max there";
+    step_.report_rate_limited(severity::warning, "device.waits", "more devices", why);
+    return fail(errc::not_held, why);
+}
+
+// The vectors are mostly the member's own, so no device is blamed. It opens another channel.
+void device_sessions::keep_within_budget() {
+    while (const session* large = table_.over_budget()) drop(large->id);
+}
+
 void device_sessions::on_link_up(const link_up& up) {
     session fresh;
     fresh.id = up.session;
@@ -57,16 +79,18 @@ void device_sessions::on_link_up(const link_up& up) {
     // Differences are kept by this id, so a device must not choose it.
     fresh.their_id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(fresh.name))) | 1U};
     fresh.opened = fresh.last_heard = step_.now;
+    fresh.acks.shared = std::make_shared<acked_vectors>();
     session& s = table_.add(std::move(fresh));
     hello_message hello = handshake_.make_hello();
     s.greeting.greeted = true;
     s.greeting.sent_floor = hello.floor;
     table_.send(s, std::move(hello));
-    only_ = s.id;
+    on_event_of(s.id);
 }
 
 void device_sessions::forget(session_id id) {
     held_.erase(id);
+    active_.erase(id);
     roll_call_.forget(id);
     kept_by_writers_.erase(id);
     if (const session* s = table_.find(id)) intake_.forget(*s);
@@ -93,7 +117,7 @@ void device_sessions::close() {
 
 void device_sessions::on_received(const received& got) {
     session& s = table_.at(got.session);
-    only_ = s.id;
+    on_event_of(s.id);
     s.last_heard = step_.now;
     auto allowed = let_in_from_device(got.what, gate_place::area);
     if (!allowed) return refuse(s, allowed.error());
@@ -119,10 +143,11 @@ void device_sessions::on_received(const received& got) {
         return;
     }
     if (auto done = deliver(s, **allowed); !done) return refuse(s, done.error());
+    if (s.their_applied.size() > history_.applied().size() + limits::vector_entries_max)
+        return refuse(
+            s, {errc::over_limit, "its version vectors name more ids than an area can have"});
     table_.count_vectors(s);
-    while (const session* large = table_.over_budget())
-        refuse(table_.at(large->id),
-               {errc::over_limit, "its version vectors are over the budget for buffers"});
+    keep_within_budget();
 }
 
 // One costly request at a time, and at the device's pace.
@@ -319,12 +344,12 @@ void device_sessions::on_compared(const compare_log& asked, std::vector<finding>
 // ---- sending
 
 void device_sessions::on_log_read(const log_read& read) {
-    only_ = read.session;
+    on_event_of(read.session);
     sender_.on_log_read(read);
 }
 
 void device_sessions::on_state_read(const state_read& read) {
-    only_ = read.session;
+    on_event_of(read.session);
     first_served_.try_emplace(read.snapshot.at, history_.logged_bytes());
     giver_.on_read(read);
 }
@@ -374,6 +399,12 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     sender_.pump(s);
     giver_.serve(s);
     note_what_is_lacked(s);
+    if (s.caught_up) {
+        for (auto* needless :
+             {&s.greeting.their_start, &s.greeting.our_start, &s.greeting.sent_floor})
+            *needless = version_vector();
+    }
+    table_.count_vectors(s);
     if (history_.applied().covers(s.their_applied) && !intake_.has_work_for(s.id) && !s.forked) {
         s.device->ahead_in.erase(options_.area);
         s.device->healing.erase(options_.area);
@@ -382,17 +413,25 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     }
     if (acknowledges || step_.now < s.acks.at_once_until ||
         s.flow.taken_bytes - s.acks.reported_bytes >= limits::credit_bytes / 4) {
-        if (auto ack = s.make_ack(history_.applied(), durability_.durable(), false))
-            table_.send(s, std::move(*ack));
+        if (auto ack = s.make_ack(looked_at_.vectors)) table_.send(s, std::move(*ack));
     }
     if (is_busy(s)) next_look_ = std::min(next_look_, step_.now.after_ms(device_look_ms));
+    if (is_settled(s)) {
+        active_.erase(s.id);
+    } else {
+        active_.insert(s.id);
+    }
 }
 
 void device_sessions::tick() {
     std::optional<session_id> only = only_;
     begin_step();
     standing now{history_.tail().end(), durability_.durable_end(),
-                 snapshots_.kept().snapshots().size()};
+                 snapshots_.kept().snapshots().size(), looked_at_.vectors};
+    if (table_.size() > 0 && (!now.vectors || now.vectors->applied != history_.applied() ||
+                              now.vectors->durable != durability_.durable()))
+        now.vectors = std::make_shared<acked_vectors>(
+            acked_vectors{history_.applied(), durability_.durable()});
     bool has_grown = std::exchange(looked_at_, now) != now;
     if (has_grown && table_.size() > 0)
         next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
@@ -410,7 +449,14 @@ void device_sessions::tick() {
     std::erase_if(first_served_, [this](const auto& e) {
         return std::ranges::count(snapshots_.kept().snapshots(), e.first, &snapshot_info::at) == 0;
     });
-    for (auto next = table_.begin(); next != table_.end();) look_at((next++)->second, acknowledges);
+    if (has_grown) {
+        for (auto next = table_.begin(); next != table_.end();)
+            look_at((next++)->second, acknowledges);
+    } else {
+        for (auto next = active_.begin(); next != active_.end();)
+            look_at(table_.at(*next++), acknowledges);
+    }
+    keep_within_budget();
 }
 
 instant device_sessions::due() const {
@@ -429,11 +475,18 @@ bool device_sessions::is_busy(const session& s) const {
 
 bool device_sessions::is_busy() const {
     return intake_.is_busy() ||
-           std::ranges::any_of(table_, [this](const auto& e) { return is_busy(e.second); });
+           std::ranges::any_of(active_, [this](session_id id) { return is_busy(table_.at(id)); });
+}
+
+// Whether nothing is to be done until the area grows, or the device speaks.
+bool device_sessions::is_settled(const session& s) const {
+    return s.caught_up && !s.fork.would_double && !is_busy(s) && !intake_.has_work_for(s.id) &&
+           s.acks.shared == looked_at_.vectors && s.acks.reported_bytes == s.flow.taken_bytes;
 }
 
 void device_sessions::check_invariants() const {
     table_.check_invariants();
+    for (const auto& [id, s] : table_) WEFT_CHECK(active_.contains(id) || is_settled(s));
     intake_.check_invariants();
     roll_call_.check_invariants(table_);
 }
@@ -444,8 +497,8 @@ bool device_sessions::is_fetched(log_index snapshot) const {
     if (since != first_served_.end() &&
         history_.logged_bytes() - since->second > options_.log_bytes_max)
         return false;
-    return std::ranges::any_of(table_, [&](const auto& e) {
-        const session& s = e.second;
+    return std::ranges::any_of(active_, [&](session_id id) {
+        const session& s = table_.at(id);
         if (!s.state.serving || s.state.serving->at != snapshot) return false;
         return s.flow.undrained_bytes > 0 ||
                step_.now.ms_since(s.state.last_served_at) < limits::transfer_stall_ms;

@@ -32,8 +32,11 @@ public:
 
     // Before the event of each step: ends all sessions if this replica has taken a new id.
     void begin_step();
+    // not_held, with the remedy, if the vectors of so many more sessions would not fit the budget.
+    [[nodiscard]] result<void> check_room(std::size_t more);
     void on_link_up(const link_up& up);
     // These are for sessions of `table`.
+    void on_event_of(session_id id);
     void on_received(const received& got);
     void on_log_read(const log_read& read);
     void on_state_read(const state_read& read);
@@ -42,7 +45,7 @@ public:
     void forget(session_id id);
     // Applies runs of devices. It comes early in a step, so that members get them in the same step.
     void take_runs();
-    // Sends what devices lack. After a message of one device, it looks at that session alone.
+    // Sends what devices lack. It visits all sessions only if the area has grown.
     void tick();
     [[nodiscard]] instant due() const;
     void close();
@@ -61,6 +64,7 @@ private:
         log_index end{};
         log_index durable_end{};
         std::size_t snapshots = 0;
+        std::shared_ptr<const acked_vectors> vectors;
         bool operator==(const standing&) const = default;
     };
 
@@ -78,6 +82,8 @@ private:
     void await_backlog(const session& s);
     void look_at(session& s, bool acknowledges);
     [[nodiscard]] bool is_busy(const session& s) const;
+    [[nodiscard]] bool is_settled(const session& s) const;
+    void keep_within_budget();
     void drop(session_id id);
     void refuse(session& s, const error& why);
 
@@ -102,6 +108,7 @@ private:
     replica_id greeted_as_;
     std::map<session_id, std::deque<message>> held_; // behind a request that has to wait
     std::optional<session_id> only_; // the event of this step concerns that session alone
+    std::set<session_id> active_;    // at least the sessions that are not settled
     rewritten_ids rewritten_;
     std::map<session_id, version_vector> kept_by_writers_; // their own lost changes
     standing looked_at_;

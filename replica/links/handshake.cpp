@@ -112,6 +112,9 @@ hello_message handshake::make_hello() const {
     if (options_.line == line_kind::metered) {
         hello.features |= feature_metered;
         hello.keep_alive_ms = static_cast<std::uint32_t>(options_.keep_alive_ms);
+    } else if (rare_pings_ms() > 0) {
+        hello.features |= feature_rare_pings;
+        hello.keep_alive_ms = rare_pings_ms();
     }
     if (options_.catch_up == catch_up_policy::log || !options_.archive.url.empty())
         hello.features |= feature_wants_log;
@@ -392,9 +395,13 @@ void handshake::open(session& s, const hello_message& hello) {
     if (may_offer && options_.is_common() && !options_.is_partial())
         initial_sync_.meet_area_giver();
     s.beats.keep_alive_ms = keep_alive_ms(hello);
+    entry.dialing.sends_preface = s.is_quiet();
+    s.beats.is_prompt = s.has(feature_rare_pings) && rare_pings_ms() > 0;
+    if (s.beats.is_prompt) s.beats.keep_alive_ms = rare_pings_ms();
+    if (std::exchange(entry.dialing.idle.nonce, hello.process_nonce) != hello.process_nonce)
+        entry.dialing.idle.cut_after_ms = 0;
     if (entry.dialing.idle.keep_alive_ms > 0)
         s.beats.keep_alive_ms = std::min(s.beats.keep_alive_ms, entry.dialing.idle.keep_alive_ms);
-    entry.dialing.sends_preface = s.is_quiet();
     s.greeting.joins = hello.joins;
     bool knows_url = sessions_.is_named_peer(s) && options_.check_public(entry.url);
     s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};

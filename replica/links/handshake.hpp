@@ -73,6 +73,7 @@ private:
     void open(session& s, const hello_message& hello);
     void leave_out(session& s);
     [[nodiscard]] preface_message share_lists(const session& s);
+    [[nodiscard]] std::uint32_t rare_pings_ms() const;
     [[nodiscard]] std::int64_t keep_alive_ms(const hello_message& hello) const;
     void agree_on_quiet(session& s, const hello_message& hello);
     [[nodiscard]] bool is_cofounder(const hello_message& hello) const;

@@ -1,6 +1,7 @@
 // How a handshake agrees on a quiet link, and leaves out what both sides know.
 #include "base/limits.hpp"
 #include "replica/links/handshake.hpp"
+#include "replica/state/limits.hpp"
 
 #include <algorithm>
 
@@ -45,7 +46,15 @@ instant handshake::due() const {
     return out;
 }
 
-// 0 if the link is not quiet.
+// The keep-alive that a device on a free line asks for; else 0.
+std::uint32_t handshake::rare_pings_ms() const {
+    if (!options_.is_device() || !options_.is_common() || options_.line == line_kind::metered)
+        return 0;
+    return static_cast<std::uint32_t>(
+        std::min<std::uint64_t>(options_.keep_alive_ms, limits::device_keep_alive_ms));
+}
+
+// 0 unless the link is quiet because a side is metered.
 std::int64_t handshake::keep_alive_ms(const hello_message& hello) const {
     std::uint64_t out = options_.line == line_kind::metered ? options_.keep_alive_ms : UINT64_MAX;
     if ((hello.features & feature_metered) != 0)

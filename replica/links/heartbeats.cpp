@@ -1,6 +1,7 @@
 #include "replica/links/heartbeats.hpp"
 
 #include "base/limits.hpp"
+#include "replica/state/limits.hpp"
 
 #include <algorithm>
 
@@ -26,7 +27,7 @@ std::int64_t beat_ms(std::size_t links) {
 
 version_vector vector_for_answer(const session& s, const version_vector& applied, bool sparing) {
     if (applied.size() <= (sparing ? 1 : answer_entries_max)) return applied;
-    auto grown = applied.above(s.acks.reported_applied);
+    auto grown = applied.above(s.acked_applied());
     version_vector out;
     if (grown.size() > answer_entries_max) return out;
     for (const auto& e : grown) out.advance(e.replica, e.counter);
@@ -66,7 +67,14 @@ void heartbeats::send(session& s, std::uint64_t pong) {
         s.expect_answer({step_.now.ns + 1});
         std::uint64_t hash = hash_of_vector(history_.applied());
         bool sent = std::exchange(s.beats.sent_applied, hash) == hash;
-        if (!sent || links_for_pace(s) <= few_links) beat.applied = history_.applied();
+        if ((s.device || options_.is_device()) &&
+            history_.applied().size() > limits::device_writers_many) {
+            // Every release joins this vector with the Acks that came before it.
+            for (const auto& e : history_.applied().above(s.acked_applied()))
+                beat.applied.advance(e.replica, e.counter);
+        } else if (!sent || links_for_pace(s) <= few_links) {
+            beat.applied = history_.applied();
+        }
     }
     if ((pong == 0 || s.is_quiet()) && history_.own().is_sealed()) {
         beat.applied_hash = hash_of_vector(history_.applied());
@@ -113,7 +121,8 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
         s.beats.survived_ms = std::max(s.beats.survived_ms, s.beats.silent_before_ping_ms);
         s.beats.answered = {std::min(step_.now.ns, static_cast<std::int64_t>(beat.pong))};
     }
-    if (beat.ping != 0 || !beat.applied.empty()) {
+    // A member shows a device no vector of the common area.
+    if (beat.ping != 0 || !beat.applied.empty() || (options_.is_device() && options_.is_common())) {
         s.their_applied.join(beat.applied);
         s.beats.stated = s.beats.answered;
     }
@@ -128,7 +137,8 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
     if (beat.ping == 0) return digests_.compare(s, beat);
     send(s, beat.ping);
     if (s.is_quiet()) {
-        if (options_.is_common() && s.beats.next_heartbeat > step_.now) plan_keep_alive(s);
+        if (options_.is_common() && !s.beats.is_prompt && s.beats.next_heartbeat > step_.now)
+            plan_keep_alive(s);
     } else if (links_for_pace(s) > few_links &&
                options_.is_common()) { // it is the other side's turn next time
         std::int64_t pause_ms = beat_ms(links_for_pace(s));

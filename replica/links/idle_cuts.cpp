@@ -27,11 +27,12 @@ void note_idle_cut(peer_entry& peer, const session& ended, const error& why, ste
     std::int64_t silent_s = (std::min(silent_ms, before_ms) + 500) / 1'000;
     std::int64_t shorter_s = std::max(is_exact ? silent_s * 4 / 5 : silent_s / 2, least_ms / 1'000);
     peer.dialing.idle.keep_alive_ms = shorter_s * 1'000;
-    step.report(severity::warning, "link.idle_cut",
-                fmt::format("two links with '{0}' were lost after {1} s without traffic, probably "
-                            "by a proxy or a NAT. It now gets a keep-alive every {2} s. To keep "
-                            "that after a restart, give the metered member --keep-alive {2}s",
-                            ended.name, silent_s, shorter_s));
+    step.report(
+        severity::warning, "link.idle_cut",
+        fmt::format("two links with '{0}' were lost after {1} s without traffic, probably "
+                    "by a proxy or a NAT. It now gets a keep-alive every {2} s. To keep "
+                    "that after a restart, give the device or metered member --keep-alive {2}s",
+                    ended.name, silent_s, shorter_s));
 }
 
 } // namespace weft

@@ -31,6 +31,7 @@ struct peer_plan {
 struct peer_idle {
     std::int64_t cut_after_ms = 0;  // of silence, if that is how the last link ended
     std::int64_t keep_alive_ms = 0; // shorter than the agreed time; 0 until that is needed
+    std::uint64_t nonce = 0;        // of the peer's process then: a restart is no cut
 };
 
 // How the peer is dialed. Owned by `peers`.

@@ -46,6 +46,7 @@ void session::take_interest(interest_message fresh) {
     } else {
         known.join(fresh.applied);
     }
+    if (device) fresh.applied = {};
     sending.interest = std::move(fresh);
     // The list is searched for each run.
     std::sort(sending.interest.except.begin(), sending.interest.except.end());
@@ -78,6 +79,20 @@ std::optional<ack_message> session::make_ack(const version_vector& applied,
     return out;
 }
 
+std::optional<ack_message> session::make_ack(const std::shared_ptr<const acked_vectors>& now) {
+    if (acks.shared == now && flow.taken_bytes == acks.reported_bytes) return std::nullopt;
+    const auto before = std::exchange(acks.shared, now);
+    acks.reported_bytes = flow.taken_bytes;
+    return ack_message{now->applied.above(before->applied), now->durable.above(before->durable),
+                       flow.taken_bytes};
+}
+
+void session::ping_behind_data(instant now) {
+    if (!beats.is_prompt) return;
+    beats.next_heartbeat =
+        std::min(beats.next_heartbeat, std::max(now, beats.pinged.after_ms(limits::heartbeat_ms)));
+}
+
 void session::check_invariants() const {
     // Who is there.
     WEFT_CHECK(!device || (!peer && !dialed));
@@ -98,7 +113,7 @@ void session::check_invariants() const {
     WEFT_CHECK(flow.shared_runs.empty() || flow.undrained_bytes > 0);
     WEFT_CHECK(sending.wanted || (flow.sent_bytes == 0 && !sending.reading));
     WEFT_CHECK(!state.serving || state.serve_until <= state.serving->size);
-    WEFT_CHECK(beats.keep_alive_ms >= 0);
+    WEFT_CHECK(beats.keep_alive_ms >= 0 && (!beats.is_prompt || is_quiet()));
 }
 
 } // namespace weft

@@ -160,11 +160,18 @@ struct session_interest {
     version_vector lacked_at; // what we had at the last look
 };
 
+// What an Ack has stated. The sessions with devices share it, because it may have thousands of entries.
+struct acked_vectors {
+    version_vector applied;
+    version_vector durable;
+};
+
 // What the peer was told, and what it waits for. Of `acks`.
 struct session_acks {
     std::uint64_t reported_bytes = 0;
     version_vector reported_applied;
     version_vector reported_durable;
+    std::shared_ptr<const acked_vectors> shared; // for a device, in place of these two
     instant next_request; // when the peer is told again that somebody here waits for its disk
 
     // Until `at_once_until`, a caller at the peer, or behind it, waits for changes of the ids in `awaits` to
@@ -191,6 +198,7 @@ struct session_beats {
     instant next_mismatch_check;    // where heartbeats say that the two states differ: digests
 
     std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
+    bool is_prompt = false; // it is quiet but not metered, so all that is sent needs a quick answer
     // On a quiet link: since when something that was sent waits for any answer, if nothing was heard since.
     instant expects_from;
     std::int64_t silent_before_ping_ms =
@@ -259,6 +267,8 @@ struct session {
     [[nodiscard]] bool runs_program() const { return url.starts_with("exec:"); }
     [[nodiscard]] bool is_quiet() const { return beats.keep_alive_ms > 0; }
     [[nodiscard]] bool expects_answer() const { return beats.expects_from > last_heard; }
+    // Something other than a heartbeat was sent. On a prompt link, a pong has to show that it arrived.
+    void ping_behind_data(instant now);
     void expect_answer(instant from) {
         if (!expects_answer()) beats.expects_from = from;
     }
@@ -286,6 +296,12 @@ struct session {
     // What grew since the last Ack, and whether somebody waits; nothing if nothing is worth telling.
     [[nodiscard]] std::optional<ack_message> make_ack(const version_vector& applied,
                                                       const version_vector& durable, bool waiting);
+    // The same for a device.
+    [[nodiscard]] std::optional<ack_message>
+    make_ack(const std::shared_ptr<const acked_vectors>& now);
+    [[nodiscard]] const version_vector& acked_applied() const {
+        return acks.shared ? acks.shared->applied : acks.reported_applied;
+    }
     // Asserts the states that a session can be in between two steps.
     void check_invariants() const;
 };

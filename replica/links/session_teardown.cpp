@@ -69,6 +69,8 @@ void session_teardown::forget(session_id id, const error& why) {
         if (was_the_session) {
             entry->session.reset();
             entry->heard = gone.last_heard;
+            if (gone.beats.is_prompt) // its silence was agreed, and is no lag
+                entry->heard = gone.expects_answer() ? gone.beats.expects_from : step_.now;
             if (step_.now.ms_since(gone.opened) >= limits::silence_ms_max)
                 entry->dialing.refusals = 0;
             bool stood = step_.now.ms_since(gone.opened) >= forgiven_ms;

@@ -187,12 +187,13 @@ void sessions::count_drained(session_id id, instant when) {
     release_undrained(*s);
 }
 
+bool sessions::waits_for_room(const session& s) const {
+    return s.open && (s.state.serving || s.state.difference.is_given ||
+                      s.sending.cursor < history_.tail().end());
+}
+
 bool sessions::waits_for_room() const {
-    return std::any_of(all_.begin(), all_.end(), [this](const auto& e) {
-        const session& s = e.second;
-        return s.open && (s.state.serving || s.state.difference.is_given ||
-                          s.sending.cursor < history_.tail().end());
-    });
+    return std::ranges::any_of(all_, [this](const auto& e) { return waits_for_room(e.second); });
 }
 
 // ---- version vectors

@@ -85,6 +85,7 @@ public:
     // The session's link has sent everything. If waits_for_room() then, call core::step with `woken`.
     void count_drained(session_id id, instant when);
     [[nodiscard]] bool waits_for_room() const;
+    [[nodiscard]] bool waits_for_room(const session& s) const;
     // Handed to all links and not drained yet.
     [[nodiscard]] std::size_t sending_bytes() const { return sending_bytes_; }
 

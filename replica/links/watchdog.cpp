@@ -14,6 +14,8 @@ static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_
 // any link waits less.
 constexpr std::int64_t quiet_answer_ms = 15'000;
 constexpr std::int64_t suspect_answer_ms = 3'000;
+// What an area has sent is noticed up to one heartbeat later.
+constexpr std::int64_t prompt_answer_ms = limits::silence_ms_max - limits::heartbeat_ms;
 
 // When a session that is not open has to end. Our Hello may be the answer to a preface, and then the peer
 // needs another round trip.
@@ -36,6 +38,12 @@ instant watchdog::doubted_from(const session& s) const {
     if (!options_.is_common()) return instant::never();
     if (s.open && s.beats.is_suspect && s.expects_answer())
         return s.beats.expects_from.after_ms(suspect_answer_ms - doubt_ms);
+    if (s.beats.is_prompt) {
+        if (s.beats.pinged <= s.beats.answered) return instant::never();
+        return std::max(s.beats.expects_from.after_ms(prompt_answer_ms),
+                        s.last_heard.after_ms(limits::silence_ms_max))
+            .after_ms(-doubt_ms);
+    }
     if (s.is_quiet())
         return s.expects_answer() ? s.beats.expects_from.after_ms(quiet_answer_ms - doubt_ms)
                                   : instant::never();

@@ -151,7 +151,7 @@ void connections::on_drained(session_id id) {
         if (line->waiting_bytes("") > 0) return; // the link drains again behind these
     }
     drained_.insert(id);
-    listener_.drained();
+    listener_.drained(id);
 }
 
 void connections::on_frame(session_id id, bytes body) {
@@ -164,14 +164,15 @@ void connections::on_frame(session_id id, bytes body) {
         heard_[id] += std::exchange(size, 0);
         auto whole = over.own_line->take(frame.view);
         if (!whole) return refuse(id, whole.error());
-        if (!*whole) {
-            if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
-            return;
-        }
+        if (!*whole) return check_queues();
         frame = std::move(**whole);
     }
     auto decoded = decode_message(std::move(frame));
     if (!decoded) return refuse(id, decoded.error());
+    // The parts of a heartbeat are no sign that more is on its way.
+    if (auto parts = heard_.find(id);
+        parts != heard_.end() && parts->second == 0 && is_message_of<heartbeat_message>(*decoded))
+        heard_.erase(parts);
     const auto* hello = std::get_if<hello_message>(&*decoded);
     if (hello != nullptr && (hello->features & feature_pieces) != 0) begin_line(id, over);
     if (hello != nullptr && meter_) {
@@ -214,11 +215,15 @@ void connections::send(session_id id, const message& what) {
     if (line != nullptr && runs != nullptr && runs->runs.size() > 1) {
         for (runs_message& batch : split_batch(*runs, line->piece_bytes()))
             send_frame(id, over, std::move(batch));
+    } else if (is_message_of<heartbeat_message>(what)) {
+        const std::size_t others = sent_[id].bytes;
+        send_frame(id, over, what);
+        sent_[id].heartbeat_bytes += sent_[id].bytes - others;
     } else {
         send_frame(id, over, what);
     }
     queued_since_check_ += std::max(over.queued_bytes(), before) - before;
-    if (queued_since_check_ >= limits::batch_bytes_target) check_queues();
+    check_queues();
 }
 
 void connections::send_frame(session_id id, open_link& over, const message& what) {
@@ -249,6 +254,10 @@ void connections::send_frame(session_id id, open_link& over, const message& what
 // Runs are sent only within the budget for buffers. Answers are not limited so: a peer that asks and never
 // reads could fill the memory. Over the budget, the link with the longest queue is closed.
 void connections::check_queues() {
+    constexpr std::size_t unchecked_bytes_per_link = 256; // the check visits all links
+    if (queued_since_check_ <
+        std::max(limits::batch_bytes_target, links_.size() * unchecked_bytes_per_link))
+        return;
     queued_since_check_ = 0;
     std::size_t most = limits::buffer_share(buffer_bytes_max_) + limits::frame_bytes_max;
     std::size_t queued = 0;
@@ -294,10 +303,15 @@ bool connections::remove(session_id id) {
 }
 
 void connections::report_to(core& decisions, instant now) {
-    for (const auto& [id, what] : sent_)
-        decisions.table_of(id).count_sent(id, what.bytes, what.owed, now);
+    for (const auto& [id, what] : sent_) {
+        sessions& table = decisions.table_of(id);
+        table.count_sent(id, what.bytes, what.owed, now);
+        if (session* s = table.find(id); s != nullptr && what.bytes > what.heartbeat_bytes)
+            s->ping_behind_data(now);
+    }
     sent_.clear();
-    if (now >= next_count_) {
+    const bool counts = now >= next_count_;
+    if (counts) {
         next_count_ = now.after_ms(count_links_ms);
         for (const auto& [id, one] : links_) {
             decisions.table_of(id).count_taken(id, one.wire->taken_bytes(), now);
@@ -311,9 +325,10 @@ void connections::report_to(core& decisions, instant now) {
                 "raises it");
         }
     }
-    if (now >= next_line_poll_) {
+    if (now >= next_line_poll_ || (counts && decisions.links.devices)) {
         next_line_poll_ = now.after_ms(line_poll_ms);
         for (const auto& [id, one] : links_) {
+            if (one.of_device && !counts) continue; // there are many, and their waits are long
             if (const paced_line* line = one.line())
                 decisions.table_of(id).count_line(id, line->confirmed_at(), line->peer_backlog_at(),
                                                   line->is_fast_for_peer());

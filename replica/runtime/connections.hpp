@@ -29,7 +29,7 @@ public:
     struct listener {
         std::weak_ptr<void> owner;
         std::function<void(decltype(event::what))> happened;
-        std::function<void()> drained; // a link has sent all that it had
+        std::function<void(session_id)> drained; // that link has sent all that it had
     };
 
     explicit connections(std::size_t buffer_bytes_max);
@@ -81,6 +81,7 @@ private:
     struct sent {
         std::size_t bytes = 0;
         bool owed = false; // runs or chunks of a state are among these bytes
+        std::size_t heartbeat_bytes = 0;
     };
 
     void on_frame(session_id id, bytes body);
@@ -88,7 +89,7 @@ private:
     void begin_line(session_id id, open_link& over);
     void refuse(session_id id, const error& why);
     void send_frame(session_id id, open_link& over, const message& what);
-    void check_queues();
+    void check_queues(); // if enough was queued since the last time
     void count_usage(const open_link& of);
     bool remove(session_id id);
 

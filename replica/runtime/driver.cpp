@@ -66,8 +66,9 @@ result<void> driver::start() {
     std::weak_ptr<driver> weak = weak_from_this();
     pacer_.start(run(), weak);
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
-    auto drained = [this] {
-        if (on_loop([this] { return core_->waits_for_room(); })) happened(woken{});
+    auto drained = [this](session_id id) {
+        if (on_loop([&] { return core_->waits_for_room(id); }))
+            connections_.is_of_device(id) ? happened(link_drained{id}) : happened(woken{});
         if (common_) common_->areas().links().on_drained();
     };
     if (common_) common_->start_callbacks();

@@ -8,6 +8,13 @@ namespace weft::limits {
 inline constexpr std::size_t device_grants_max = 200; // of one device
 // The addresses in one invitation.
 inline constexpr std::size_t invitation_addresses_max = 16;
+// The connections at one listener for devices, also dead ones that were not noticed yet.
+inline constexpr std::size_t device_links_max = 16'000;
+// Between two pings of an idle device whose line is not metered. --keep-alive can shorten it.
+inline constexpr std::uint32_t device_keep_alive_ms = 25'000;
+// With more writer ids, an area keeps its channels with devices when it is idle, and pings name only the ids
+// that grew.
+inline constexpr std::size_t device_writers_many = 64;
 // The highest quota of areas that a device can be given.
 inline constexpr std::uint64_t device_areas_max = 1'000;
 // A member closes the link of a device that sends more frames a second, after a burst of five seconds' worth.

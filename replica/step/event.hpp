@@ -100,13 +100,18 @@ struct brought_runs {     // runs of a bundle
 };
 // The deadline passed, local changes wait in the open run, or a link has room again.
 struct woken {};
+// The channel of one device has room again.
+struct link_drained {
+    session_id session{};
+};
 
 struct event {
     instant now;
     std::uint64_t wall_ms = 0;
     std::variant<woken, link_up, dial_failed, received, link_down, log_synced, log_read,
                  snapshot_written, snapshot_verified, log_cut_found, state_read, staging_failed,
-                 state_joined, disk_state, peer_command, peer_change, network_change, brought_runs>
+                 state_joined, disk_state, peer_command, peer_change, network_change, brought_runs,
+                 link_drained>
         what;
     log_index logged = {}; // runs before it can be read from the log
 };

@@ -149,6 +149,7 @@ struct replica_options {
     catch_up_policy catch_up = catch_up_policy::automatic;
     // With a metered line: the time between two keep-alives, and between two dials at most. 1 s to 1 h.
     // The default is below the 60 s after which many web proxies close an idle connection.
+    // An idle device on a free line also pings so often, but at least every 25 s.
     std::uint64_t keep_alive_ms = 50'000;
     // Every write and every transaction returns only when its change has this level, as after commit::wait.
     // After `ack_timeout_ms` it returns timed_out, and the change stays.

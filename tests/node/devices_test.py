@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -49,6 +50,35 @@ class DeviceCase(Case):
 
     def listed(self, name):
         return json.loads(self.hub.do("devices", name, "--json"))
+
+
+class Listener(DeviceCase):
+    def dial(self):
+        made = socket.create_connection(("127.0.0.1", urllib.parse.urlparse(self.hub.door).port), PATIENCE_S)
+        self.addCleanup(made.close)
+        return made
+
+    def test_a_dial_that_was_given_up_gets_no_handshake(self):
+        out = ssl.MemoryBIO()
+        with self.assertRaises(ssl.SSLWantReadError):
+            ssl.create_default_context().wrap_bio(ssl.MemoryBIO(), out, server_hostname="hub").do_handshake()
+        self.hub.process.send_signal(signal.SIGSTOP)
+        try:
+            os.waitpid(self.hub.process.pid, os.WUNTRACED)
+            given_up = self.dial()
+            given_up.sendall(out.read())
+            given_up.shutdown(socket.SHUT_WR)
+        finally:
+            self.hub.process.send_signal(signal.SIGCONT)
+        self.assertRaises(ConnectionResetError, given_up.recv, 1)
+
+    def test_a_device_links_behind_more_than_a_thousand_dials(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+        self.hub.do("set", "k", "1", "--area", "a")
+        for _ in range(1_100):
+            self.dial().sendall(b"\x16\x03\x01")
+        self.reads(self.device("tab", "--read", "a"), "a", "k", 1)
+        self.assertNotIn("connections already", self.hub.events())
 
 
 class Life(DeviceCase):

@@ -42,7 +42,7 @@ struct links_of_one {
         all.set_listener(
             {.owner = owner,
              .happened = [this](decltype(event::what) what) { told.push_back(std::move(what)); },
-             .drained = [] {}});
+             .drained = [](session_id) {}});
     }
     std::pair<session_id, std::shared_ptr<stuck_link::seen>> link_up() {
         auto seen = std::make_shared<stuck_link::seen>();
