@@ -80,6 +80,11 @@ health_finding log_of(const replica_status& status) {
     health_finding out{
         "log",  health_level::pass, true, "it takes writes", static_cast<double>(status.log_bytes),
         "bytes"};
+    if (!status.damage.empty()) {
+        out.level = health_level::warn; // the state in memory is right, so the replica stays ready
+        out.text = status.damage;
+        return out;
+    }
     if (status.log_bytes_max == 0) return out;
     double share = share_of(status.log_bytes, status.log_bytes_max);
     if (share < much_log_share) return out;

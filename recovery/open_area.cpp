@@ -4,6 +4,7 @@
 #include "recovery/archive/full_members.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/disk/volume.hpp"
+#include "recovery/replay.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
@@ -140,8 +141,10 @@ result<void> check_hold(const replica_options& options) {
 result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_options& options,
                                              const version_vector& common, bool copied) {
     env environment = home.doors;
-    auto store =
-        open_volume(environment, {.cluster = options.cluster, .common = common, .copied = copied});
+    auto store = open_volume(environment, {.cluster = options.cluster,
+                                           .common = common,
+                                           .copied = copied,
+                                           .skipped_bytes_min = worth_skipping_bytes(options)});
     if (!store) return fail(store.error());
     if (auto settled = settle_hold(**store, options, environment.files.place()); !settled) {
         (*store)->abandon();

@@ -418,7 +418,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
 
     auto snapshots = open_snapshots(environment.files, environment.run);
     if (!snapshots) return fail(snapshots.error());
-    auto there = replay_directory(environment, (*snapshots)->kept(), options, *known);
+    auto there = replay_directory(environment, (*snapshots)->kept(), options, *known,
+                                  worth_skipping_bytes(options));
     if (!there) return fail(there.error());
     auto& [start, log, missing] = *there;
     for (const std::string& name : missing)

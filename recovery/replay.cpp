@@ -110,9 +110,15 @@ std::optional<log_index> rules_since(const std::optional<identity>& known,
     return known->rules_since;
 }
 
+std::uint64_t worth_skipping_bytes(const replica_options& options) {
+    constexpr std::uint64_t segments = 8;
+    return segments * std::min(options.log_segment_bytes, large_segment_bytes / segments);
+}
+
 result<replayed_state> replay_directory(env& environment, std::span<const snapshot_info> kept,
                                         const replica_options& options,
-                                        const std::optional<identity>& known) {
+                                        const std::optional<identity>& known,
+                                        std::uint64_t skipped_bytes_min) {
     std::optional<log_index> base = known ? known->base : std::nullopt;
     std::vector<damaged_snapshot> forked;
     std::vector<std::string> missing;
@@ -131,7 +137,8 @@ result<replayed_state> replay_directory(env& environment, std::span<const snapsh
                              .segment_bytes_target = segment_bytes(options),
                              .from = start->at,
                              .durable = known ? known->durable : 0,
-                             .reserves_space = options.is_common()},
+                             .reserves_space = options.is_common(),
+                             .skipped_bytes_min = skipped_bytes_min},
                             [&](log_index, const shared_bytes& run) {
                                 return start->state->data.history.replay(run, wall_ms);
                             });

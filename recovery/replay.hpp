@@ -50,6 +50,10 @@ struct replayed_state {
 [[nodiscard]] result<replayed_state> replay_directory(env& environment,
                                                       std::span<const snapshot_info> kept,
                                                       const replica_options& options,
-                                                      const std::optional<identity>& known);
+                                                      const std::optional<identity>& known,
+                                                      std::uint64_t skipped_bytes_min = UINT64_MAX);
+
+// From how many bytes on a start leaves unread what it does not need: see wal_options and volume_options.
+[[nodiscard]] std::uint64_t worth_skipping_bytes(const replica_options& options);
 
 } // namespace weft

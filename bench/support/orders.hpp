@@ -11,6 +11,8 @@ struct order_line {
     std::string product;
     int quantity = 0;
     std::int64_t cents = 0;
+
+    bool operator==(const order_line&) const = default;
 };
 struct order {
     std::string customer;
@@ -19,6 +21,8 @@ struct order {
     std::int64_t placed = 0;
     bool paid = false;
     std::vector<order_line> lines = {};
+
+    bool operator==(const order&) const = default;
 };
 
 inline std::string order_key(std::size_t number) {

@@ -1,7 +1,7 @@
 // What an application does with its records, on weft and on SQLite. Prints a table in Markdown.
 // usage: bench_records [ORDERS]      30,000 by default; the files lie in the temporary directory
 #include "base/check.hpp"
-#include "bench/support/orders.hpp"
+#include "bench/support/sqlite_orders.hpp"
 #include "recovery/open_replica.hpp"
 
 #include <fmt/format.h>
@@ -11,7 +11,6 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <sqlite3.h>
 #include <unistd.h>
 
 namespace {
@@ -21,104 +20,6 @@ using namespace weft::bench;
 
 constexpr std::size_t rounds = 3;
 constexpr std::size_t durable_updates = 2'000; // in each round
-
-// A prepared statement.
-class statement {
-public:
-    statement(sqlite3* db, const char* sql) {
-        WEFT_CHECK(sqlite3_prepare_v2(db, sql, -1, &own_, nullptr) == SQLITE_OK);
-    }
-    statement(const statement&) = delete;
-    statement& operator=(const statement&) = delete;
-    ~statement() { sqlite3_finalize(own_); }
-
-    // Calls `row` for each row of the answer.
-    template <class Row, class... Values>
-    void ask(Row row, const Values&... values) {
-        [[maybe_unused]] int at = 0;
-        (bind(++at, values), ...);
-        int status = 0;
-        while ((status = sqlite3_step(own_)) == SQLITE_ROW) row();
-        WEFT_CHECK(status == SQLITE_DONE);
-        sqlite3_reset(own_);
-    }
-    void run(const auto&... values) {
-        ask([] {}, values...);
-    }
-    [[nodiscard]] std::string text(int at) const {
-        return reinterpret_cast<const char*>(sqlite3_column_text(own_, at));
-    }
-    [[nodiscard]] std::int64_t number(int at) const { return sqlite3_column_int64(own_, at); }
-
-private:
-    void bind(int at, std::int64_t number) { sqlite3_bind_int64(own_, at, number); }
-    void bind(int at, const std::string& text) {
-        sqlite3_bind_text(own_, at, text.data(), static_cast<int>(text.size()), nullptr);
-    }
-
-    sqlite3_stmt* own_ = nullptr;
-};
-
-// Two tables with keys, in a database with a write-ahead log that its cache holds whole.
-class sqlite_orders {
-public:
-    explicit sqlite_orders(const std::string& path) : db_(open(path), sqlite3_close) {}
-
-    void pragma(const char* what) {
-        statement(db_.get(), fmt::format("pragma {}", what).c_str()).run();
-    }
-    void put(const std::string& key, const order& one) {
-        begin_.run();
-        add_.run(key, one.customer, one.state, one.note, one.placed, one.paid ? 1 : 0);
-        for (std::int64_t at = 0; const order_line& line : one.lines)
-            add_line_.run(key, at++, line.product, line.quantity, line.cents);
-        commit_.run();
-    }
-    order get(const std::string& key) {
-        order out;
-        begin_.run();
-        one_.ask(
-            [&] {
-                out = {one_.text(0), one_.text(1), one_.text(2), one_.number(3),
-                       one_.number(4) != 0};
-            },
-            key);
-        lines_.ask(
-            [&] {
-                out.lines.push_back(
-                    {lines_.text(0), static_cast<int>(lines_.number(1)), lines_.number(2)});
-            },
-            key);
-        commit_.run();
-        return out;
-    }
-    void update(const std::string& key) { update_.run(key); }
-
-private:
-    static sqlite3* open(const std::string& path) {
-        sqlite3* out = nullptr;
-        WEFT_CHECK(sqlite3_open(path.c_str(), &out) == SQLITE_OK);
-        WEFT_CHECK(
-            sqlite3_exec(
-                out,
-                "pragma journal_mode=wal; pragma synchronous=normal; pragma cache_size=-200000;"
-                "create table o(k text primary key, customer, state, note, placed, paid) without "
-                "rowid;"
-                "create table l(k text, n int, product, quantity, cents, primary key(k, n)) "
-                "without rowid",
-                nullptr, nullptr, nullptr) == SQLITE_OK);
-        return out;
-    }
-
-    std::unique_ptr<sqlite3, int (*)(sqlite3*)> db_;
-    statement begin_{db_.get(), "begin"};
-    statement commit_{db_.get(), "commit"};
-    statement add_{db_.get(), "insert into o values(?,?,?,?,?,?)"};
-    statement add_line_{db_.get(), "insert into l values(?,?,?,?,?)"};
-    statement one_{db_.get(), "select customer, state, note, placed, paid from o where k=?"};
-    statement lines_{db_.get(), "select product, quantity, cents from l where k=?"};
-    statement update_{db_.get(), "update o set placed=placed+1 where k=?"};
-};
 
 std::int64_t resident_bytes() {
     std::int64_t size = 0;
@@ -156,6 +57,7 @@ void measure(const std::string& folder, std::size_t all) {
     auto member = open_replica(folder + "/weft", {.name = "a"}).value();
     auto orders = member->documents<order>("order:");
     sqlite_orders other(folder + "/sqlite");
+    other.pragma("cache_size=-200000"); // it holds all
     auto any = [&](std::size_t at) { return order_key(at * 7'919 % all); };
     auto update = [&](std::size_t at) {
         orders.update(any(at), [](order& one) { ++one.placed; }).value();

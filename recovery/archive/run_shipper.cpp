@@ -170,6 +170,11 @@ result<void> run_shipper::read_some(engine_port& engine) {
     }
     if (take_newest(engine)) return {};
     auto runs = engine.log().read(next_, shipped_read_bytes);
+    // Damage in segments that are archived already must not keep newer changes out.
+    if (!runs && runs.error().code == errc::log_damaged && engine.log().seek(covered_) > next_) {
+        next_ = std::min(engine.log().seek(covered_), engine.log().durable_end());
+        return {};
+    }
     if (!runs) return fail(runs.error());
     for (const shared_bytes& run : *runs) {
         if (next_ >= engine.log().durable_end()) break;

@@ -191,6 +191,8 @@ result<void> wal::begin_anew(const segment_header& only) {
     segments_.clear();
     segments_.push_back(std::move(added));
     reader_.reset();
+    skipped_ = {};
+    forget_damage();
     last_.clear();
     end_ = durable_end_ = only.first;
     durable_position_ = position();

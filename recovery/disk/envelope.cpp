@@ -48,6 +48,12 @@ result<envelope> unwrap(std::string_view magic, byte_view content) {
     return out;
 }
 
+std::uint64_t claimed_envelope_bytes(byte_view front) {
+    byte_reader in(front);
+    (void)in.raw(envelope_magic_bytes + sizeof(envelope::version));
+    return std::uint64_t{in.u32()} + envelope_front_bytes;
+}
+
 std::uint32_t crc_of_place(std::uint64_t file_number, std::uint64_t offset) {
     std::array place{little_endian(file_number), little_endian(offset)};
     return crc32c(std::as_bytes(std::span(place)));

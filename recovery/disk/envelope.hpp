@@ -25,6 +25,9 @@ inline constexpr std::string_view damage_remedy =
     "bring "
     "the rest";
 
+// The same for damage that is found later.
+inline constexpr std::string_view late_damage_remedy = ". Stop the replica, and run 'weft repair'";
+
 [[nodiscard]] bytes wrap(std::string_view magic, std::uint32_t version, byte_view body);
 // The same around a body that lies behind envelope_front_bytes already.
 inline constexpr std::size_t envelope_front_bytes = envelope_magic_bytes + 12;
@@ -33,6 +36,9 @@ void wrap_in_place(bytes& whole, std::string_view magic, std::uint32_t version);
 // What `content` starts with. log_damaged, with what is wrong, if it is not a whole envelope with
 // that magic and its checksum.
 [[nodiscard]] result<envelope> unwrap(std::string_view magic, byte_view content);
+
+// How long the envelope that begins so claims to be. Nothing is checked.
+[[nodiscard]] std::uint64_t claimed_envelope_bytes(byte_view front);
 
 // What the CRC-32C of a record starts from: the number of its file and its offset there. So an intact record
 // that stands in another place is not taken for valid.

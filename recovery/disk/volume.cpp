@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "recovery/disk/log_format.hpp"
+#include "recovery/disk/volume_checkpointer.hpp"
 #include "recovery/disk/volume_directory.hpp"
 #include "recovery/disk/volume_files.hpp"
 
@@ -23,16 +24,45 @@ public:
         : time_(environment.time), loop_(environment.run),
           files_(
               environment.files, options, [this] { work_soon(); }, [this] { work(); }),
-          log_(files_.log()), link_(new volume_link{environment.files, environment.run,
-                                                    environment.files.place(), *this, &files_}) {}
+          log_(files_.log()), checkpoints_(environment.files, files_, options),
+          link_(new volume_link{environment.files, environment.run, environment.files.place(),
+                                *this, &files_}) {
+        log_.on_damage = [this, &events = environment.events](const error& why) {
+            if (!note_damage(why)) return;
+            files_.stop_cleaning();
+            checkpoints_.keep_for_repair();
+            events.on({severity::error, "file.damaged", why.detail});
+            work_soon();
+        };
+    }
     ~disk_volume() override { link_->open = false; }
     disk_volume(const disk_volume&) = delete;
     disk_volume& operator=(const disk_volume&) = delete;
 
     result<void> open(env& environment, const volume_options& options) {
         auto opened = files_.open(environment, options);
+        if (opened) opened = checkpoints_.start();
+        // Callers take an unreadable file of the member itself for a missing one.
+        bytes content;
+        for (const volume_file* each : files_.index().files_of("")) {
+            if (opened && has_unchecked()) opened = files_.read(*each, 0, each->size(), content);
+        }
         if (opened && !log_.segments().empty()) work_soon();
         return opened;
+    }
+
+    [[nodiscard]] bool has_unchecked() const override {
+        return usable() && checked_ < files_.skipped_end() &&
+               log_.segments().front().start < files_.skipped_end() && !found_damage();
+    }
+
+    result<void> check_some(std::size_t size) override {
+        if (!has_unchecked()) return {};
+        checked_ = std::max(checked_, log_.segments().front().start);
+        const auto got = log_.read(checked_, size);
+        if (!got) return fail(got.error());
+        checked_ += got->size();
+        return {};
     }
 
     void set_listener(listener callback) override {
@@ -61,6 +91,9 @@ public:
 
     void scrub_later(std::function<void(result<void>)> done) override {
         if (!link_->open) return answer_closed(std::move(done));
+        // It has the names of removed files.
+        if (auto gone = found_damage() ? result<void>() : checkpoints_.discard(); !gone)
+            log_.give_up(gone.error());
         scrubs_.push_back({files_.scrub(), std::move(done)});
         work_soon();
     }
@@ -97,6 +130,7 @@ public:
         if (!link_->open || !end_record()) return {};
         auto synced = log_.sync_and_mark();
         if (synced) synced = log_.give_back_space();
+        if (synced) checkpoints_.close();
         stop();
         return synced;
     }
@@ -146,6 +180,8 @@ private:
         if (usable() && files_.should_roll()) log_.roll();
         files_.drop_cleaned();
         log_.advance(std::max(syncs_.empty() ? 0 : syncs_.back().goal, files_.copies_end()));
+        checkpoints_.tick();
+        if (checkpoints_.awaited() > 0) log_.advance(checkpoints_.awaited());
         bool unanswered = log_.broken() && !(syncs_.empty() && scrubs_.empty());
         if (unanswered || (log_.all_written() && files_.should_clean())) work_soon();
         retry_if_full();
@@ -167,20 +203,22 @@ private:
     }
 
     bool answer_waiters() {
-        return answer(syncs_, [this](std::uint64_t goal) { return goal <= log_.durable(); }) &&
-               answer(scrubs_, [this](std::uint64_t goal) { return files_.dropped_before(goal); });
+        return answer(syncs_, log_.broken(),
+                      [this](std::uint64_t goal) { return goal <= log_.durable(); }) &&
+               answer(scrubs_, log_.broken() ? log_.broken() : found_damage(),
+                      [this](std::uint64_t goal) { return files_.dropped_before(goal); });
     }
 
     // Waiters that come in meanwhile are left for the next task.
     template <class Reached>
-    bool answer(std::deque<waiter>& waiters, Reached reached) {
+    bool answer(std::deque<waiter>& waiters, const std::optional<error>& failure, Reached reached) {
         auto link = link_;
         for (std::size_t left = waiters.size(); left > 0; --left) {
-            if (!log_.broken() && !reached(waiters.front().goal)) break;
+            if (!failure && !reached(waiters.front().goal)) break;
             {
                 auto done = std::move(waiters.front().done);
                 waiters.pop_front();
-                done(log_.broken() ? fail(*log_.broken()) : result<void>{});
+                done(failure ? fail(*failure) : result<void>{});
             }
             if (!link->open) return false;
         }
@@ -214,6 +252,8 @@ private:
     loop& loop_;
     volume_files files_;
     volume_log& log_;
+    volume_checkpointer checkpoints_;
+    std::uint64_t checked_ = 0; // the next position for `check_some`
     std::shared_ptr<volume_link> link_;
     listener listener_;
     std::deque<waiter> syncs_; // by goal, as are the scrubs

@@ -14,6 +14,8 @@ struct volume_options {
     // open_volume returns.
     bool copied = false;
     std::uint64_t segment_bytes = 32U << 20U;
+    // The index is saved once it would spare a start so many bytes. By default none is saved or used.
+    std::uint64_t skipped_bytes_min = UINT64_MAX;
 };
 
 // Opens the files `areas-<number>.weft` of a replica's directory: docs/internals/formats.md, "Areas". Blocks.

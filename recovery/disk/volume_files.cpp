@@ -45,6 +45,7 @@ result<void> volume_files::open(env& environment, const volume_options& options)
         if (each.number < found->oldest_needed) cleaned_.push_back(0);
         changed_before_ = each.number + 1;
     }
+    skipped_end_ = found->skipped_end;
     log_.confirm(options.common);
     return log_.resume(std::move(*found), options.copied);
 }
@@ -138,7 +139,7 @@ bool volume_files::dropped_before(std::uint64_t segment) const {
 }
 
 bool volume_files::should_clean() const {
-    if (log_.segments().empty() || log_.broken()) return false;
+    if (log_.segments().empty() || log_.broken() || !may_clean_) return false;
     const auto& oldest = log_.segments()[cleaned_.size()];
     if (begun_ || oldest.number < scrub_before_) return true;
     std::uint64_t allowed = 2 * index_.live_bytes() + std::min(volume_slack_bytes, segment_bytes_);
@@ -154,7 +155,7 @@ bool volume_files::should_roll() const {
 
 void volume_files::clean_slice() {
     if (!should_clean() || cleaned_.size() + 1 == log_.segments().size()) return;
-    volume_log::segment next = log_.segments()[cleaned_.size() + 1];
+    const volume_segment& next = log_.segments()[cleaned_.size() + 1];
     begun_ = true;
     std::int64_t budget = volume_slice_cost;
     while (const volume_file* file = index_.first_from(next_file_)) {
@@ -195,7 +196,7 @@ bool volume_files::copy(const volume_file& file, std::uint64_t end, std::int64_t
             budget -= static_cast<std::int64_t>(size) + volume_read_cost;
         }
         if (auto got = read(file, offset, next_offset_ - offset, data); !got) {
-            log_.give_up(got.error());
+            if (may_clean_) log_.give_up(got.error());
             return false;
         }
         volume_entry entry{.what = volume_entry::kind::write,

@@ -46,6 +46,16 @@ public:
         return cleaned_.empty() ? 0 : cleaned_.back();
     }
 
+    // Copies of damaged bytes would get good checksums, and their segment cannot go without them.
+    void stop_cleaning() { may_clean_ = false; }
+
+    // The position before which the start has read nothing.
+    [[nodiscard]] std::uint64_t skipped_end() const { return skipped_end_; }
+    // As volume_log::checkpoint.
+    [[nodiscard]] bytes encode_checkpoint() const {
+        return encode(log_.checkpoint(log_.segments()[cleaned_.size()].number), index_);
+    }
+
     [[nodiscard]] const volume_index& index() const { return index_; }
     [[nodiscard]] volume_log& log() { return log_; }
     [[nodiscard]] const volume_log& log() const { return log_; }
@@ -59,6 +69,7 @@ private:
     volume_index index_;
     volume_log log_;
     std::uint64_t segment_bytes_;
+    std::uint64_t skipped_end_ = 0;
     std::function<void()> on_change_;
 
     // For each cleaned segment that is still there, oldest first: the position behind its copies.
@@ -67,6 +78,7 @@ private:
     std::uint64_t next_file_ = 0;
     std::uint64_t next_offset_ = 0;
     bool begun_ = false;
+    bool may_clean_ = true;
     std::uint64_t scrub_before_ = 0; // segments before this number are cleaned, whatever they hold
     // Segments from this number on hold only copies. Leaving them alone makes sure that cleaning ends.
     std::uint64_t changed_before_ = 0;

@@ -18,13 +18,13 @@ std::uint32_t volume_crc(volume_place at, byte_view checked) {
     return crc32c(checked, crc_of_place(at.segment, at.offset));
 }
 
+} // namespace
+
 std::uint64_t volume_number(byte_reader& in) {
     std::uint64_t number = in.varint();
     if (number >= volume_number_end) in.reject("a number is too large");
     return number;
 }
-
-} // namespace
 
 bytes encode(const volume_header& header) {
     byte_writer out;
@@ -84,13 +84,14 @@ std::optional<volume_record> parse_volume_record(volume_place at, byte_view from
 
 // Damage may hide where a record starts, so every offset is tried. Only a mark that is above the known one,
 // by less than 1 TiB, is worth a checksum.
-std::uint64_t highest_volume_mark(std::uint64_t known, volume_place from, byte_view content) {
-    while (from.offset + volume_record_header_bytes <= content.size()) {
-        byte_view rest = content.subspan(static_cast<std::size_t>(from.offset));
+std::uint64_t highest_volume_mark(std::uint64_t known, volume_place from, byte_view rest) {
+    while (rest.size() >= volume_record_header_bytes) {
         bool higher = byte_reader(rest.subspan(13)).u64() - known - 1 < 1ULL << 40U;
         auto found = higher ? parse_volume_record(from, rest) : std::nullopt;
         if (found) known = found->durable;
-        from.offset += found ? found->size() : 1;
+        const std::size_t step = found ? found->size() : 1;
+        from.offset += step;
+        rest = rest.subspan(step);
     }
     return known;
 }

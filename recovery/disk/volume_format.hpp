@@ -18,6 +18,9 @@ namespace weft {
 inline constexpr std::uint32_t volume_version = 1;
 inline constexpr std::size_t volume_record_header_bytes = 21;
 
+// A varint that is small enough for sums.
+[[nodiscard]] std::uint64_t volume_number(byte_reader& in);
+
 struct volume_header {
     std::uint32_t version = volume_version;
     std::string cluster;
@@ -52,9 +55,9 @@ void seal_volume_record(bytes& whole, volume_place at, volume_record_kind kind,
                         std::uint64_t durable);
 // The intact record that `from` starts with. The checksum covers `at`, so a record counts only in its place.
 [[nodiscard]] std::optional<volume_record> parse_volume_record(volume_place at, byte_view from);
-// The highest durable mark among the intact records of a segment from `from` on; at least `known`.
+// The highest durable mark among the intact records in `rest`, which begins at `from`; at least `known`.
 [[nodiscard]] std::uint64_t highest_volume_mark(std::uint64_t known, volume_place from,
-                                                byte_view content);
+                                                byte_view rest);
 
 struct volume_entry {
     enum class kind : std::uint8_t { name = 1, write, truncate, remove, depend, cleaned, doubts };

@@ -1,6 +1,7 @@
 #include "recovery/disk/volume_log.hpp"
 
 #include "base/check.hpp"
+#include "recovery/disk/envelope.hpp"
 
 #include <algorithm>
 #include <array>
@@ -20,7 +21,7 @@ volume_log::volume_log(disk& files, std::string cluster, std::uint64_t segment_b
 
 result<void> volume_log::resume(replayed_volume found, bool copied) {
     if (found.segments.empty()) return {};
-    segments_.assign(found.segments.begin(), found.segments.end());
+    segments_ = std::move(found.segments);
     newest_ = {segments_.back().start, 0, std::move(found.newest)};
     synced_ = written_ = queued_ = found.end;
     size_bytes_ = written_ - segments_.front().start;
@@ -174,6 +175,7 @@ result<void> volume_log::write_first() {
         return restored ? written : fail(errc::io_failed, restored.error().detail);
     }
     cut_bytes_ = 0;
+    segments_[segment_at(written_)].written.append(content);
     written_ += content.size();
     size_bytes_ = written_ - segments_.front().start;
     queue_.pop_front();
@@ -282,16 +284,30 @@ result<byte_view> volume_log::read(std::uint64_t position, std::uint64_t size) {
     auto from = reader_at(position);
     if (!from) return fail(from.error());
     auto wanted = static_cast<std::size_t>(std::min(size, from->end - position));
-    auto got = from->handle->read_into(std::move(read_buffer_), position - from->start, wanted);
+    const segment& in = from->dropped ? *from->dropped : segments_[segment_at(position)];
+    const std::uint64_t offset = position - in.start;
+    const std::uint64_t first = block_checksums::begin_of(offset);
+    const std::uint64_t end = in.written.end_of(offset + wanted - 1);
+    auto got = from->handle->read_into(std::move(read_buffer_), first,
+                                       static_cast<std::size_t>(end - first));
     if (!got) return fail(got.error());
     read_buffer_ = std::move(*got);
-    if (read_buffer_.size() < wanted) {
-        return fail(errc::log_damaged,
-                    files_.place() +
-                        ": a file areas-*.weft was shortened while in use, at position " +
-                        std::to_string(position + read_buffer_.size()) + ". Restore a backup");
+    if (auto at = in.written.find_damage(first, end, read_buffer_)) {
+        const error why{errc::log_damaged, files_.place() + "/" + volume_segment_name(in.number) +
+                                               ": damaged at byte " + std::to_string(*at) +
+                                               " or in the 4 KiB from there" +
+                                               std::string(late_damage_remedy)};
+        on_damage(why);
+        return fail(why);
     }
-    return byte_view(read_buffer_);
+    return byte_view(read_buffer_).subspan(static_cast<std::size_t>(offset - first), wanted);
+}
+
+volume_checkpoint volume_log::checkpoint(std::uint64_t oldest_needed) const {
+    WEFT_CHECK(!gathering() && all_written() && segments_.back().end() == written_);
+    volume_checkpoint out{cluster_, confirmed_, oldest_needed, next_file_, doubted_, segments_};
+    for (const unconfirmed_record& one : unconfirmed_) out.common.join(one.needs);
+    return out;
 }
 
 // Each removal is durable before the next, so a crash leaves no gap between segments.
@@ -301,6 +317,7 @@ void volume_log::drop_oldest(bool keep_open) {
     if (keep_open) {
         auto reader = reader_at(oldest.start);
         if (!reader) return give_up(reader.error());
+        reader->dropped = std::make_shared<segment>(oldest);
         dropped_.push_back(std::move(*reader));
     }
     std::erase_if(readers_, [&](const open_segment& each) { return each.start == oldest.start; });

@@ -24,11 +24,13 @@ namespace weft {
 //   errors    a full disk leaves the queue as it is. Any other error is final: see `broken`
 class volume_log {
 public:
-    using segment = replayed_volume::segment;
+    using segment = volume_segment;
 
     // `synced` is called on the loop whenever a sync that `advance` began has ended.
     volume_log(disk& files, std::string cluster, std::uint64_t segment_bytes,
                std::function<void()> synced);
+    // Is called when a read finds that bytes have changed on the disk.
+    std::function<void(const error&)> on_damage;
     // Goes on behind what a start found. Stores the raised doubts: a cut may wait for space, a copy may not.
     [[nodiscard]] result<void> resume(replayed_volume found, bool copied);
 
@@ -62,6 +64,8 @@ public:
     // Closes the dropped segments for whose positions `is_used` answers false.
     void close_dropped(const std::function<bool(std::uint64_t first, std::uint64_t end)>& is_used);
     void give_up(error why);
+    // All must be written, and no record may be gathering.
+    [[nodiscard]] volume_checkpoint checkpoint(std::uint64_t oldest_needed) const;
 
     [[nodiscard]] const std::deque<segment>& segments() const { return segments_; }
     [[nodiscard]] std::uint64_t end() const { return queued_ + record_.size(); }
@@ -89,6 +93,7 @@ private:
         std::uint64_t start = 0;
         std::uint64_t end = 0;
         std::shared_ptr<file> handle;
+        std::shared_ptr<const segment> dropped = {};
     };
     struct sync_goal {
         std::uint64_t position = 0;

@@ -19,6 +19,23 @@ public:
     volume_replayer(env& environment, const volume_options& options, volume_index& index)
         : environment_(environment), options_(options), index_(index) {}
 
+    // Takes the saved index, so that `run` begins behind it. False if there is none that fits.
+    bool resume() {
+        auto saved = decode_volume_checkpoint(
+            read_file(environment_.files, volume_checkpoint_file).value_or(bytes()), index_);
+        if (!saved || saved->cluster != options_.cluster ||
+            !options_.common.covers(saved->common) || !fits_segments(*saved, environment_.files))
+            return false;
+        out_.segments = std::move(saved->segments);
+        out_.oldest_needed = saved->oldest_needed;
+        out_.next_file = saved->next_file;
+        out_.doubted = saved->doubted;
+        out_.ends_with_mark = false;
+        resumed_ = out_.segments.back();
+        proven_ = out_.skipped_end = out_.end = resumed_.end();
+        return true;
+    }
+
     result<replayed_volume> run() {
         auto names = environment_.files.list();
         if (!names) return fail(names.error());
@@ -30,6 +47,7 @@ public:
             if (numbers_[i] != numbers_[i - 1] + 1) return missing(numbers_[i - 1] + 1);
         }
         for (std::size_t i = 0; i < numbers_.size() && !out_.cut; ++i) {
+            if (numbers_[i] < resumed_.number) continue;
             if (auto read = read_segment(numbers_[i]); !read) return fail(read.error());
         }
         if (rolled_ && !out_.cut) cut_roll_mark("is missing");
@@ -43,31 +61,45 @@ public:
         if (const volume_file* lacking = index_.finish_replay(needed.start))
             return damaged("bytes of the file '" + lacking->name + "' of area '" +
                            *lacking->directory + "' are missing");
+        note_checksums();
         if (auto settled = settle(); !settled) return fail(settled.error());
         return std::move(out_);
     }
 
 private:
     result<void> read_segment(std::uint64_t number) {
-        at_ = {number, 0};
         if (auto loaded = load(number); !loaded) return loaded;
-        auto header = parse_volume_header(content_);
-        if (!header) return take_bad_header(header.error().detail);
-        if (auto taken = take_header(*header); !taken) return taken;
-        while (at_.offset < content_.size() && !out_.cut) {
-            if (is_reserved_space(
-                    byte_view(content_).subspan(static_cast<std::size_t>(at_.offset))))
-                break;
+        at_ = {number, loaded_from_};
+        if (loaded_from_ == 0) {
+            auto header = parse_volume_header(content_);
+            if (!header) return take_bad_header(header.error().detail);
+            if (auto taken = take_header(*header); !taken) return taken;
+        }
+        while (!rest().empty() && !out_.cut && !is_reserved_space(rest())) {
             if (rolled_) return damaged("bytes follow the roll mark");
-            auto record = parse_volume_record(
-                at_, byte_view(content_).subspan(static_cast<std::size_t>(at_.offset)));
+            auto record = parse_volume_record(at_, rest());
             auto taken =
                 record ? take_record(*record) : cut_if_torn("no intact record starts there");
             if (!taken) return taken;
         }
         if (!out_.cut && !rolled_ && number != numbers_.back())
             return damaged("the file ends without a roll mark");
+        if (number != numbers_.back()) note_checksums();
         return {};
+    }
+
+    // The loaded bytes before and behind `at_`.
+    [[nodiscard]] byte_view taken_bytes() const {
+        return byte_view(content_).first(static_cast<std::size_t>(at_.offset - loaded_from_));
+    }
+    [[nodiscard]] byte_view rest() const {
+        return byte_view(content_).subspan(taken_bytes().size());
+    }
+
+    void note_checksums() {
+        block_checksums& written = out_.segments.back().written;
+        written = loaded_from_ > 0 ? resumed_.written : block_checksums();
+        written.append(taken_bytes());
     }
 
     result<void> load(std::uint64_t number) {
@@ -75,7 +107,9 @@ private:
         if (!opened) return fail(opened.error());
         auto size = (*opened)->size();
         if (!size) return fail(size.error());
-        auto read = (*opened)->read_into(std::move(content_), 0, static_cast<std::size_t>(*size));
+        loaded_from_ = number == resumed_.number ? resumed_.written.size : 0;
+        auto read = (*opened)->read_into(std::move(content_), loaded_from_,
+                                         static_cast<std::size_t>(*size - loaded_from_));
         if (!read) return fail(read.error());
         content_ = std::move(*read);
         out_.newest = std::move(*opened);
@@ -188,7 +222,7 @@ private:
     // Finds the highest durable mark from here to the end of the volume, once.
     result<void> read_ahead() {
         if (marks_ahead_) return {};
-        std::uint64_t highest = highest_volume_mark(out_.end, at_, content_);
+        std::uint64_t highest = highest_volume_mark(out_.end, at_, rest());
         for (std::uint64_t number : numbers_) {
             if (number <= at_.segment) continue;
             auto later = read_file(environment_.files, volume_segment_name(number));
@@ -226,15 +260,14 @@ private:
             environment_.events.on({severity::warning, "areas.tail_cut",
                                     path(at_.segment) + ": cut at byte " +
                                         std::to_string(at_.offset) + ": " + cut_why_});
-        } else if (at_.offset < content_.size()) { // reserved space
+        } else if (!rest().empty()) { // reserved space
             if (auto shortened = out_.newest->truncate(at_.offset); !shortened) return shortened;
         }
         // After a failed sync of an earlier process, the system writes only bytes that are written again.
         std::uint64_t start = out_.segments.back().start;
         if (std::uint64_t from = std::max(proven_, start) - start; from < at_.offset) {
-            byte_view unproven = byte_view(content_)
-                                     .first(static_cast<std::size_t>(at_.offset))
-                                     .subspan(static_cast<std::size_t>(from));
+            byte_view unproven =
+                taken_bytes().subspan(static_cast<std::size_t>(from - loaded_from_));
             // A file system that copies on write needs space for that; the sync must be enough there.
             auto written = out_.newest->overwrite(from, unproven);
             if (!written && written.error().code != errc::disk_full) return written;
@@ -265,6 +298,8 @@ private:
     std::vector<std::uint64_t> numbers_; // of the segments on the disk
     volume_place at_;                    // of the next record
     bytes content_;                      // of that segment
+    std::uint64_t loaded_from_ = 0;      // the offset at which `content_` begins
+    volume_segment resumed_;             // the last one of the checkpoint, as it was then
     std::vector<volume_entry> entries_;
     bool rolled_ = false;      // the last record was a roll mark
     std::uint64_t proven_ = 0; // the highest durable mark of the records that were read
@@ -276,6 +311,14 @@ private:
 
 result<replayed_volume> replay_volume(env& environment, const volume_options& options,
                                       volume_index& index) {
+    if (options.skipped_bytes_min != UINT64_MAX && !options.copied) {
+        if (volume_replayer quick(environment, options, index); quick.resume()) {
+            // Only a whole replay may refuse a volume.
+            if (auto found = quick.run(); found || found.error().code != errc::log_damaged)
+                return found;
+        }
+        index = volume_index();
+    }
     return volume_replayer(environment, options, index).run();
 }
 

@@ -1,23 +1,19 @@
 #pragma once
 #include "base/env.hpp"
 #include "recovery/disk/volume.hpp"
-#include "recovery/disk/volume_index.hpp"
+#include "recovery/disk/volume_checkpoint.hpp"
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
 namespace weft {
 
 // What a start found in the segments of a volume, apart from the files.
 struct replayed_volume {
-    struct segment {
-        std::uint64_t number = 0;
-        std::uint64_t start = 0; // a position
-    };
-    std::vector<segment> segments; // oldest first; empty if there is no volume
-    std::unique_ptr<file> newest;  // the last of them, open
+    std::deque<volume_segment> segments; // oldest first; empty if there is no volume
+    std::unique_ptr<file> newest;        // the last of them, open
     std::uint64_t end = 0;         // the position behind all that counts; all of that is durable
+    std::uint64_t skipped_end = 0; // the bytes before this position were not read
     std::uint64_t oldest_needed = 0;
     std::uint64_t next_file = 1;
     area_store::doubts doubted; // as stored: without the cut of this start
@@ -27,8 +23,8 @@ struct replayed_volume {
     bool cut = false;
 };
 
-// Reads all segments into `index`, cuts a torn tail, and makes the rest durable. Needs no free space. Changes
-// nothing if it answers log_damaged, wrong_cluster or incompatible.
+// Fills `index` from the checkpoint and the segments, cuts a torn tail, and makes the rest durable. Needs no
+// free space. Changes nothing if it answers log_damaged, wrong_cluster or incompatible.
 [[nodiscard]] result<replayed_volume> replay_volume(env& environment, const volume_options& options,
                                                     volume_index& index);
 

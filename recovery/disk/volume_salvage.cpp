@@ -81,14 +81,36 @@ public:
     // No file is larger than all segments together.
     explicit volume_salvager(std::uint64_t volume_bytes) : file_bytes_max_(volume_bytes) {}
 
-    void read_segment(volume_place at, byte_view content) {
-        while (at.offset < content.size()) {
-            auto record =
-                parse_volume_record(at, content.subspan(static_cast<std::size_t>(at.offset)));
-            at.offset += record ? record->size() : 1;
-            if (!record || !parse_volume_entries(record->payload, entries_)) continue;
-            for (const volume_entry& entry : entries_) apply(entry, record->payload);
+    // A record has writes of many areas. A member that started from a checkpoint has gone on with those whose
+    // blocks were intact, so losing the whole record would cut their later changes off.
+    void use_checkpoint(disk& files) {
+        for (std::string_view name : {volume_salvage_file, volume_checkpoint_file}) {
+            index_ = volume_index();
+            auto saved = decode_volume_checkpoint(read_file(files, name).value_or(bytes()), index_);
+            if (!saved || !fits_segments(*saved, files)) continue;
+            indexed_ = std::move(saved->segments);
+            for (auto* one = index_.first_from(0); one != nullptr;
+                 one = index_.first_from(one->number + 1)) {
+                give_name(one->number, {*one->directory, one->name});
+                apply({.what = volume_entry::kind::truncate,
+                       .file = one->number,
+                       .size = one->size()},
+                      {});
+            }
+            return;
         }
+    }
+
+    void read_segment(volume_place at, byte_view content) {
+        const auto indexed = std::ranges::find(indexed_, at.segment, &volume_segment::number);
+        if (indexed != indexed_.end() && indexed->written.size <= content.size()) {
+            take_extents(indexed->start, intact_bytes(at, content, indexed->written));
+            at.offset = indexed->written.size;
+        }
+        for_each_record(at, content, [&](const volume_record& record) {
+            if (!parse_volume_entries(record.payload, entries_)) return;
+            for (const volume_entry& entry : entries_) apply(entry, record.payload);
+        });
     }
 
     salvaged_volume take() {
@@ -104,6 +126,50 @@ private:
         std::optional<file_name> name;
         bytes content;
     };
+
+    template <class Visit>
+    static void for_each_record(volume_place at, byte_view content, Visit visit) {
+        while (at.offset < content.size()) {
+            auto record =
+                parse_volume_record(at, content.subspan(static_cast<std::size_t>(at.offset)));
+            at.offset += record ? record->size() : 1;
+            if (record) visit(*record);
+        }
+    }
+
+    // Zeros stand for what is neither in an intact block nor in an intact record.
+    static bytes intact_bytes(volume_place at, byte_view content, const block_checksums& written) {
+        bytes out(static_cast<std::size_t>(written.size));
+        auto keep = [&](byte_view part) {
+            if (!part.empty())
+                std::ranges::copy(part, out.begin() + (part.data() - content.data()));
+        };
+        for (std::size_t first = 0; first < out.size(); first += block_checksums::block_bytes) {
+            const byte_view block =
+                content.first(static_cast<std::size_t>(written.end_of(first))).subspan(first);
+            if (!written.find_damage(first, written.end_of(first), block)) keep(block);
+        }
+        for_each_record(at, content.first(out.size()),
+                        [&](const volume_record& record) { keep(record.payload); });
+        return out;
+    }
+
+    // Of the segment that begins at that position.
+    void take_extents(std::uint64_t start, byte_view content) {
+        for (auto* one = index_.first_from(0); one != nullptr;
+             one = index_.first_from(one->number + 1)) {
+            for (std::size_t at = 0; at < one->extents.size(); ++at) {
+                const std::uint64_t position = one->extents[at].position;
+                const std::uint64_t size = one->extents[at].end - one->start_of(at);
+                if (position < start || position + size > start + content.size()) continue;
+                apply({.what = volume_entry::kind::write,
+                       .file = one->number,
+                       .offset = one->start_of(at),
+                       .size = size},
+                      content.subspan(static_cast<std::size_t>(position - start)));
+            }
+        }
+    }
 
     void apply(const volume_entry& entry, byte_view payload) {
         using kind = volume_entry::kind;
@@ -134,6 +200,8 @@ private:
     }
 
     std::uint64_t file_bytes_max_;
+    volume_index index_; // of the checkpoint, as are these segments
+    std::deque<volume_segment> indexed_;
     std::map<std::uint64_t, known_file> files_;
     std::map<file_name, std::uint64_t> numbers_;
     std::vector<volume_entry> entries_;
@@ -162,6 +230,7 @@ result<salvaged_volume> salvage_volume(disk& files, const std::string& cluster) 
         volume_bytes += *size;
     }
     volume_salvager work(volume_bytes + volume_options{}.segment_bytes); // one may be missing
+    work.use_checkpoint(files);
     for (const std::string& name : *names) {
         auto content = read_file(files, name);
         if (!content) return fail(content.error());

@@ -1,7 +1,6 @@
 #include "recovery/disk/wal.hpp"
 
 #include "base/check.hpp"
-#include "recovery/disk/envelope.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/state/change_codec.hpp"
@@ -24,192 +23,7 @@ result<std::unique_ptr<wal>> open_wal(disk& files, loop& event_loop, event_sink&
     return log;
 }
 
-// ---- opening ----
-
-result<void> wal::recover(const run_sink& on_run) {
-    auto names = files_.list();
-    if (!names) return fail(names.error());
-    std::erase_if(*names, [](const std::string& name) { return !parse_segment_name(name); });
-    names_ = std::move(*names); // sorted, and so by first run
-    report_.exists = !names_.empty();
-
-    for (std::size_t ordinal = 0; ordinal < names_.size(); ++ordinal) {
-        auto whole = read_file(files_, names_[ordinal]);
-        if (!whole) return fail(whole.error());
-        shared_bytes content(std::move(*whole));
-        auto found = replay(ordinal, content, on_run);
-        if (!found) return fail(found.error());
-        if (*found) {
-            if (auto torn = check_torn_tail(**found, content.view); !torn) return torn;
-            report_.clean = false;
-            break;
-        }
-        // Of what is read, only what no mark proves yet has to be kept for the start.
-        while (unsynced_ + 1 < segments_.size() && segments_[unsynced_ + 1].start <= proven())
-            segments_[unsynced_++].content = {};
-    }
-    if (report_.exists) {
-        auto newest = files_.open(names_.back());
-        auto facts = newest ? (*newest)->facts() : fail(newest.error());
-        if (!facts) return fail(facts.error());
-        report_.put_back = facts->written_ns != facts->changed_ns;
-    }
-    report_.bytes = size_bytes();
-    bool starts_late = !segments_.empty() && first() > options_.from;
-    if (starts_late || end() < options_.from) {
-        auto number = [](log_index i) { return std::to_string(static_cast<std::uint64_t>(i)); };
-        const auto& cut = report_.cut; // what looks torn there is damage, then
-        std::string where = path("log");
-        if (cut) {
-            where = path(cut->file) + ": damaged at byte " + std::to_string(cut->offset) + ": " +
-                    cut->why;
-        }
-        return fail(errc::log_damaged,
-                    where + ": the log holds the runs " + number(first()) + " to " + number(end()) +
-                        ", and the newest good snapshot needs those from " + number(options_.from) +
-                        " on" + std::string(damage_remedy));
-    }
-    if (position() < options_.durable) { // its end is gone, and left no trace in the log itself
-        std::string name = segments_.empty() ? "log" : segments_.back().name;
-        return fail(errc::log_damaged,
-                    path(name) + ": damaged at byte " +
-                        std::to_string(segments_.empty() ? 0 : segments_.back().size) +
-                        ": the log ends there, at position " + std::to_string(position()) +
-                        ", and " + segment_name(end_) + " is missing, or what followed there; " +
-                        identity_proof() + std::string(damage_remedy));
-    }
-    return {};
-}
-
-// Takes in the segment's header: gives the damage if it has any, else adds the segment.
-result<std::optional<wal::damage>> wal::add_found_segment(std::size_t ordinal, byte_view content) {
-    const std::string& name = names_[ordinal];
-    auto header = parse_segment_header(content);
-    if (!header) return damage{ordinal, 0, header.error().detail};
-    if (header->version != segment_version) {
-        return fail(errc::incompatible,
-                    path(name) + ": log format " + std::to_string(header->version) +
-                        ", this release reads " + std::to_string(segment_version));
-    }
-    if (header->cluster != options_.cluster) {
-        return fail(errc::wrong_cluster, path(name) + ": the log of cluster '" + header->cluster +
-                                             "', not of '" + options_.cluster + "'");
-    }
-    if (parse_segment_name(name) != header->first) {
-        return damage{ordinal, 0, "its name and its header give different first runs"};
-    }
-    if (ordinal == 0) { // what came before was dropped
-        end_ = header->first;
-        for (const auto& each : header->origins) last_[each.id] = {each.counter, each.last};
-    } else if (header->start != position() || header->first != end_) {
-        return damage{ordinal, 0,
-                      "it starts at run " + std::to_string(header->first) + ", and " +
-                          segments_.back().name + " before it ends at " + std::to_string(end_) +
-                          ", byte " + std::to_string(segments_.back().size) + ": " +
-                          segment_name(end_) + " is missing, or what followed there"};
-    }
-    segment added;
-    added.name = name;
-    added.first = header->first;
-    added.start = header->start;
-    for (const auto& [id, last] : last_) added.before.set(id, last.counter);
-    added.size = header->size;
-    segments_.push_back(std::move(added));
-    durable_position_ = std::max(durable_position_, header->durable);
-    return std::nullopt;
-}
-
-result<std::optional<wal::damage>> wal::replay(std::size_t ordinal, const shared_bytes& content,
-                                               const run_sink& on_run) {
-    auto damaged = add_found_segment(ordinal, content.view);
-    if (!damaged || *damaged) return damaged;
-    segment& s = segments_.back();
-    s.content = content;
-    while (s.size < content.view.size()) {
-        byte_view rest = content.view.subspan(static_cast<std::size_t>(s.size));
-        auto found = parse_record(s.first, s.size, rest);
-        s.ends_reserved = !found && is_reserved_space(rest);
-        if (s.ends_reserved) break;
-        if (!found) return damage{ordinal, s.size, problem_of(rest)};
-        if (found->index != end_ || found->durable > position()) {
-            return fail(errc::log_damaged, path(s.name) + ": intact record at byte " +
-                                               std::to_string(s.size) +
-                                               " does not continue the log");
-        }
-        report_.clean = found->kind == record_kind::end_mark;
-        durable_position_ = std::max(durable_position_, found->durable);
-        if (found->kind == record_kind::run) {
-            auto header = read_run_header(found->payload);
-            if (!header) {
-                bool newer = header.error().code == errc::incompatible;
-                return fail(newer ? errc::incompatible : errc::log_damaged,
-                            path(s.name) + ": intact record at byte " + std::to_string(s.size) +
-                                ": " + header.error().detail);
-            }
-            auto run = content.part(static_cast<std::size_t>(s.size) + record_header_bytes,
-                                    found->payload.size());
-            if (end() >= options_.from) {
-                if (auto taken = on_run(end(), run); !taken) {
-                    return fail(taken.error().code, path(s.name) + ": intact record at byte " +
-                                                        std::to_string(s.size) + ": " +
-                                                        taken.error().detail);
-                }
-            }
-            note_run(*header, s.size, run.view);
-            ++report_.runs;
-        }
-        s.size += found->size;
-    }
-    return std::nullopt;
-}
-
-std::string wal::identity_proof() const {
-    return "the log was durable up to position " + std::to_string(options_.durable) +
-           ", as the identity states, and this is position " + std::to_string(position());
-}
-
-// Torn tail or damage? All that is intact ends at position(). If anything intact behind it says
-// that the log had been durable beyond, durable data is lost, and nothing is touched.
-result<void> wal::check_torn_tail(const damage& found, byte_view content) {
-    const std::string& name = names_[found.ordinal];
-    auto refuse = [&](const std::string& proof) {
-        return fail(errc::log_damaged, path(name) + ": damaged at byte " +
-                                           std::to_string(found.offset) + ": " + found.what + "; " +
-                                           proof + std::string(damage_remedy));
-    };
-    if (segments_.empty() && parse_segment_name(name) != 0) {
-        return refuse("it is the oldest segment, and earlier ones were dropped");
-    }
-    if (position() < options_.durable) return refuse(identity_proof());
-    if (segments_.empty() && content.size() > encode(header()).size())
-        return refuse("records follow the header, and the first is written once that is durable");
-    log_cut cut{name, found.offset, content.size() - found.offset, found.what};
-    bytes later;
-    for (std::size_t ordinal = found.ordinal; ordinal < names_.size(); ++ordinal) {
-        std::size_t offset = static_cast<std::size_t>(found.offset);
-        std::optional<std::uint64_t> proof;
-        if (ordinal > found.ordinal) {
-            auto read = read_file(files_, names_[ordinal]);
-            if (!read) return fail(read.error());
-            later = std::move(*read);
-            content = later;
-            offset = 0;
-            cut.bytes += content.size();
-        }
-        auto header = parse_segment_header(content);
-        if (offset == 0 && header && header->durable > position()) proof = header->durable;
-        auto first = parse_segment_name(names_[ordinal]);
-        if (!proof) proof = mark_beyond(position(), *first, content, offset);
-        if (proof) {
-            return refuse("the log was durable up to position " + std::to_string(*proof) + ", as " +
-                          names_[ordinal] + " states, and this is position " +
-                          std::to_string(position()));
-        }
-    }
-    // A segment of which not even the header was begun held nothing.
-    if (cut.bytes > 0) report_.cut = std::move(cut);
-    return {};
-}
+// ---- starting ----
 
 result<void> wal::start() {
     WEFT_CHECK(!started_);
@@ -246,10 +60,16 @@ result<void> wal::settle() {
 // such pages as written, and another sync skips them. So they are written again.
 result<void> wal::write_again(segment& s) {
     std::uint64_t from = proven() > s.start ? proven() - s.start : 0;
-    shared_bytes content = std::exchange(s.content, {});
-    if (from >= s.size || content.view.empty()) return {}; // or it was begun just now
-    auto size = static_cast<std::size_t>(s.size - from);
-    return s.handle->overwrite(from, content.view.subspan(static_cast<std::size_t>(from), size));
+    for (const piece& one : std::exchange(s.unproven, {})) {
+        const std::uint64_t end = std::min(s.size, one.offset + one.content.view.size());
+        if (from >= end) continue;
+        auto written = s.handle->overwrite(
+            from, one.content.view.subspan(static_cast<std::size_t>(from - one.offset),
+                                           static_cast<std::size_t>(end - from)));
+        if (!written) return written;
+        from = end;
+    }
+    return {};
 }
 
 result<bool> wal::make_room(log_index before) {
@@ -333,7 +153,16 @@ result<void> wal::append(std::span<const shared_bytes> runs) {
     }
     if (auto written = write(parts); !written) return written;
     for (std::size_t i = 0; i < runs.size(); ++i) note_run(headers[i], offsets[i], runs[i].view);
+    if (segment_ends_at_) end_segment_at(*segment_ends_at_);
     return {};
+}
+
+void wal::end_segment_at(log_index at) {
+    segment_ends_at_ = end() < at ? std::optional(at) : std::nullopt;
+    if (end() != at || !started_ || closed_ || broken_) return;
+    const segment& last = segments_.back();
+    // A full disk costs only time at the next start. Any other failure comes back with the next call.
+    if (last.size >= large_segment_bytes && last.first < end_) (void)roll();
 }
 
 // Appends to the last segment, all or nothing: half a record must never be followed by another.
@@ -509,11 +338,18 @@ wal::droppable wal::find_cut(log_index before, const version_vector& seen,
     for (std::size_t i = 1; i < segments_.size(); ++i) {
         const segment& s = segments_[i];
         if (log_index{s.first} > before) break;
+        const segment& older = segments_[i - 1];
+        const bool too_large = position() - older.start > bytes_max;
+        // Segments that snapshots have ended go together, as one of the usual size would. Otherwise each
+        // snapshot would shorten the history for reverts and bundles.
+        const std::uint64_t usual = options_.segment_bytes_target;
+        if (!too_large && older.size >= large_segment_bytes && older.size < usual &&
+            older.start / usual == s.start / usual)
+            continue;
         out.needed = log_index{s.first};
         out.held_bytes = s.start - segments_.front().start - out.going_bytes;
         if (!out.lacked.empty()) continue;
         bool covered = seen.covers(s.before);
-        bool too_large = position() - segments_[i - 1].start > bytes_max;
         if (!covered && !too_large) {
             out.lacked = s.before;
             continue;
@@ -541,6 +377,7 @@ void wal::drop_next() {
         return; // tried again at the next sync
     }
     drop_failure_reported_ = false;
+    if (segments_.front().first == skipped_.damaged) forget_damage();
     segments_.erase(segments_.begin());
     --unsynced_;
     if (reader_of_ == 0) {
@@ -583,9 +420,13 @@ std::uint64_t wal::bytes_from(log_index first) const {
     auto index = static_cast<std::uint64_t>(first);
     if (index >= end_) return 0;
     if (index < segments_.front().first) return size_bytes();
-    const segment& s = segments_[segment_of(index)];
+    const std::size_t ordinal = segment_of(index);
+    const segment& s = segments_[ordinal];
     auto past = std::ranges::upper_bound(s.places, index, {}, &place::index);
-    return position() - s.start - std::prev(past)->offset;
+    auto [known, offset] = *std::prev(past);
+    if (index < skipped_.end && past == s.places.end()) // as if the unread runs had one size
+        offset += (s.size - offset) / (segments_[ordinal + 1].first - known) * (index - known);
+    return position() - s.start - offset;
 }
 
 std::uint64_t wal::position() const {

@@ -17,18 +17,24 @@
 namespace weft {
 
 enum class record_kind : std::uint8_t;
+struct record;
 struct run_header;
 struct segment_header;
+
+// A segment of this size ends at a snapshot.
+inline constexpr std::uint64_t large_segment_bytes = 1U << 20U;
 
 struct wal_options {
     std::string cluster; // id; the log of another cluster is refused
     std::uint64_t segment_bytes_target = limits::segment_bytes_target;
-    // The log index of the loaded snapshot. Runs before it are checked, but not given to the sink. The log
+    // The log index of the loaded snapshot. Runs before it are not given to the sink. The log
     // was durable up to here, so it is damaged if it starts later or ends earlier.
     log_index from{};
     // Log position up to which the log is known from elsewhere to have been durable; the identity says so.
     std::uint64_t durable = 0;
     bool reserves_space = true; // false for files that are themselves kept in a log
+    // Of the segments before `from` only the headers are read, if they have so many bytes together.
+    std::uint64_t skipped_bytes_min = UINT64_MAX;
 };
 
 // A torn tail: from `offset` of `file` on nothing counts, nor do the files after it.
@@ -109,6 +115,9 @@ public:
     std::uint64_t size_bytes() const override;
     [[nodiscard]] std::uint64_t bytes_from(log_index first) const override;
     result<void> close_clean() override;
+    void end_segment_at(log_index at) override;
+    [[nodiscard]] bool has_unchecked() const override;
+    result<void> check_some(std::size_t size) override;
 
 private:
     friend result<std::unique_ptr<wal>> open_wal(disk& files, loop& event_loop, event_sink& events,
@@ -118,6 +127,10 @@ private:
         std::uint64_t index = 0;
         std::uint64_t offset = 0;
     };
+    struct piece {
+        std::uint64_t offset = 0;
+        shared_bytes content;
+    };
     struct segment {
         std::string name;
         std::uint64_t first = 0; // run index
@@ -126,7 +139,7 @@ private:
         std::uint64_t size = 0;
         bool ends_reserved = false;   // as it was found
         std::vector<place> places;    // sparse, ascending
-        shared_bytes content;         // as it was read, until all of it is known to be durable
+        std::vector<piece> unproven;  // as they were read, until they are known to be durable
         std::unique_ptr<file> handle; // while not durable, or the last
     };
     struct damage {
@@ -142,10 +155,13 @@ private:
     wal(disk& files, loop& event_loop, event_sink& events, wal_options options);
 
     result<void> recover(const run_sink& on_run);
-    result<std::optional<damage>> replay(std::size_t ordinal, const shared_bytes& content,
-                                         const run_sink& on_run);
+    result<void> skip_old_segments();
+    result<std::optional<damage>> replay(std::size_t ordinal, const run_sink& on_run);
+    result<shared_bytes> read_next_record(segment& s, file& from, std::uint64_t file_bytes);
+    result<void> replay_record(const record& found, const shared_bytes& content,
+                               const run_sink& on_run);
     result<std::optional<damage>> add_found_segment(std::size_t ordinal, byte_view content);
-    result<void> check_torn_tail(const damage& found, byte_view content);
+    result<void> check_torn_tail(const damage& found);
     result<void> cut_tail();
     result<void> write_again(segment& s);
     [[nodiscard]] std::uint64_t proven() const { // position up to which the log was durable
@@ -159,6 +175,7 @@ private:
     result<void> add_segment();
     result<void> write(std::span<const byte_view> parts);
     result<void> write_mark(record_kind kind);
+    static void note_place(segment& s, place at);
     void note_run(const run_header& header, std::uint64_t offset, byte_view run);
     result<void> sync_all();
 
@@ -206,6 +223,12 @@ private:
     std::function<void(result<log_index>)> waiter_;
     std::shared_ptr<std::atomic<log_index>> synced_end_ =
         std::make_shared<std::atomic<log_index>>();
+    struct {
+        std::uint64_t end = 0;     // the start has not read the runs before this one
+        std::uint64_t checked = 0; // the next run for `check_some`
+        std::uint64_t damaged = 0; // the first run of the segment of `found_damage`
+    } skipped_;
+    std::optional<log_index> segment_ends_at_;
     std::uint64_t drop_before_ = 0;
     bool dropping_ = false;              // a removal is on its way to the disk
     bool drop_failure_reported_ = false; // since the last removal that succeeded
@@ -216,7 +239,7 @@ private:
         std::make_shared<bool>(true); // the lifetime token for pending callbacks
 };
 
-// Reads the whole log of `files` and gives each run to `on_run`. Changes nothing on the disk.
+// Reads the log of `files`, and gives the runs from `from` on to `on_run`. Changes nothing on the disk.
 //
 //   log_damaged    what had been durable is unreadable; names file, offset, what is wrong, remedy
 //   wrong_cluster  the log belongs to another cluster

@@ -1,4 +1,5 @@
 // How the log finds and reads its runs again.
+#include "recovery/disk/envelope.hpp"
 #include "recovery/disk/log_format.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/state/change_codec.hpp"
@@ -15,13 +16,15 @@ constexpr std::uint64_t place_runs = 64;
 
 } // namespace
 
+void wal::note_place(segment& s, place at) {
+    if (s.places.empty() || at.index >= s.places.back().index + place_runs ||
+        at.offset >= s.places.back().offset + place_bytes)
+        s.places.push_back(at);
+}
+
 // Takes note of the run at `offset` of the last segment.
 void wal::note_run(const run_header& header, std::uint64_t offset, byte_view run) {
-    segment& s = segments_.back();
-    if (s.places.empty() || end_ - s.places.back().index >= place_runs ||
-        offset - s.places.back().offset >= place_bytes) {
-        s.places.push_back({end_, offset});
-    }
+    note_place(segments_.back(), {end_, offset});
     last_[header.origin] = {header.end - 1, hash_of(run)};
     ++end_;
 }
@@ -46,7 +49,8 @@ result<std::vector<shared_bytes>> wal::read(log_index first, std::size_t bytes_m
 // Reads on from run `index`, which it moves, to the end of the segment or until it is enough.
 result<void> wal::read_segment(std::size_t ordinal, std::uint64_t& index, std::size_t bytes_max,
                                std::size_t& total, std::vector<shared_bytes>& out) {
-    const segment& s = segments_[ordinal];
+    segment& s = segments_[ordinal];
+    const bool was_skipped = s.first < skipped_.end;
     auto from = reader(ordinal);
     if (!from) return fail(from.error());
     std::uint64_t end = ordinal + 1 < segments_.size() ? segments_[ordinal + 1].first : end_;
@@ -57,10 +61,17 @@ result<void> wal::read_segment(std::size_t ordinal, std::uint64_t& index, std::s
     shared_bytes buffer;
     std::uint64_t buffer_at = offset;
     auto damaged = [&, at = &offset] {
-        return fail(errc::log_damaged, path(s.name) + ": run " + std::to_string(index) +
-                                           " is unreadable: damaged at byte " +
-                                           std::to_string(*at) +
-                                           ". Fetch the state from a peer or restore a backup");
+        const error why{errc::log_damaged,
+                        path(s.name) + ": run " + std::to_string(index) +
+                            " is unreadable: damaged at byte " + std::to_string(*at) +
+                            std::string(was_skipped
+                                            ? late_damage_remedy
+                                            : ". Fetch the state from a peer or restore a backup")};
+        if (was_skipped && note_damage(why)) {
+            skipped_.damaged = s.first;
+            events_.on({severity::error, "file.damaged", why.detail});
+        }
+        return fail(why);
     };
     // Reads `size` bytes from `offset` into the buffer, and more if the caller will need them.
     auto fill = [&, at = &offset](std::size_t size) -> result<void> {
@@ -74,7 +85,8 @@ result<void> wal::read_segment(std::size_t ordinal, std::uint64_t& index, std::s
         if (buffer.view.size() < size) return damaged();
         return {};
     };
-    while (next < end && (out.empty() || total < bytes_max)) {
+    // Marks may follow the last run, and nobody has checked those of a skipped segment.
+    while (next < end ? out.empty() || total < bytes_max : was_skipped && offset < s.size) {
         if (auto filled = fill(record_header_bytes); !filled) return filled;
         auto at = static_cast<std::size_t>(offset - buffer_at);
         std::size_t size = claimed_bytes(buffer.view.subspan(at, record_header_bytes));
@@ -85,12 +97,29 @@ result<void> wal::read_segment(std::size_t ordinal, std::uint64_t& index, std::s
         if (!found || found->index != next) return damaged();
         offset += size;
         if (found->kind != record_kind::run) continue;
+        if (next == end) return damaged();
+        if (was_skipped) note_place(s, {next, offset - size});
         if (next++ < index) continue;
         out.push_back(buffer.part(at + record_header_bytes, found->payload.size()));
         total += found->payload.size();
         index = next;
     }
     return {};
+}
+
+bool wal::has_unchecked() const {
+    return std::max(first(), log_index{skipped_.checked}) < log_index{skipped_.end} &&
+           !found_damage();
+}
+
+result<void> wal::check_some(std::size_t size) {
+    if (!has_unchecked()) return {};
+    std::uint64_t index = std::max(skipped_.checked, segments_.front().first);
+    std::size_t total = 0;
+    std::vector<shared_bytes> runs;
+    auto done = read_segment(segment_of(index), index, size, total, runs);
+    if (done) skipped_.checked = index;
+    return done;
 }
 
 result<file*> wal::reader(std::size_t ordinal) {

@@ -568,7 +568,9 @@ result<replica_status> replica::status() const {
     auto out = driver_->with_core([&](core& c) -> result<replica_status> {
         if (driver_->closed()) return fail(driver_->why_closed());
         driver_->see_time();
-        return status_of(c);
+        replica_status now = status_of(c);
+        now.damage = driver_->storage().problem();
+        return now;
     });
     if (out) {
         out->log_bytes = driver_->log_bytes();

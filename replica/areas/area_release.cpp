@@ -153,6 +153,10 @@ void release_area(area_set& areas, const std::string& name, std::int64_t timeout
                      "with --hold gives one up"));
     }
     if (auto may = areas.hooks().check_release(name); !may) return done(may);
+    if (auto damage = areas.store().found_damage())
+        return done(fail(damage->code, "area '" + name +
+                                           "' is still held, because its bytes cannot be erased: " +
+                                           damage->detail));
     auto kept = areas.open(name);
     if (!kept) return done(fail(kept.error()));
     std::shared_ptr<driver> engine = areas.engine_of(name);

@@ -94,6 +94,7 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         in_use_ = true;
     }
     if (auto started = hooks_->start(); !started) return started;
+    if (auto damage = store_->found_damage()) return fail(*damage); // in a summary
     links_.resume_discovery();
     if (!in_use_) return {};
     resume_scrubbing(*this);

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "clock/version_vector.hpp"
+#include "replica/storage/lazy_check.hpp"
 
 #include <functional>
 #include <memory>
@@ -21,10 +22,8 @@ namespace weft {
 //              callers need. The forms that call back do so when everything written before is durable
 //   full disk  no write is refused for lack of space. Records wait in memory, syncs wait for them, and
 //              the listener is notified
-class area_store {
+class area_store : public lazy_check {
 public:
-    virtual ~area_store() = default;
-
     struct listener {
         // Called before a record is ended. What this function writes is still part of that record.
         std::function<void()> before_record;

@@ -88,6 +88,7 @@ void snapshots::want_snapshot() {
         if (!asked && step_.now < next_due()) return;
         in_progress_ = true;
         taken_ = history_.image();
+        step_.ask(end_log_segment{taken_->header.at});
         logged_at_taken_ = history_.logged_bytes();
         // Later callers wait for the next snapshot; this one may lack their changes.
         current_waiters_ = std::exchange(next_waiters_, {});

@@ -71,8 +71,10 @@ void inbox::on_notice(session& s, const notice_message& notice) {
         if (entry != nullptr) entry->stopped = true;
         return;
     }
-    // The peer refuses an origin that we hold: show that in our status too.
-    if (notice.code == errc::dot_reused && entry != nullptr)
+    // The peer refuses an origin that we hold, or cannot read its log: show that in our status too.
+    if ((notice.code == errc::dot_reused ||
+         notice.detail.find(unreadable_log_notice) != std::string::npos) &&
+        entry != nullptr)
         entry->blocked = error{notice.code, "it says: " + notice.detail};
     // One peer's opinion of our clock is not reported: heartbeats tell what most members think of it.
     if (notice.code != errc::clock_ahead) {

@@ -12,6 +12,8 @@ namespace weft {
 
 // The text of the Notice by which a member says that it stops cleanly.
 inline constexpr std::string_view stop_notice = "it stops";
+// Part of the Notice by which it says that it sends no more, because of damage.
+inline constexpr std::string_view unreadable_log_notice = "cannot read its log: ";
 
 // What the plan says of a peer. Owned by `neighbours`.
 struct peer_plan {

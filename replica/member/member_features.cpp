@@ -40,6 +40,7 @@ result<void> member_features::start() {
     watch_ =
         std::make_shared<pending_watch>(pending_.emplace(areas_, *attachments_, device()), member);
     start_attachments(areas_, *attachments_);
+    check_.emplace(member.environment(), std::vector<lazy_check*>{&member.log(), &areas_.store()});
     if (!given) return fail(given.error());
     if (device_) return device_->start();
     auto paused = take_pause(areas_);
@@ -60,6 +61,7 @@ void member_features::before_member_closes() {
 }
 
 void member_features::stop() {
+    check_.reset();
     if (door_) door_->stop();
     if (device_) device_->waits().stop();
     if (watch_) watch_->stop();

@@ -3,6 +3,7 @@
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/devices/device_areas.hpp"
 #include "replica/devices/device_door.hpp"
+#include "replica/member/background_check.hpp"
 #include "replica/member/pending_watch.hpp"
 #include "replica/member/pending_work.hpp"
 
@@ -20,8 +21,8 @@ struct device_entrance {
     std::function<std::string()> pin = {};
 };
 
-// Owns what a member builds on its areas: attachments, devices and the count of pending work. It only routes
-// the hooks to them. It lives as long as the area_set, because a caller's area can outlive the member.
+// Owns what a member builds on its areas: attachments, devices, pending work and the check of files. It only
+// routes the hooks to them. It lives as long as the area_set, because a caller's area can outlive the member.
 // `start` makes the parts and they are never replaced, so any thread may get them.
 class member_features final : public area_hooks {
 public:
@@ -78,6 +79,7 @@ private:
     std::optional<device_areas> device_;
     std::optional<pending_work> pending_;
     std::shared_ptr<pending_watch> watch_;
+    std::optional<background_check> check_;
 };
 
 [[nodiscard]] std::shared_ptr<area_set> make_area_set(std::unique_ptr<area_store> store,

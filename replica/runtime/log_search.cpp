@@ -49,7 +49,7 @@ private:
         at_ = std::max({at_, log.first(), log.seek(passed)});
         if (!open_.empty() && at_ < log.end()) {
             auto runs = log.read(at_, searched_at_once_bytes);
-            if (!runs) return engine.fatal(runs.error());
+            if (!runs) return engine.storage().on_unreadable_log(asked_.session, runs.error());
             for (const shared_bytes& run : *runs) {
                 if (auto header = read_run_header(run.view)) take(*header, run);
                 at_ = next(at_);

@@ -1,6 +1,7 @@
 #include "replica/runtime/storage_effects.hpp"
 
 #include "base/limits.hpp"
+#include "replica/core.hpp"
 #include "replica/difference/sliced_work.hpp"
 #include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
@@ -19,9 +20,28 @@ void storage_effects::perform(read_log& what) {
         log_rest rest{parts_.log->bytes_from(behind), parts_.log->end()};
         driver_.post(log_read{what.session, first, std::move(*runs), what.for_check, rest});
     } else {
-        driver_.fatal(runs.error());
+        on_unreadable_log(what.session, runs.error());
     }
 }
+
+std::string storage_effects::problem() const {
+    std::string in_areas = driver_.ties().all->store().problem();
+    return in_areas.empty() ? parts_.log->problem() : in_areas;
+}
+
+void storage_effects::on_unreadable_log(session_id of, const error& why) {
+    if (of == session_id{} || why.code != errc::log_damaged || problem().empty())
+        return driver_.fatal(why);
+    driver_.with_core([&](core& c) {
+        sessions& table = c.table_of(of);
+        if (session* s = table.find(of))
+            table.block(*s, {errc::io_failed, "'" + c.name() + "' " +
+                                                  std::string(unreadable_log_notice) + why.detail});
+        c.basics.step.again();
+    });
+}
+
+void storage_effects::perform(end_log_segment& what) { parts_.log->end_segment_at(what.at); }
 
 void storage_effects::perform(find_log_cut& what) {
     std::uint64_t most = log_bytes_allowed();

@@ -23,6 +23,7 @@ public:
     void perform(read_log& what);
     void perform(find_log_cut& what);
     void perform(drop_log& what);
+    void perform(end_log_segment& what);
     void perform(write_snapshot& what);
     void perform(remove_snapshot& what);
     void perform(verify_snapshot& what);
@@ -45,6 +46,12 @@ public:
     // A page of the audit trail. `done` is called once: on the loop, or at once if the driver is closed. From
     // any thread.
     void find_audits(audit_query query, std::function<void(result<audit_page>)> done);
+
+    // As in lazy_check, of the log and of the areas' store. From any thread, while the driver is open.
+    [[nodiscard]] std::string problem() const;
+    // A read for that session has failed. Damage that the start has passed over stops only that session,
+    // because the next start would pass over it again. Any other failure stops the replica.
+    void on_unreadable_log(session_id of, const error& why);
 
 private:
     void once_audits_are_durable(std::function<void()> then);

@@ -59,6 +59,9 @@ struct find_log_cut { // answered with log_cut_found
     bool disk_full = false;        // then members may hold back no more than half of the log
     version_vector of_others = {}; // on a device: what it has not written itself
 };
+struct end_log_segment { // a snapshot will hold all before `at`
+    log_index at{};
+};
 struct drop_log { // removes whole segments with runs before `before`; a little later
     log_index before{};
 };
@@ -151,11 +154,12 @@ struct report {
     log_event what;
 };
 
-using effect = std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot,
-                            remove_snapshot, verify_snapshot, set_aside_snapshot, find_log_cut,
-                            drop_log, read_state, stage_state, join_state, discard_staged,
-                            note_mark, release_state, dial, send_message, close_link, notify,
-                            notify_conflict, record_audit, answer, part_ready, compare_log, mend,
-                            join_difference, work_in_slices, share_dictionaries, pack_link, report>;
+using effect =
+    std::variant<persist_identity, append_log, sync_log, read_log, write_snapshot, remove_snapshot,
+                 verify_snapshot, set_aside_snapshot, find_log_cut, drop_log, end_log_segment,
+                 read_state, stage_state, join_state, discard_staged, note_mark, release_state,
+                 dial, send_message, close_link, notify, notify_conflict, record_audit, answer,
+                 part_ready, compare_log, mend, join_difference, work_in_slices, share_dictionaries,
+                 pack_link, report>;
 
 } // namespace weft

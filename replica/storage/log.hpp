@@ -3,6 +3,7 @@
 #include "base/ids.hpp"
 #include "base/result.hpp"
 #include "clock/version_vector.hpp"
+#include "replica/storage/lazy_check.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -15,10 +16,8 @@ namespace weft {
 
 // The replica's runs, local and remote, in the order in which it applied them. recovery/disk/wal implements
 // it on a disk. Indexes count runs; ranges are half-open. Loop thread only, except for `synced_end`.
-class run_log {
+class run_log : public lazy_check {
 public:
-    virtual ~run_log() = default;
-
     // Appends encoded runs at `end()`. They survive the process, not yet a power cut.
     [[nodiscard]] virtual result<void> append(std::span<const shared_bytes> runs) = 0;
 
@@ -66,6 +65,9 @@ public:
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
     // About how many bytes the runs from that index on take.
     [[nodiscard]] virtual std::uint64_t bytes_from(log_index) const { return size_bytes(); }
+
+    // A start will need only the runs from that index on. So a large segment should end there.
+    virtual void end_segment_at(log_index) {}
 
     // A clean stop: syncs and writes the end mark. Nothing may be appended after.
     [[nodiscard]] virtual result<void> close_clean() = 0;

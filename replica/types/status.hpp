@@ -368,6 +368,8 @@ struct replica_status {
     device_totals devices = {};    // in the status of a member's common area
     std::optional<own_device_status> device = {}; // in the status of a device itself
     attachment_traffic attachments = {};          // of all areas, in the status of the common one
+    // Damage in a file that was found after the start, with its place and the remedy; else empty.
+    std::string damage = {};
 };
 
 } // namespace weft

@@ -1,4 +1,5 @@
 #include "base/check.hpp"
+#include "recovery/disk/envelope.hpp"
 #include "recovery/disk/volume_format.hpp"
 #include "tests/fuzz/targets.hpp"
 #include "tests/recovery/volume_world.hpp"
@@ -47,7 +48,10 @@ std::optional<volume_contents> volume_contents_of(const volume_world& world) {
 // What was opened is the same after a scrub and a second start.
 void volume(byte_view data) {
     if (data.empty()) return;
+    volume_index files;
+    (void)decode_volume_checkpoint(wrap(volume_checkpoint_magic, 1, data), files);
     volume_world world;
+    world.options.skipped_bytes_min = 1;
     world.options.common = {{replica_id{1}, 5}};
     if (data[0] == std::byte{0}) {
         world.directory.overwrite(volume_segment_name(0), bytes(data.begin() + 1, data.end()));

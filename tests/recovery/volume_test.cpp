@@ -1,6 +1,7 @@
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/reserved_space.hpp"
 #include "recovery/disk/volume_format.hpp"
+#include "recovery/disk/volume_salvage.hpp"
 #include "tests/recovery/volume_world.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -22,6 +23,8 @@ struct volume_trial {
     std::size_t acknowledged = 0; // the index of the newest of them that must survive
     std::uint64_t dots = 0;
     bool failed = false;
+    std::vector<bytes> checkpoints; // that starts have found
+    std::size_t quick_starts = 0;
 
     explicit volume_trial(std::uint64_t seed) : random(seed) {
         world.options.segment_bytes = std::uint64_t{50} << random.below(8);
@@ -113,8 +116,25 @@ struct volume_trial {
     // acknowledged.
     void open_and_check() {
         world.directory.fail(std::nullopt);
+        if (world.has_checkpoint())
+            checkpoints.push_back(world.directory.contents(std::string(volume_checkpoint_file)));
+        if (!checkpoints.empty() && random.chance(0.3))
+            world.directory.overwrite(std::string(volume_checkpoint_file),
+                                      checkpoints[random.below(checkpoints.size())]);
+        // Some runs are of a release without checkpoints.
+        world.options.skipped_bytes_min = random.chance(0.7) ? 1 + random.below(500) : UINT64_MAX;
         open().value();
+        quick_starts += world.store->has_unchecked() ? 1 : 0;
+        while (world.store->has_unchecked()) world.store->check_some(1'000).value();
         model = world.contents();
+        if (world.has_checkpoint()) {
+            volume_contents salvaged;
+            const salvaged_volume all = salvage_volume(*world.real, world.options.cluster).value();
+            for (const auto& [area, files] : all) {
+                for (const auto& [name, content] : files) salvaged[{area, name}] = as_text(content);
+            }
+            BOOST_REQUIRE(salvaged == model);
+        }
         auto first = at_records.begin() + static_cast<std::ptrdiff_t>(acknowledged);
         BOOST_REQUIRE(std::find(first, at_records.end(), model) != at_records.end());
         at_records = {model};
@@ -208,6 +228,7 @@ BOOST_AUTO_TEST_CASE(
 }
 
 BOOST_AUTO_TEST_CASE(kills_power_cuts_and_faults_in_any_order_lose_nothing_that_was_durable) {
+    std::size_t quick_starts = 0;
     for (std::uint64_t seed = 0; seed < 40; ++seed) {
         BOOST_TEST_INFO_SCOPE("seed " << seed);
         volume_trial trial(seed);
@@ -229,7 +250,9 @@ BOOST_AUTO_TEST_CASE(kills_power_cuts_and_faults_in_any_order_lose_nothing_that_
             cuts = volume_events(trial.world, "areas.tail_cut") - cuts;
             BOOST_TEST(trial.world.store->doubted().cuts == before.cuts + cuts);
         }
+        quick_starts += trial.quick_starts;
     }
+    BOOST_TEST(quick_starts > 40U);
 }
 
 BOOST_AUTO_TEST_CASE(many_callers_share_one_write_and_one_sync) {
@@ -406,6 +429,62 @@ BOOST_AUTO_TEST_CASE(damage_to_any_byte_before_the_end_mark_is_refused_and_chang
     }
 }
 
+BOOST_AUTO_TEST_CASE(behind_a_checkpoint_each_flipped_byte_is_found_and_none_is_read) {
+    const std::string content(14'000, 'x');
+    const std::string saved(volume_checkpoint_file);
+    const std::string name = volume_segment_name(0);
+    volume_world world;
+    world.options = {.cluster = "cluster", .skipped_bytes_min = 1};
+    world.open().value();
+    world.append("a", "f", content);
+    world.store->close().value();
+    const bytes checkpoint = world.directory.contents(saved);
+    std::size_t found_late = 0;
+    for (std::size_t at = 0;
+         at < world.directory.contents(name).size() - volume_record_header_bytes; ++at) {
+        flip_volume_byte(world, name, at);
+        if (world.open()) {
+            ++found_late;
+            while (at % 2 == 0 && world.store->has_unchecked())
+                (void)world.store->check_some(1'000);
+            BOOST_REQUIRE(world.store->found_damage().has_value() == (at % 2 == 0));
+            BOOST_REQUIRE(!read_file(*world.store->directory("a"), "f"));
+            BOOST_REQUIRE(world.store->found_damage()->detail.find(
+                              name + ": damaged at byte 4096") != std::string::npos);
+        }
+        BOOST_REQUIRE(world.open().error().code == errc::log_damaged);
+        flip_volume_byte(world, name, at);
+        world.directory.overwrite(saved, checkpoint);
+    }
+    BOOST_TEST(found_late == block_checksums::block_bytes);
+    for (std::size_t at = 0; at < checkpoint.size(); ++at) {
+        world.directory.overwrite(saved, checkpoint);
+        flip_volume_byte(world, saved, at);
+        world.open().value();
+        BOOST_REQUIRE(
+            (!world.store->has_unchecked() && world.contents().at({"a", "f"}) == content));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_repair_keeps_all_that_was_readable_beside_late_damage) {
+    for (bool is_found : {false, true}) {
+        volume_world world;
+        world.options = {.cluster = "cluster", .skipped_bytes_min = 1};
+        world.open().value();
+        world.append("small", "f", "first");
+        world.append("large", "f", std::string(30'000, 'x')); // in the same record
+        world.store->close().value();
+        flip_volume_byte(world, volume_segment_name(0), 10'000);
+        world.open().value();
+        while (is_found && world.store->has_unchecked()) (void)world.store->check_some(1'000);
+        world.append("small", "f", " later");
+        world.store->close().value();
+        auto all = salvage_volume(*world.real, "cluster").value();
+        BOOST_TEST(as_text(all["small"]["f"]) == "first later");
+        BOOST_TEST(std::ranges::count(all["large"]["f"], std::byte{}) == 4'096);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_missing_segment_is_never_a_silent_loss) {
     volume_world world;
     fill_volume(world);
@@ -438,6 +517,7 @@ BOOST_AUTO_TEST_CASE(another_cluster_and_a_newer_format_are_refused) {
 
 BOOST_AUTO_TEST_CASE(a_scrub_leaves_no_name_and_no_content_of_what_was_removed) {
     volume_world world;
+    world.options.skipped_bytes_min = 100;
     world.open().value();
     for (int i = 0; i < 100; ++i) {
         world.append("secret-area", "secret-file", "secret-content");
@@ -445,6 +525,7 @@ BOOST_AUTO_TEST_CASE(a_scrub_leaves_no_name_and_no_content_of_what_was_removed) 
         world.loop.run();
     }
     auto still_open = world.store->directory("secret-area")->open("secret-file").value();
+    BOOST_TEST(world.has_checkpoint());
     world.store->remove("secret-area");
     std::optional<std::string> left;
     world.store->scrub_later([&](const result<void>& done) {

@@ -1,6 +1,7 @@
 #pragma once
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/disk/volume.hpp"
+#include "recovery/disk/volume_checkpoint.hpp"
 #include "simulator/disk.hpp"
 #include "tests/recovery/test_loop.hpp"
 
@@ -79,6 +80,9 @@ struct volume_world {
                 out[{area, name}] = as_text(read_file(*files, name).value());
         }
         return out;
+    }
+    [[nodiscard]] bool has_checkpoint() const {
+        return std::ranges::count(directory.names(), volume_checkpoint_file) > 0;
     }
     [[nodiscard]] std::string real_bytes() const {
         std::string out;

@@ -321,4 +321,57 @@ BOOST_AUTO_TEST_CASE(a_newer_format_is_named_and_not_taken_for_damage) {
     BOOST_TEST(opened.error().detail.find("format 2") != std::string::npos);
 }
 
+BOOST_AUTO_TEST_CASE(in_skipped_segments_each_flipped_byte_is_found_and_none_is_read) {
+    log_world world;
+    for (int start = 0; start < 6; ++start) { // so marks end some segments
+        REQUIRE_GOOD(world.open_and_start());
+        REQUIRE_GOOD(world.append(3));
+        REQUIRE_GOOD(world.log->close_clean());
+    }
+    world.options.from = world.log->end();
+    world.options.durable = world.log->durable_position();
+    world.options.skipped_bytes_min = 1;
+    REQUIRE_GOOD(world.open());
+    BOOST_REQUIRE(world.log->has_unchecked() && world.read_all(1) == world.attempted);
+    std::size_t found_late = 0;
+    for (const std::string& name : world.directory.names()) {
+        const bytes whole = world.directory.contents(name);
+        for (std::size_t at = 0; at < whole.size(); ++at) {
+            bytes flipped = whole;
+            flipped[at] ^= std::byte{0x41};
+            world.directory.alter(name, flipped);
+            const auto opened = world.open();
+            while (opened && world.log->has_unchecked()) (void)world.log->check_some(100);
+            const error why = opened ? world.log->found_damage().value() : opened.error();
+            BOOST_REQUIRE(why.detail.find(name) != std::string::npos &&
+                          why.detail.find("at byte") != std::string::npos);
+            BOOST_REQUIRE(!opened || !world.log->read({}, SIZE_MAX));
+            found_late += opened ? 1 : 0;
+        }
+        world.directory.alter(name, whole);
+    }
+    BOOST_TEST(found_late > 500U);
+}
+
+BOOST_AUTO_TEST_CASE(a_large_segment_that_was_never_synced_is_read_and_written_again_in_pieces) {
+    log_world world;
+    world.options.segment_bytes_target = limits::segment_bytes_target;
+    REQUIRE_GOOD(world.open_and_start());
+    for (int i = 0; i < 7; ++i) REQUIRE_GOOD(world.append({world.runs.make(1, 450'000)}));
+    world.directory.fail(sim_fault{.of = sim_operations::syncs});
+    BOOST_REQUIRE(!world.sync());
+    world.kill();
+    world.directory.fail(std::nullopt);
+    REQUIRE_GOOD(world.open_and_start());
+    world.log->end_segment_at(world.log->end());
+    BOOST_TEST(world.directory.names().size() == 2U);
+    const version_vector all = world.log->find_cut(world.log->end(), {}, 0).floor;
+    BOOST_TEST(!all.empty()); // the short segment goes only for lack of space
+    BOOST_TEST(world.log->find_cut(world.log->end(), all, UINT64_MAX).going_bytes == 0U);
+    random_generator power(1);
+    world.power_cut(power);
+    REQUIRE_GOOD(world.open());
+    BOOST_REQUIRE(world.recovered == world.attempted);
+}
+
 } // namespace weft

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "transport/registry.hpp"
@@ -168,6 +169,15 @@ void world::start(std::size_t index) {
     if (one.up()) return;
     bool may_fail = one.disk_fault();
     auto started = one.start();
+    if (started && !m.rotten.empty()) {
+        if (std::ranges::count(ids_, one->id()) == 0) ids_.push_back(one->id());
+        for (lazy_check* files :
+             std::array<lazy_check*, 2>{&one->engine().log(), &one->engine().ties().all->store()}) {
+            while (started && files->has_unchecked()) started = files->check_some(4'096);
+            if (auto damage = files->found_damage()) started = fail(*damage);
+        }
+        if (!started) one.kill(false);
+    }
     if (!started && !may_fail && !m.rotten.empty()) return mend(index, started.error());
     if (!started) {
         if (!may_fail) problem(one.name() + " does not start: " + to_string(started.error()));

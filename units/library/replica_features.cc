@@ -19,3 +19,4 @@
 #include "replica/member/member_features.cpp"
 #include "replica/member/pending_watch.cpp"
 #include "replica/member/pending_work.cpp"
+#include "replica/member/background_check.cpp"

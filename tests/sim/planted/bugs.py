@@ -30,8 +30,7 @@ BUGS = [
      "    segments_.push_back(std::move(added));\n    ++directory_changes_;",
      "    segments_.push_back(std::move(added));\n    if (!PLANTED) ++directory_changes_;"),
     ("start_trusts_the_page_cache", "recovery/disk/wal.cpp",
-     "    if (from >= s.size || content.view.empty()) return {};",
-     "    if (PLANTED || from >= s.size || content.view.empty()) return {};"),
+     "        if (from >= end) continue;", "        if (PLANTED || from >= end) continue;"),
     ("torn_tail_stays", "recovery/disk/wal.cpp",
      "truncate(segments_.back().size);", "truncate(segments_.back().size + (PLANTED ? 10 : 0));"),
 
