@@ -73,7 +73,7 @@ void matches::read_again(const frozen_state& state, std::string_view key) {
 void matches::show(const frozen_state& state) {
     if (stale_.empty() && !all_stale_) return;
     std::ranges::sort(stale_);
-    const map_store& root = state.view().objects.root();
+    const keyspace& objects = state.view().objects;
     unreadable_.clear();
     shown_rows rows;
     auto old = shown_->begin();
@@ -87,8 +87,10 @@ void matches::show(const frozen_state& state) {
             unreadable_.push_back(std::move(*failure));
             continue;
         }
+        const read_scope pins(objects);
         rows.push_back(
-            {at->key, stays ? old->content : weigh({}, *root.find({key, of_map})).digest});
+            {at->key,
+             stays ? old->content : weigh({}, *objects.root_of(key).find({key, of_map})).digest});
     }
     shown_ = std::make_shared<const shown_rows>(std::move(rows));
     stale_.clear();

@@ -56,7 +56,7 @@ result<place_below> walk_below(const object_scope& in, std::string_view key,
         auto was_read =
             out.at.look([&](const state_view& now, std::span<const std::string_view> path) {
                 is_sorted_set =
-                    is_sorted_set || (now.objects.root().may_hold(type_kind::sorted_set) &&
+                    is_sorted_set || (now.objects.resident().may_hold(type_kind::sorted_set) &&
                                       now.objects.find(path, {type_kind::map}) == nullptr &&
                                       now.objects.find(path, {type_kind::sorted_set}) != nullptr);
             });

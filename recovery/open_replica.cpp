@@ -25,6 +25,7 @@
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
 #include "replica/state/catalogue.hpp"
+#include "replica/state/paging/key_cache.hpp"
 #include "transport/limits.hpp"
 
 #include <algorithm>
@@ -524,6 +525,8 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     }
     options.memory = std::make_shared<memory_budget>(
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
+    options.cache =
+        options.cache_bytes ? std::make_shared<key_cache>(*options.cache_bytes) : nullptr;
     options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);

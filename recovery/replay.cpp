@@ -18,10 +18,8 @@ result<std::unique_ptr<core>> load_one(env& environment, log_index at,
                                        std::optional<log_index> rules_since, replica_id slow_clock,
                                        std::uint64_t seed, version_vector& floor) {
     state_image image;
-    auto header = read_snapshot(environment.files, at, options.cluster, [&](image_part&& part) {
-        image.objects.load(part.path, part.type, std::move(part.fragment));
-        return result<void>{};
-    });
+    auto header = read_snapshot(environment.files, at, options.cluster,
+                                paging_loader(image.objects, options.cache));
     if (!header) return fail(header.error());
     floor = header->floor;
     image.header = std::move(*header);
@@ -140,6 +138,7 @@ result<replayed_state> replay_directory(env& environment, std::span<const snapsh
                              .reserves_space = options.is_common(),
                              .skipped_bytes_min = skipped_bytes_min},
                             [&](log_index, const shared_bytes& run) {
+                                start->state->data.pager.tick();
                                 return start->state->data.history.replay(run, wall_ms);
                             });
         // Only the identity may have said how far the log was durable.

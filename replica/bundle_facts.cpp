@@ -58,7 +58,7 @@ bool write_bundle_facts(core& c, std::uint64_t wall_ms) {
 
 void read_bundle_facts(core& c) {
     const object* all =
-        c.is_area() ? nullptr : c.state().root().find({bundle_facts_key, {type_kind::map}});
+        c.is_area() ? nullptr : c.state().resident().find({bundle_facts_key, {type_kind::map}});
     if (all == nullptr) return;
     std::vector<member_format> stated;
     for (const auto& member : all->as<map_store>().children()) {

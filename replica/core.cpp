@@ -214,6 +214,7 @@ instant core::deadline() const {
                      links.presence_channel.due(),
                      links.progress.deadline(),
                      data.indexes.due(),
+                     data.pager.due(),
                      data.arbiter.due(),
                      basics.subscribers.following().due(),
                      links.devices ? links.devices->due() : instant::never(),
@@ -251,6 +252,7 @@ std::vector<effect> core::end_step(std::vector<effect> spare) {
     basics.subscribers.read_now(view());
     if (!is_area())
         data.changes.write_moments(basics.formats.all_read(moments_level) && knows_levels());
+    data.pager.tick();
     data.changes.count_memory();
     data.changes.note_log(data.snapshots.is_log_full());
     if (links.membership.remembers_removal() &&

@@ -26,7 +26,8 @@ history_parts::history_parts(basic_parts& basics, std::function<std::string()> u
       indexes(basics.step, arbiter, history, changes),
       resolutions(basics.options, ids, arbiter, history, changes),
       transfer(basics.step, basics.readers, basics.clocks, basics.subscribers, ids, durability,
-               arbiter, history, snapshots) {}
+               arbiter, history, snapshots),
+      pager(basics.options, basics.step, history) {}
 
 link_parts::link_parts(basic_parts& basics, history_parts& data)
     : membership(basics.options, basics.step, data.ids, data.history, data.initial_sync),

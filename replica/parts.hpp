@@ -3,6 +3,7 @@
 #include "replica/cluster/area_holders.hpp"
 #include "replica/cluster/neighbours.hpp"
 #include "replica/history/indexes.hpp"
+#include "replica/history/pager.hpp"
 #include "replica/history/resolutions.hpp"
 #include "replica/links/expiry.hpp"
 #include "replica/links/holders.hpp"
@@ -54,6 +55,7 @@ struct history_parts {
     weft::indexes indexes;
     weft::resolutions resolutions;
     state_transfer transfer;
+    weft::pager pager;
 };
 
 // The other members, and the links with them.

@@ -134,7 +134,7 @@ presence_status presence_of(const basic_parts& basics, const link_parts& links) 
 } // namespace
 
 std::uint64_t users_objects(const keyspace& state) {
-    const auto& keys = state.root().children();
+    const auto& keys = state.resident().children();
     std::uint64_t out = state.objects();
     for (auto at = keys.lower_bound(child_ref{reserved_prefix, before_all_types});
          at != keys.end() && is_reserved(at->key.name()); ++at)

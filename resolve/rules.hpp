@@ -72,6 +72,8 @@ public:
     [[nodiscard]] bool empty() const { return all_.empty(); }
     // Whether some rule has rule::keeps_removes.
     [[nodiscard]] bool any_keeps_removes() const { return any_keeps_removes_; }
+    // Whether any rule has a bound.
+    [[nodiscard]] bool has_bounds() const { return bounded_kinds_ != 0; }
     // Whether any rule with a bound fits the object, even if another rule is more specific. Every change asks
     // this, so it is fast: O(log r), and mostly the first byte of the key already says no.
     [[nodiscard]] bool may_bound(std::span<const std::string_view> path, type_id type) const {

@@ -61,6 +61,10 @@ foreach folder, sources : programs
     endforeach
     parts += {'sim': ['--run_test=!' + ','.join(apart)]}
   endif
+  if name in ['find', 'records']
+    test(name + '_packed', program, env: {'WEFT_CACHE_BYTES': '0'}, timeout: 2400, suite: [name, 'compiled'],
+      args: ['--color_output=no', '--log_level=test_suite'] + (name == 'records' ? ['--run_test=!record_model'] : []))
+  endif
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,
       priority: {'sim': 2, 'transport': 1, 'recovery': 1}.get(name, 0), # the longest begin first

@@ -6,6 +6,7 @@
 //   varied    random keys, and contents that compress badly
 //   area      the orders lie in a named area, as on a device
 //   noindex   no index, and no query
+//   cache=N   replica_options::cache_bytes in MiB
 //   jobs      also a snapshot, a backup, a new member and a restore
 #include "base/random.hpp"
 #include "bench/support/sqlite_orders.hpp"
@@ -41,7 +42,12 @@ struct workload {
     bool is_varied = false;
     bool is_indexed = true;
     std::string area = {};
+    std::optional<std::uint64_t> cache_bytes = {};
 
+    [[nodiscard]] replica_options with_cache(replica_options options) const {
+        options.cache_bytes = cache_bytes;
+        return options;
+    }
     [[nodiscard]] std::string key(std::size_t number) const {
         return is_varied ? fmt::format("order:{:016x}", random_generator(number).next())
                          : order_key(number);
@@ -160,7 +166,7 @@ struct on_weft {
 
     explicit on_weft(const workload& load, const char* place = name,
                      const replica_options& options = {.name = "a"})
-        : member(open_replica(load.folder / place, options).value()),
+        : member(open_replica(load.folder / place, load.with_cache(options)).value()),
           area(member->area(load.area)) {}
 
     void add_index() { area.add_index("order:", "customer").value(); }
@@ -369,10 +375,12 @@ void run(const fs::path& folder, std::set<std::string> words) {
     load.is_indexed = words.erase("noindex") == 0;
     if (words.erase("area") > 0) load.area = "shop";
     const bool has_jobs = words.erase("jobs") > 0;
+    if (auto word = words.lower_bound("cache="); word != words.end() && word->starts_with("cache="))
+        load.cache_bytes = std::stoull(words.extract(word).value().substr(6)) << 20U;
     if (!words.empty()) load.count = std::strtoul(words.begin()->c_str(), nullptr, 10);
     if (words.size() > 1 || load.count == 0 || load.count % orders_per_transaction != 0)
         throw std::invalid_argument("usage: bench_large_store [ORDERS, a multiple of 100] [varied] "
-                                    "[area] [noindex] [jobs]");
+                                    "[area] [noindex] [jobs] [cache=MIB]");
     fs::create_directory(folder);
     const figures ours{folder / "ours"};
     const figures theirs{folder / "theirs"};

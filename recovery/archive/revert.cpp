@@ -371,7 +371,7 @@ private:
         if (is_anew && then_.moment_of(key) <= started_ms_) return;
         std::set<type_id> types;
         for (const keyspace* state : {&then_, &begun_}) {
-            const auto& children = state->root().children();
+            const auto& children = state->root_of(key).children();
             for (auto at = children.lower_bound(child_ref{key, before_all_types});
                  at != children.end() && at->key.name() == key; ++at)
                 types.insert(at->key.type());
@@ -379,7 +379,7 @@ private:
         std::size_t first = out.steps.size();
         for (type_id type : types) {
             auto find = [&](const keyspace& in) -> const object* {
-                const object* found = in.root().children().find(child_ref{key, type});
+                const object* found = in.root_of(key).children().find(child_ref{key, type});
                 return found == nullptr ? nullptr : &found->unhidden();
             };
             const object* begun = find(begun_);
@@ -387,7 +387,8 @@ private:
                 begun != nullptr && begun->live() && !earlier_.history.is_deleted(key, type);
             if (record_.deleted && survived) continue;
             if (undoes() && earlier_.history.came_back(key, type)) continue;
-            make_undo_plan({key}, type, {find(then_), begun, find(now), &then_.root(), &now.root()},
+            make_undo_plan({key}, type,
+                           {find(then_), begun, find(now), &then_.root_of(key), &now.root_of(key)},
                            begun_at(), rules_, out, record_.deleted);
         }
         bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;

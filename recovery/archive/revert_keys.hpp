@@ -13,7 +13,7 @@ namespace weft {
 [[nodiscard]] inline std::vector<const object*> stored_objects_at(const keyspace& in,
                                                                   const std::string& key) {
     std::vector<const object*> out;
-    const auto& children = in.root().children();
+    const auto& children = in.root_of(key).children();
     for (auto at = children.lower_bound(child_ref{key, before_all_types});
          at != children.end() && at->key.name() == key; ++at) {
         if (at->value.unhidden().live()) out.push_back(&at->value);

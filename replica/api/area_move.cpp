@@ -32,7 +32,7 @@ public:
         result<void> done;
         if (from_.objects.creations_of(key) != nullptr)
             done = target.as(type_id{type_kind::remove_wins_map}).put({});
-        if (done) done = copy_named(from_.objects.root(), target);
+        if (done) done = copy_named(from_.objects.root_of(key), target);
         std::int64_t moment_ms = from_.objects.moment_of(key);
         return done && moment_ms != never_ms ? target.expire_at(moment_ms) : done;
     }
@@ -176,7 +176,7 @@ bool has_objects_in_list(const object& here, type_id type) {
 
 // A move would undo a renewal of such a key, or hide a write into such an object, that is not here yet.
 bool may_lose_unseen_edits(const keyspace& state, std::string_view key) {
-    const auto& all = state.root().children();
+    const auto& all = state.root_of(key).children();
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at) {
         if (has_objects_in_list(at->value, at->key.type())) return true;
@@ -282,11 +282,10 @@ private:
                                                         std::string_view last) const {
         std::optional<std::string> out;
         look(from, [&](const state_view& state) {
-            const auto& all = state.objects.root().children();
             std::string_view first =
                 std::max<std::string_view>(what_.key ? *what_.key : what_.prefix, last);
-            for (auto at = all.lower_bound(child_ref{first, before_all_types});
-                 at != all.end() && !out && at->key.name().starts_with(what_.prefix); ++at) {
+            for (key_cursor at(state.objects, first);
+                 at && !out && at->key.name().starts_with(what_.prefix); ++at) {
                 std::string_view key = at->key.name();
                 if (what_.key && key != *what_.key) break;
                 if (is_shown(*at, {}, &state.conflicts) && !is_reserved(key) && key > last)

@@ -53,9 +53,7 @@ result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
     if (auto whole = check_synced(); !whole) return fail(whole.error());
     std::vector<std::string> out;
     auto done = read([&](const state_view& now) {
-        const auto& children = now.objects.root().children();
-        for (auto at = children.lower_bound(child_ref{prefix, before_all_types});
-             at != children.end() && at->key.name().starts_with(prefix); ++at) {
+        for (key_cursor at(now.objects, prefix); at && at->key.name().starts_with(prefix); ++at) {
             std::string_view name = at->key.name();
             if (is_reserved(name)) continue;
             if (is_shown(*at, {}, &now.conflicts) && (out.empty() || out.back() != name))

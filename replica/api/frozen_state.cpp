@@ -13,7 +13,7 @@ const value* frozen_object::read_value(value& made) const {
     const object& there = entry_->value;
     if (const auto* writes = there.writes()) {
         if (of_->ruled != nullptr) {
-            std::string_view name = key();
+            std::string_view name = entry_->key.name();
             auto ruled = one_value_in(there, {&name, 1}, type(), *of_->ruled);
             return ruled ? &(made = std::move(*ruled)) : nullptr;
         }
@@ -31,14 +31,23 @@ const value* frozen_object::read_value(value& made) const {
     return &made;
 }
 
-frozen_range::frozen_range(frozen_part of, std::string_view from, std::string_view after)
-    : of_(std::make_shared<const frozen_part>(std::move(of))),
-      first_(of_->all->lower_bound(
-          child_ref{std::max({from, after, std::string_view(of_->prefix)}), before_all_types})) {
-    while (first_ != of_->all->end() &&
-           (is_reserved(first_->key.name()) || (!after.empty() && first_->key.name() <= after)))
-        ++first_;
-    pass_over(*of_, first_);
+namespace {
+
+std::shared_ptr<const frozen_part> with_window(frozen_part of, key_window window) {
+    of.all = &(window.decoded ? *window.decoded : *of.state).resident().children();
+    of.window = std::move(window);
+    return std::make_shared<const frozen_part>(std::move(of));
+}
+
+} // namespace
+
+frozen_range::frozen_range(frozen_part of, std::string_view from, std::string_view after) {
+    key_window first = of.state->window(std::max({from, after, std::string_view(of.prefix)}));
+    first_ = first.at;
+    of_ = with_window(std::move(of), std::move(first));
+    pass_over(of_, first_);
+    while (!ends(*of_, first_) && (is_reserved(first_->key.name()) || first_->key.name() <= after))
+        pass_over(of_, ++first_);
 }
 
 bool frozen_range::ends(const frozen_part& of, const iterator::place& at) {
@@ -47,8 +56,14 @@ bool frozen_range::ends(const frozen_part& of, const iterator::place& at) {
     return !key.starts_with(of.prefix) || (!of.end.empty() && key >= of.end);
 }
 
-void frozen_range::pass_over(const frozen_part& of, iterator::place& at) {
-    while (at != of.all->end() && !is_shown(*at, {}, of.ruled)) ++at;
+void frozen_range::pass_over(std::shared_ptr<const frozen_part>& of, iterator::place& at) {
+    for (;; ++at) {
+        if (at == of->window.end && !of->window.next.empty()) {
+            of = with_window(*of, of->state->window(of->window.next));
+            at = of->window.at;
+        }
+        if (at == iterator::place() || is_shown(*at, {}, of->ruled) || ends(*of, at)) return;
+    }
 }
 
 struct frozen_state::content final : store_access, std::enable_shared_from_this<content> {
@@ -66,6 +81,7 @@ struct frozen_state::content final : store_access, std::enable_shared_from_this<
         return fail(errc::read_only, "a transaction on a frozen state: write to the replica");
     }
     result<void> read(const std::function<void(const state_view&)>& visitor) const override {
+        const read_scope pins(objects);
         visitor(view());
         return {};
     }
@@ -89,8 +105,12 @@ frozen_state::frozen_state(const frozen_state& other)
 
 frozen_part frozen_state::part(std::string_view prefix, std::string_view end) const {
     const conflict_index& with = content_->conflicts;
-    return {content_, &content_->objects.root().children(), with.rules().empty() ? nullptr : &with,
-            std::string(prefix), std::string(end)};
+    return {content_,
+            nullptr,
+            with.rules().empty() ? nullptr : &with,
+            std::string(prefix),
+            std::string(end),
+            &content_->objects};
 }
 
 frozen_range frozen_state::objects(std::string_view prefix, std::string_view after) const {
@@ -102,23 +122,16 @@ frozen_range frozen_state::between(std::string_view first, std::string_view end)
 }
 
 std::optional<frozen_object> frozen_state::find_map(std::string_view key) const {
-    const child_entry* found =
-        content_->objects.root().children().find_entry(child_ref{key, {type_kind::map}});
+    auto of = with_window(part({}, {}), {content_->objects.decoded(key), {}});
+    const child_entry* found = of->all->find_entry(child_ref{key, {type_kind::map}});
     if (found == nullptr || !is_shown(*found, {}, &content_->conflicts) || is_reserved(key))
         return std::nullopt;
-    return frozen_object(std::make_shared<const frozen_part>(part({}, {})), found);
+    return frozen_object(std::move(of), found);
 }
 
 state_view frozen_state::view() const { return content_->view(); }
 
-std::size_t frozen_state::size() const {
-    std::size_t reserved = 0;
-    const auto& all = content_->objects.root().children();
-    for (auto at = all.lower_bound(child_ref{reserved_prefix, before_all_types});
-         at != all.end() && is_reserved(at->key.name()); ++at)
-        reserved += is_shown(*at, {}, &content_->conflicts) ? 1 : 0;
-    return count_shown(content_->objects.root(), {}, &content_->conflicts) - reserved;
-}
+std::size_t frozen_state::size() const { return count_users_objects(view()); }
 
 const version_vector& frozen_state::applied() const& { return content_->applied; }
 

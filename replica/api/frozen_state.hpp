@@ -18,6 +18,8 @@ struct frozen_part {
     const conflict_index* ruled = nullptr; // null where no rule says how registers read
     std::string prefix;
     std::string end; // empty: up to the last one
+    const keyspace* state = nullptr;
+    key_window window = {}; // `all` is the map of its entries
 };
 
 // An object of a frozen state. It keeps that state for as long as it lives.
@@ -25,7 +27,9 @@ class frozen_object {
 public:
     // The key lies in the frozen state, and is invalid once nothing keeps that state. Copy a key that is used
     // after a loop: std::string(user.key()).
-    [[nodiscard]] std::string_view key() const WEFT_BORROWED { return entry_->key.name(); }
+    [[nodiscard]] std::string_view key() const WEFT_BORROWED {
+        return of_->window.decoded ? of_->state->keep_name(entry_->key.name()) : entry_->key.name();
+    }
     // The type as it is stored: a remove_wins_map shows as a map.
     [[nodiscard]] type_id type() const { return entry_->key.type(); }
 
@@ -57,7 +61,7 @@ public:
     std::optional<unreadable_object>
     with_fields(Visit visit, std::optional<element_fragment>* left_out = nullptr) const {
         std::optional<unreadable_object> failure;
-        std::string_view name = key();
+        std::string_view name = entry_->key.name();
         bool is_map = std::holds_alternative<map_store>(entry_->value.data());
         visit(stored_fields(is_map ? &entry_->value : nullptr, {&name, 1}, of_->ruled, failure,
                             left_out));
@@ -116,7 +120,7 @@ public:
         [[nodiscard]] frozen_object operator*() const { return {of_, &*at_}; }
         iterator& operator++() {
             ++at_;
-            pass_over(*of_, at_);
+            pass_over(of_, at_);
             return *this;
         }
         void operator++(int) { ++*this; }
@@ -138,8 +142,8 @@ private:
     frozen_range(frozen_part of, std::string_view from, std::string_view after);
 
     [[nodiscard]] static bool ends(const frozen_part& of, const iterator::place& at);
-    // Moves `at` past objects that readers do not see.
-    static void pass_over(const frozen_part& of, iterator::place& at);
+    // Moves `at` past objects that readers do not see, and `of` to the window of that place.
+    static void pass_over(std::shared_ptr<const frozen_part>& of, iterator::place& at);
 
     std::shared_ptr<const frozen_part> of_;
     iterator::place first_;

@@ -30,7 +30,8 @@ void replica_probe::post(std::function<void()> task) const {
 std::uint64_t replica_probe::state_bytes() const {
     auto engine = driver_.lock();
     if (!engine) return 0;
-    return engine->with_core([](core& c) { return c.data.history.state_bytes(); });
+    return engine->with_core(
+        [](core& c) { return c.data.history.state_bytes() - c.data.history.saved_bytes(); });
 }
 
 std::uint64_t replica_probe::count_changes(change_count& count) const {

@@ -21,12 +21,11 @@ bool can_be_deleted(const child_entry& one) {
 result<void> delete_some(const replica& area, transaction& t, std::optional<std::string>& next) {
     std::vector<child_key> some;
     auto read = area.read([&](const keyspace& state) {
-        const auto& all = state.root().children();
-        auto at = all.lower_bound(child_ref{*next, before_all_types});
-        for (; at != all.end() && some.size() < removed_at_once; ++at) {
+        key_cursor at(state, *next);
+        for (; at && some.size() < removed_at_once; ++at) {
             if (can_be_deleted(*at)) some.push_back(at->key);
         }
-        next = at == all.end() ? std::nullopt : std::optional(std::string(at->key.name()));
+        next = !at ? std::nullopt : std::optional(std::string(at->key.name()));
     });
     if (!read) return read;
     for (const child_key& one : some) {
@@ -40,7 +39,7 @@ result<void> delete_some(const replica& area, transaction& t, std::optional<std:
 // A hash of the bounded counters' keys and values.
 value counters_of(const keyspace& state) {
     std::uint64_t sum = 0;
-    for (const child_entry& one : state.root().children()) {
+    for (const child_entry& one : state.resident().children()) {
         const auto* counter = std::get_if<bounded_store>(&one.value.data());
         if (counter == nullptr || counter->chosen() == nullptr) continue;
         sum +=
@@ -54,8 +53,10 @@ value counters_of(const keyspace& state) {
 bool is_removed_area(const keyspace& state) {
     const std::array<std::string_view, 2> path{removed_area_key, "counters"};
     const object* left = state.find(path, {type_kind::lww_register});
-    if (left == nullptr || std::ranges::any_of(state.root().children(), can_be_deleted))
-        return false;
+    if (left == nullptr) return false;
+    for (key_cursor at(state); at; ++at) {
+        if (can_be_deleted(*at)) return false;
+    }
     value now = counters_of(state);
     return std::ranges::any_of(left->as<register_store<value>>(),
                                [&](const auto& one) { return one.payload.content == now; });

@@ -76,7 +76,7 @@ const state_entry* entry_walk::next() {
         entry_.path.back() = in.next->key.name();
         entry_.type = gave_timer_ ? type_id{type_kind::expiry} : in.next->key.type();
         entry_.place = in.place.child(entry_.path.back(), entry_.type);
-        if (gave_timer_) timer_ = object(frozen_.expiries().timer_at(in.next));
+        if (gave_timer_) timer_ = object(frozen_.whole().expiries().timer_at(in.next));
         const object& one = gave_timer_ ? timer_ : in.next->value.unhidden();
         if (!gave_timer_) ++in.next;
         if (const auto* map = std::get_if<map_store>(&one.data())) {

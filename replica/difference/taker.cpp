@@ -11,6 +11,7 @@ namespace weft {
 difference_taker::difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster)
     : salt_(salt), takes_any_cluster_(takes_any_cluster) {
     found_.mine = std::move(mine);
+    found_.mine.objects = keyspace(found_.mine.objects.whole());
 }
 
 void difference_taker::refuse(const std::string& why) {

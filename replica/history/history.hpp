@@ -181,6 +181,20 @@ public:
     [[nodiscard]] std::uint64_t state_bytes() const { // as in status
         return state_.state_bytes() + arbiter_.conflicts().state_bytes();
     }
+    // By how much packed keys make the state's memory smaller than that.
+    [[nodiscard]] std::uint64_t saved_bytes() const {
+        return state_.is_paged()
+                   ? state_.state_bytes() - std::min(state_.state_bytes(), state_.memory_bytes())
+                   : 0;
+    }
+    // As in keyspace; `pager` decides when.
+    void unpin() { state_.unpin(); }
+    void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms) {
+        WEFT_CHECK(!own_.is_open());
+        (void)state();
+        const read_gate::change meanwhile(readers_);
+        state_.evict(options_.cache, bytes_max, work_bytes, now_ms);
+    }
     // Of own operations, `applied` covers the sealed ones, and `seen` covers all.
     [[nodiscard]] const version_vector& applied() const { return applied_; }
     // Of the snapshot that the start read.

@@ -22,7 +22,7 @@ indexes::indexes(step_context& step, const arbiter& arbiter, history& history,
 // Members that add indexes at the same time may pass the limit together. Then the first by name count.
 std::vector<indexes::named> indexes::wanted() const {
     std::vector<named> out;
-    const object* list = history_.objects().root().find({indexes_key, {type_kind::map}});
+    const object* list = history_.objects().resident().find({indexes_key, {type_kind::map}});
     if (list == nullptr) return out;
     for (const auto& one : list->as<map_store>().children()) {
         std::string_view name = one.key.name();
@@ -100,7 +100,7 @@ void indexes::tick() {
     if (next == kept.end()) {
         next_slice_ = instant::never();
     } else if (next_slice_ == instant::never() || step_.now >= next_slice_) {
-        next->build(history_.objects().root(), limits::keys_indexed_at_once);
+        next->build(history_.objects(), limits::keys_indexed_at_once);
         next_slice_ = step_.now.after_ms(1);
     }
 }

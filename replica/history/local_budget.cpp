@@ -8,7 +8,8 @@
 namespace weft {
 
 void local_changes::count_memory() {
-    std::uint64_t now_bytes = history_.state_bytes() + history_.own().pending_state_bytes();
+    std::uint64_t now_bytes =
+        history_.state_bytes() - history_.saved_bytes() + history_.own().pending_state_bytes();
     if (options_.memory && now_bytes != counted_bytes_)
         options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
 }

@@ -156,6 +156,9 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         std::uint64_t of_others = all->used_bytes() - counted_bytes_;
         std::uint64_t limit = all->limit_bytes();
         allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
+        if (history_.objects().is_paged()) [[unlikely]]
+            allowed_bytes_ +=
+                std::min(history_.saved_bytes(), options_.state_bytes_max - allowed_bytes_);
     }
     if (marking_id_ != replica_id{}) [[unlikely]]
         unmarked_id_ = std::exchange(marking_id_, {});

@@ -147,7 +147,7 @@ std::vector<dropped_write> merge_losses::after_join(const keyspace& old, const k
             !is_emptied_by_move(state, key))
             note_edit_after_move(key, {});
         // A new member does not report the losses of all times.
-        if (is_reserved(key) || first_live(old.root(), key) == nullptr) continue;
+        if (is_reserved(key) || first_live(old.root_of(key), key) == nullptr) continue;
         search_name(in, path);
         if (const object* map = state.find(path_views(path), {type_kind::map}))
             search_fragments(in, path, old.find(path_views(path), {type_kind::map}), *map, theirs);

@@ -13,7 +13,7 @@ namespace weft {
 // Visits every bounded counter, with its key. Bounded counters are only at the top level.
 template <class Visit>
 void for_each_bounded(const keyspace& state, Visit visit) {
-    for (const auto& child : state.root().children()) {
+    for (const auto& child : state.resident().children()) {
         if (child.key.type().kind != type_kind::bounded_counter) continue;
         for (const auto& one : child.value.as<bounded_store>().instances())
             visit(child.key.name(), one);

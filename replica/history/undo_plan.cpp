@@ -495,7 +495,7 @@ std::string concurrent_reverts(const keyspace& state) {
 void add_way_of_expiry(const std::string& key, const keyspace& then, const keyspace& begun,
                        const keyspace& now, std::size_t first, undo_plan& out) {
     auto has_object = [&](const keyspace& in) {
-        const auto& all = in.root().children();
+        const auto& all = in.root_of(key).children();
         auto at = all.lower_bound(child_ref{key, before_all_types});
         while (at != all.end() && at->key.name() == key && !at->value.unhidden().live()) ++at;
         return at != all.end() && at->key.name() == key;

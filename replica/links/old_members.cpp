@@ -78,7 +78,7 @@ bool old_members::reads_our_data(const session& s) {
     if (history_.objects().expiries().had_carried()) return s.greeting.reads >= moments_level;
     if (history_.objects().may_hold_level_4()) return s.greeting.reads >= run_format_3_level;
     return s.greeting.reads >= types_level ||
-           formats_.held_level(history_.objects().root()) <= s.greeting.reads;
+           formats_.held_level(history_.objects()) <= s.greeting.reads;
 }
 
 void old_members::shut_out(session& s) {
@@ -104,8 +104,7 @@ void old_members::tick() {
             found = (membership_.listed().is_gone(name) && formats_.leave_out(name)) || found;
     }
     const keyspace& state = history_.objects();
-    if (formats_.leave_out_too_old(state.root(), state.may_hold_level_4()) || found)
-        formats_changed();
+    if (formats_.leave_out_too_old(state, state.may_hold_level_4()) || found) formats_changed();
     for (peer_entry& p : peers_) {
         bool named = p.configured || p.joins || p.paused;
         bool went = p.too_old && !named && !p.session && !p.dialing.connecting;

@@ -68,7 +68,7 @@ bool tombstone_collection::has_all_of(replica_id ended) const {
 }
 
 bool tombstone_collection::check_place(const place& where, const std::set<replica_id>& ended) {
-    const summed_register* sums = sums_at(history_.objects().root(), where);
+    const summed_register* sums = sums_at(history_.objects().resident(), where);
     if (sums == nullptr) return true;
     std::vector<replica_id> forgotten;
     bool all = true;
@@ -101,7 +101,7 @@ void tombstone_collection::tick() {
     to_check_.merge(taken.at);
     if (std::exchange(ended_id_count_, ended.size()) != ended.size() || taken.anywhere) {
         place path;
-        find_all(history_.objects().root(), path);
+        find_all(history_.objects().resident(), path);
     }
     bool may_end = !waiting_for_links_.empty() &&
                    std::ranges::all_of(ended, [this](replica_id id) { return has_all_of(id); });

@@ -162,6 +162,7 @@ result<void> driver::may_wait() {
 }
 
 void driver::leave_core() {
+    if (options_.cache && !closed()) core_->data.pager.tick();
     writers_.set_unlogged_bytes(core_->unlogged_bytes());
     // Closing waits for the lock, so the loop is still there.
     if (!closed() && core_->wants_step() && pacer_.request_step()) wake();

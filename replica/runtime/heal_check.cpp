@@ -71,6 +71,7 @@ std::optional<heal_refusal> rehearse_healing(const core& device, const state_ima
                                              std::uint64_t wall_ms) {
     replica_options options = device.basics.options;
     options.memory.reset();
+    options.cache.reset();
     auto copy = std::make_unique<core>(std::move(options), 1);
     copy->basics.step.wall_ms = wall_ms;
     copy->start({.id = who.id}, {}, device.basics.step.now);

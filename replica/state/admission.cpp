@@ -15,8 +15,9 @@ namespace {
 
 // The object of an operation, also if it is hidden or holds only records; null if there is none.
 const object* stored_at(const keyspace& state, const operation& op) {
-    const object* found =
-        state.root().children().find(child_ref{op.path.front(), root_type(op.path, op.type)});
+    const object* found = state.root_of(op.path.front())
+                              .children()
+                              .find(child_ref{op.path.front(), root_type(op.path, op.type)});
     if (found != nullptr) found = &found->unhidden();
     for (auto rest = op.path.subspan(1); found != nullptr && !rest.empty(); rest = rest.subspan(1))
         found = found->as<map_store>().children().find(

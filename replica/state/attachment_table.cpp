@@ -145,7 +145,7 @@ void find_references_in(const child_entry& child, const reference_visitor& visit
 
 void find_references_under(const keyspace& state, std::string_view key,
                            const reference_visitor& visit) {
-    const auto& all = state.root().children();
+    const auto& all = state.root_of(key).children();
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at)
         find_references_in(*at, visit);
@@ -301,7 +301,8 @@ std::uint64_t newly_attached_bytes(const operation& op, const keyspace& state) {
 
 std::set<std::string> all_referenced_hashes(const keyspace& state) {
     std::set<std::string> out;
-    for (const child_entry& one : state.root().children()) {
+    for (key_cursor at(state); at; ++at) {
+        const child_entry& one = *at;
         if (!is_reserved(one.key.name()))
             find_references_in(
                 one, [&](std::string_view sha256, std::string_view) { out.emplace(sha256); });

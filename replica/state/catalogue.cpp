@@ -187,14 +187,14 @@ std::vector<removal> take_void(std::vector<removal>& all) {
 }
 
 std::set<std::uint64_t> list_ids(const keyspace& state) {
-    const map_store* all = map_in(state.root(), reserved_prefix);
+    const map_store* all = map_in(state.resident(), reserved_prefix);
     const map_store* ids = all == nullptr ? nullptr : map_in(*all, ids_field);
     return ids == nullptr ? std::set<std::uint64_t>() : ids_in(*ids);
 }
 
 catalogue read_catalogue(const keyspace& state) {
     catalogue out;
-    const map_store* all = map_in(state.root(), reserved_prefix);
+    const map_store* all = map_in(state.resident(), reserved_prefix);
     if (all == nullptr) return out;
     out.exists = true;
     if (auto ids = list_ids(state); !ids.empty()) out.id = *ids.begin();

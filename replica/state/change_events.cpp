@@ -178,7 +178,7 @@ void object_changes::read_now(const state_view& state) const {
     for (object_change& o : *all_) {
         if (o.type.kind == type_kind::expiry) { // it is notified as a change of the object
             std::string_view key = o.key;
-            const auto& all = state.objects.root().children();
+            const auto& all = state.objects.root_of(key).children();
             auto first = all.lower_bound(child_ref{key, before_all_types});
             std::vector<type_id> live = state.objects.types_at({&key, 1});
             bool is_hidden = first != all.end() && first->key.name() == key &&

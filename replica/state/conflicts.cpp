@@ -371,11 +371,26 @@ void conflict_index::walk(const map_store& parent, std::vector<std::string_view>
     }
 }
 
+// Only a bound can make a conflict in a key that is not resident.
+void conflict_index::walk_all(const keyspace& state, std::vector<std::string_view>& path,
+                              const std::function<void(type_id)>& visit) const {
+    if (!state.is_paged() || !rules_.has_bounds()) return walk(state.resident(), path, visit);
+    std::string last;
+    for (key_cursor at(state); at; ++at) {
+        if (last == at->key.name()) continue;
+        last = at->key.name();
+        const read_scope pins(state);
+        walk(at.root(), path, visit, last);
+    }
+}
+
 std::vector<conflict_index::place> conflict_index::contested_in(const keyspace& state,
                                                                 std::string_view key) const {
     std::vector<place> out;
     std::vector<std::string_view> path;
-    walk(state.root(), path, [&](type_id type) { out.push_back({owned_path(path), type}); }, key);
+    walk(
+        state.root_of(key), path, [&](type_id type) { out.push_back({owned_path(path), type}); },
+        key);
     return out;
 }
 
@@ -394,13 +409,16 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
         note({{owned_path(path), type}}, std::move(now), state, settled_within_state, stamp_ms,
              out);
     };
-    if (!keys) return walk(state.root(), path, look);
-    for (const std::string& key : *keys) walk(state.root(), path, look, key);
+    if (!keys) return walk_all(state, path, look);
+    for (const std::string& key : *keys) {
+        const read_scope pins(state);
+        walk(state.root_of(key), path, look, key);
+    }
 }
 
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
     std::vector<std::string_view> path;
-    walk(state.root(), path, [&](type_id type) {
+    walk_all(state, path, [&](type_id type) {
         auto found = conflict_at(state, path, type);
         if (!found) return;
         for (const sibling& s : found->what.siblings)

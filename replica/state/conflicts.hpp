@@ -158,6 +158,8 @@ private:
     [[nodiscard]] reading read(const keyspace& state, const place& where) const;
     void walk(const map_store& parent, std::vector<std::string_view>& path,
               const std::function<void(type_id)>& visit, std::string_view only = {}) const;
+    void walk_all(const keyspace& state, std::vector<std::string_view>& path,
+                  const std::function<void(type_id)>& visit) const;
     void count(const open_conflict& one, bool comes);
 
     weft::rules rules_;

@@ -54,7 +54,7 @@ void digest_count::count_next() {
     bool in_set = !std::holds_alternative<std::monostate>(inside_);
     if (levels_.size() == 1 && !in_set) {
         begin_key(name);
-        if (here.at.timer()) add(frozen_.expiries().weigh_timer(here.at).digest);
+        if (here.at.timer()) add(frozen_.whole().expiries().weigh_timer(here.at).digest);
     }
     path_hash path = here.path.child(name, here.at->key.type());
     const object& one = here.at->value.unhidden();

@@ -221,7 +221,7 @@ void expiry_index::hide(map_store& root, std::string_view key, bool hidden) {
 
 void expiry_index::find_next(const map_store& root) {
     auto next = std::as_const(order_).lower_bound(due_at(hidden_upto_ms_ + 1));
-    next_ms_ = next == order_.end() ? never_ms : next->key.moment_ms;
+    next_ms_ = std::min(cold_next_ms_, next == order_.end() ? never_ms : next->key.moment_ms);
     if (timers_ > 0) next_ms_ = std::min(next_ms_, root_timers::earliest(root.children()));
 }
 

@@ -91,7 +91,15 @@ public:
     [[nodiscard]] const version_vector& hidden_dots() const { return hidden_dots_; }
     // No key that is shown expires before this.
     [[nodiscard]] std::int64_t next_ms() const { return next_ms_; }
-    [[nodiscard]] std::size_t size() const { return order_.size() + timers_; } // keys that expire
+    [[nodiscard]] std::size_t size() const {
+        return order_.size() + timers_ + cold_;
+    } // keys that expire
+    // So many packed keys expire, and none of them before that moment. The keyspace thaws them in time.
+    void count_cold(std::size_t keys, std::int64_t next_ms) {
+        cold_ = keys;
+        cold_next_ms_ = keys == 0 ? never_ms : next_ms;
+        next_ms_ = std::min(next_ms_, cold_next_ms_);
+    }
     // The hidden key with the earliest moment, or the first one behind `after`.
     [[nodiscard]] std::optional<due_key>
     first_hidden(const std::optional<due_key>& after = {}) const;
@@ -122,6 +130,8 @@ private:
     version_vector hidden_dots_;
     std::int64_t hidden_upto_ms_ = 0;
     std::int64_t next_ms_ = never_ms;
+    std::int64_t cold_next_ms_ = never_ms;
+    std::size_t cold_ = 0;
     std::size_t timers_ = 0;
     std::size_t only_carried_ = 0;
     std::size_t hidden_keys_ = 0;

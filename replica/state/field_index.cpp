@@ -1,6 +1,7 @@
 #include "replica/state/field_index.hpp"
 
 #include "base/reserved_key.hpp"
+#include "replica/state/keyspace.hpp"
 
 #include <algorithm>
 #include <array>
@@ -63,19 +64,18 @@ void field_index::update(const map_store& root, std::string_view key) {
     if (now) (void)keys_.find_or_insert(*now, [] { return no_payload{}; });
 }
 
-void field_index::build(const map_store& root, std::size_t count) {
+void field_index::build(const keyspace& state, std::size_t count) {
     if (!next_) return;
-    const auto& all = root.children();
-    std::string_view last;
-    for (auto at = all.lower_bound(child_ref{*next_, before_all_types});
-         at != all.end() && at->key.name().starts_with(prefix_); ++at) {
+    std::string last;
+    for (key_cursor at(state, *next_); at && at->key.name().starts_with(prefix_); ++at) {
         std::string_view key = at->key.name();
-        if (std::exchange(last, key) == key || is_reserved(key)) continue;
+        if (last == key || is_reserved(key)) continue;
+        last = key;
         if (count-- == 0) {
             next_ = key;
             return;
         }
-        if (auto found = entry_of(root, key))
+        if (auto found = entry_of(at.root(), key))
             (void)keys_.find_or_insert(*found, [] { return no_payload{}; });
     }
     next_.reset();
@@ -85,9 +85,9 @@ bool field_index::release(std::size_t& left) {
     return keys_.release(left, [](no_payload&, std::size_t&) { return true; });
 }
 
-void field_index::check_invariants(const map_store& root) const {
+void field_index::check_invariants(const keyspace& state) const {
     field_index again(prefix_, field_, ruled_by_);
-    again.build(root, SIZE_MAX);
+    again.build(state, SIZE_MAX);
     again.keys_.erase_if([this](const auto& one) { return !covers(one.key.key.name()); });
     WEFT_CHECK(std::ranges::equal(keys_, again.keys_, [](const auto& a, const auto& b) {
         return !rank_less()(a.key, b.key) && !rank_less()(b.key, a.key);

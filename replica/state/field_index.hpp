@@ -9,6 +9,8 @@
 
 namespace weft {
 
+class keyspace;
+
 // A key with the value by which it is ordered. The key shares its bytes with the keyspace; its type means
 // nothing here.
 struct ranked_key {
@@ -63,7 +65,7 @@ public:
 
     // Adds the next `count` keys of the state. Until the index is whole, it follows the changes of the keys
     // that it has passed.
-    void build(const map_store& root, std::size_t count);
+    void build(const keyspace& state, std::size_t count);
     // Whether `build` has passed all keys, so that queries may use the index.
     [[nodiscard]] bool is_whole() const { return !next_; }
 
@@ -79,7 +81,7 @@ public:
 
     bool release(std::size_t& left); // see ordered_map
     // For tests; builds the index again.
-    void check_invariants(const map_store& root) const;
+    void check_invariants(const keyspace& state) const;
 
 private:
     [[nodiscard]] bool covers(std::string_view key) const;

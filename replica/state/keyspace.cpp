@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/reused.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/undo_log.hpp"
 
 #include <algorithm>
@@ -62,6 +63,8 @@ void undo_log::clear() {
 contested keyspace::apply(const operation& op, value&& argument, dot at, hlc stamp,
                           const version_vector& dependencies, undo_log* undo,
                           const glimpse* found) {
+    if (cold_) [[unlikely]]
+        cold_->thaw(*this, op.path[0], true);
     contested where;
     const operation_seen seen{dependencies, at};
     bool is_sorted = is_of_sorted_set(op.path, op.type);
@@ -400,6 +403,7 @@ void keyspace::note_types(const object& fresh) {
 }
 
 void keyspace::load(std::span<const std::string_view> path, type_id type, object&& fragment) {
+    if (cold_) cold_->thaw(*this, path[0], false);
     indexes_.clear();
     if (type.kind == type_kind::expiry) return load_moments(path[0], fragment.as<expiry_store>());
     note_types(fragment);
@@ -454,12 +458,17 @@ void keyspace::load_into(object& child, const path_hash& here, object&& fragment
 }
 
 object_weight keyspace::put(const child_ref& where, object&& whole) {
+    if (cold_) cold_->thaw(*this, where.name, false);
+    indexes_.clear();
+    note_types(whole);
+    return insert(where, std::move(whole));
+}
+
+object_weight keyspace::insert(const child_ref& where, object&& whole) {
     path_hash here = path_hash{}.child(where.name, where.type);
     object_weight weight = weigh(here, whole);
     weight.state_bytes += here.entry_bytes;
     WEFT_CHECK(where.type.kind != type_kind::expiry);
-    indexes_.clear();
-    note_types(whole);
     object& child = root_.find_or_insert(where);
     WEFT_CHECK(child.empty() && !whole.empty());
     child = std::move(whole);
@@ -476,6 +485,7 @@ void keyspace::roll_back(undo_log&& undo) {
             moments = std::get<object>(step->before).as<expiry_store>();
         };
         std::string_view key = undo.name(step->path_at);
+        if (cold_) cold_->thaw(*this, key, false);
         const std::array names{key, undo.name(step->path_at + (step->path_size > 1 ? 1 : 0))};
         auto top = std::span(names).first(std::min<std::size_t>(step->path_size, 2));
         bool is_sorted = is_of_sorted_set(top, step->type);
@@ -560,7 +570,8 @@ void keyspace::restore(map_store& parent, const path_hash& parent_hash, std::siz
 }
 
 const object* keyspace::find_record(std::span<const std::string_view> path, type_id type) const {
-    const map_store* parent = &root_;
+    if (path.empty()) return nullptr;
+    const map_store* parent = &root_of(path[0]);
     for (std::size_t depth = 0; depth < path.size(); ++depth) {
         bool last = depth + 1 == path.size();
         const object* child =
@@ -577,12 +588,12 @@ const object* keyspace::find(std::span<const std::string_view> path, type_id typ
 }
 
 const creation_store* keyspace::creations_of(std::string_view key) const {
-    const object* map = had_documents_ ? root_.find({key, {type_kind::map}}) : nullptr;
+    const object* map = had_documents_ ? root_of(key).find({key, {type_kind::map}}) : nullptr;
     return map == nullptr ? nullptr : map->as<map_store>().creations();
 }
 
 const map_store* keyspace::around(std::span<const std::string_view> path) const {
-    if (path.size() == 1) return &root_;
+    if (path.size() == 1) return &root_of(path[0]);
     const object* above = find_record(path.first(path.size() - 1), container_of(path.back()));
     return above == nullptr ? nullptr : &above->as<map_store>();
 }
@@ -621,9 +632,10 @@ bool has_holes_below(const map_store& map) {
 bool keyspace::has_holes() const { return may_have_holes_ && has_holes_below(root_); }
 
 void keyspace::check_invariants() const {
-    object_weight recounted;
+    if (cold_) cold_->check_invariants(*this);
+    object_weight recounted = cold_ ? cold_->weight() : object_weight();
     std::size_t live = 0;
-    std::size_t stored = 0;
+    std::size_t stored = cold_objects_;
     for (auto at = root_.children().begin(); at != root_.children().end(); ++at) {
         const auto& child = *at;
         if (at.timer()) recounted.add(expiries_.weigh_timer(at));
@@ -643,8 +655,9 @@ void keyspace::check_invariants() const {
     expiries_.check_invariants(root_);
     WEFT_CHECK(live == root_.live_children());
     WEFT_CHECK(recounted == weight_);
-    for (const field_index& one : indexes_) one.check_invariants(root_);
     orders_.check_invariants(root_);
+    if (cold_) return; // its whole copy has checked the indexes
+    for (const field_index& one : indexes_) one.check_invariants(*this);
 }
 
 } // namespace weft

@@ -8,6 +8,7 @@
 #include "replica/types/state_digest.hpp"
 
 #include <array>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -54,6 +55,21 @@ struct contested {
 
 struct undo_step; // replica/state/undo_log.hpp
 struct undo_log;
+class cold_keys; // replica/state/paging/cold_keys.hpp
+class key_cache;
+class keyspace;
+
+// The top-level entries of some keys that follow one another. It is empty only behind the last key.
+struct key_window {
+    // An entry, or the end of its map.
+    using place = map_store::children_type::const_iterator;
+
+    std::shared_ptr<const keyspace>
+        decoded; // has the entries; null if the walked keyspace has them itself
+    place at;
+    place end = {};
+    std::string next = {}; // where the next window begins; empty if this is the last
+};
 
 // Named objects in one ordered keyspace, all under one context that the caller keeps: the replica's
 // version vector. Also the digest of it all, kept as operations are applied.
@@ -105,10 +121,19 @@ public:
     // The writes that the last operation with contested::dropped has dropped; often none.
     [[nodiscard]] const std::vector<dropped_write>& dropped() const { return dropped_; }
 
-    // All top-level objects, as the children of one map.
-    [[nodiscard]] const map_store& root() const { return root_; }
+    // All top-level objects, as the children of one map. A state with packed keys makes a whole copy for
+    // that, so prefer root_of and key_cursor.
+    [[nodiscard]] const map_store& root() const { return whole().root_; }
+    // A map with at least the top-level objects of that key. It is valid until the next write.
+    [[nodiscard]] const map_store& root_of(std::string_view key) const {
+        return holder_of(key).root_;
+    }
+    // A map with at least the keys that are never packed: reserved and hidden ones, and those with a bounded
+    // counter, concurrent writes, two types under one name, or ended increments. Its `may_hold` covers all
+    // keys.
+    [[nodiscard]] const map_store& resident() const { return root_; }
     // How many top-level objects readers see. O(1).
-    [[nodiscard]] std::size_t objects() const { return root_.live_children(); }
+    [[nodiscard]] std::size_t objects() const { return root_.live_children() + cold_objects_; }
     // Counts hidden objects, too. So it is equal at all replicas that have applied the same operations.
     [[nodiscard]] std::size_t stored_objects() const {
         return objects() + expiries_.hidden_objects();
@@ -116,7 +141,7 @@ public:
 
     // When the objects of `key` expire; never_ms if they do not.
     [[nodiscard]] std::int64_t moment_of(std::string_view key) const {
-        return may_hold_expiries() ? expiry_index::moment_of(root_, key) : never_ms;
+        return may_hold_expiries() ? expiry_index::moment_of(root_of(key), key) : never_ms;
     }
     // Whether the key has expired, and its objects are not removed yet.
     [[nodiscard]] bool is_hidden(std::string_view key) const {
@@ -125,15 +150,14 @@ public:
     }
     // All that is stored of the key's expiry. `put_moments` replaces it, and comes behind the key's objects.
     [[nodiscard]] expiry_store moments_of(std::string_view key) const {
-        return expiries_.moments_of(root_, key);
+        const keyspace& holder = holder_of(key);
+        return holder.expiries_.moments_of(holder.root_, key);
     }
     void put_moments(std::string_view key, expiry_store moments);
     // Whether readers see an object of that key that can expire.
     [[nodiscard]] bool shows_expirable(std::string_view key) const;
     // From here on readers see the state as at that time. The keyspace reads no clock.
-    void hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped) {
-        expiries_.hide_upto(root_, weight_, now_ms, flipped);
-    }
+    void hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped);
     // Which keys expire, and when.
     [[nodiscard]] const expiry_index& expiries() const { return expiries_; }
     // The creations of the remove_wins_map `key`; null if there is none.
@@ -141,7 +165,8 @@ public:
 
     // The order of an existing sorted set.
     [[nodiscard]] score_order order_of(std::string_view key) const {
-        return orders_.of(root_, key);
+        const keyspace& holder = holder_of(key);
+        return holder.orders_.of(holder.root_, key);
     }
     // The keyspace keeps these indexes current with each operation. replica/history/indexes decides which
     // exist. `load` and `put` drop them.
@@ -160,23 +185,67 @@ public:
 
     // Equal at all replicas that have applied the same operations. O(1).
     [[nodiscard]] const state_digest& digest() const { return weight_.digest; }
-    // An estimate of the state's memory, by which its limit is enforced. O(1).
+    // An estimate of the state's memory with no key packed, by which its limit is enforced. O(1).
     [[nodiscard]] std::uint64_t state_bytes() const { return weight_.state_bytes; }
+    // The same for the state as it is.
+    [[nodiscard]] std::uint64_t memory_bytes() const {
+        return cold_ ? paged_bytes() : state_bytes();
+    }
+
+    // Whether keys may be packed: replica/state/paging/cold_keys.hpp.
+    [[nodiscard]] bool is_paged() const { return cold_ != nullptr; }
+    // This state, or a copy without packed keys. That is valid until the next write.
+    [[nodiscard]] const keyspace& whole() const;
+    // A keyspace to read that key from, for as long as the caller likes. Null unless the key is packed.
+    [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key) const;
+    // Gets a packed key as the parts of an image. If it returns true, the window begins behind that key.
+    using packed_taker = std::function<bool(byte_view parts)>;
+    // The first window from that key on.
+    [[nodiscard]] key_window window(std::string_view first, const packed_taker& takes = {}) const;
+    // A copy of the name of a packed key, which lives as long as this object.
+    [[nodiscard]] std::string_view keep_name(std::string_view key) const;
+    // Frees the keys that were decoded for readers without a read_scope.
+    void unpin();
+    // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited.
+    void evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
+               std::uint64_t work_bytes, std::int64_t now_ms);
+    // About the memory of the keys that could be packed.
+    [[nodiscard]] std::uint64_t evictable_bytes() const;
 
     // Frees about that many entries of a state that nobody needs any more: objects, elements of sets, fields
     // of maps. True once nothing is left. Until then, the only allowed call is another `release`.
-    bool release(std::size_t entries) {
-        for (field_index& one : indexes_) {
-            if (!one.release(entries)) return false;
-        }
-        return orders_.release(entries) && expiries_.release(entries) && root_.release(entries);
-    }
+    bool release(std::size_t entries);
 
     // Recounts everything from the objects: digest, live counts. For tests; `weft verify` does it in slices.
     void check_invariants() const;
 
 private:
+    friend cold_keys;
     using glimpse = map_store::children_type::glimpse;
+
+    struct cold_deleter {
+        void operator()(cold_keys* old) const;
+    };
+    struct cold_pointer : std::unique_ptr<cold_keys, cold_deleter> { // copies what it points to
+        cold_pointer() = default;
+        cold_pointer(const cold_pointer& other) : unique_ptr(other ? copy_of(*other) : nullptr) {}
+        cold_pointer(cold_pointer&&) noexcept = default;
+        cold_pointer& operator=(cold_pointer other) noexcept {
+            swap(other);
+            return *this;
+        }
+        ~cold_pointer() = default;
+        static cold_keys* copy_of(const cold_keys& other);
+    };
+    // This keyspace, or one into which that key was decoded.
+    [[nodiscard]] const keyspace& holder_of(std::string_view key) const {
+        if (cold_) [[unlikely]]
+            return paged_holder_of(key);
+        return *this;
+    }
+    [[nodiscard, gnu::noinline]] const keyspace& paged_holder_of(std::string_view key) const;
+    [[nodiscard]] std::uint64_t paged_bytes() const;
+    object_weight insert(const child_ref& where, object&& whole);
 
     // The map into which an operation has written a register. The map is live then, and its document knows
     // the writer. So the next such write of that change there can begin at this map, and not at the root.
@@ -223,7 +292,9 @@ private:
                  undo_step& step, const undo_log& undo);
 
     map_store root_;
-    object_weight weight_;
+    cold_pointer cold_;
+    std::size_t cold_objects_ = 0;
+    object_weight weight_; // of hot and cold keys
     expiry_index expiries_;
     score_orders orders_;
     std::vector<field_index> indexes_;
@@ -234,6 +305,59 @@ private:
     std::optional<std::vector<shown_change>> shown_;
     std::vector<dropped_write> dropped_;
     written_map last_map_; // only a series reads it, right after the operation that has set it
+};
+
+// Walks the top-level entries of a keyspace in order. An entry is valid until the next step, and the keyspace
+// must not change meanwhile.
+//
+//   for (key_cursor at(state, prefix); at && at->key.name().starts_with(prefix); ++at) use(*at);
+class key_cursor {
+public:
+    explicit key_cursor(const keyspace& of, std::string_view first = {})
+        : of_(&of), window_(of.window(first)) {}
+
+    explicit operator bool() const { return window_.at != window_.end; }
+    const child_entry& operator*() const { return *window_.at; }
+    const child_entry* operator->() const { return &**this; }
+    key_cursor& operator++() {
+        if (++window_.at == window_.end && !window_.next.empty())
+            window_ = of_->window(window_.next);
+        return *this;
+    }
+    // As keyspace::root_of, for the key of this entry.
+    [[nodiscard]] const map_store& root() const {
+        return (window_.decoded ? *window_.decoded : *of_).resident();
+    }
+
+private:
+    const keyspace* of_;
+    key_window window_;
+};
+
+// What this thread reads of that keyspace is valid only while the scope lives, and the keyspace must not
+// change meanwhile. Without a scope, the keyspace keeps each packed key that was read, until `unpin`.
+class read_scope {
+public:
+    explicit read_scope(const keyspace& of) : of_(of.is_paged() ? &of : nullptr) {
+        if (of_ != nullptr) enter();
+    }
+    read_scope(const read_scope&) = delete;
+    read_scope& operator=(const read_scope&) = delete;
+    ~read_scope() {
+        if (of_ != nullptr) leave();
+    }
+
+private:
+    friend cold_keys;
+    struct pinned;
+    void enter();
+    void leave();
+    const keyspace& pin(std::string_view key, std::shared_ptr<const keyspace> decoded);
+
+    const keyspace* of_;
+    read_scope* outer_ = nullptr;
+    pinned* newest_ =
+        nullptr; // `leave` frees it, so that a scope without packed keys costs one test
 };
 
 // Applies operations one after the other. Most of an operation's time is spent waiting for memory. So the

@@ -1,5 +1,6 @@
 // How a keyspace applies the operations that concern the expiry of their key.
 #include "replica/state/keyspace.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/undo_log.hpp"
 
 namespace weft {
@@ -48,7 +49,7 @@ bool keyspace::shows_expirable(std::string_view key) const {
     for (type_kind usual : {type_kind::lww_register, type_kind::map}) { // found without a search
         if (root_.may_hold(usual) && find({&key, 1}, {usual}) != nullptr) return true;
     }
-    const auto& all = root_.children();
+    const auto& all = root_of(key).children();
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at) {
         if (at->value.live() && at->key.type().kind != type_kind::bounded_counter) return true;
@@ -96,6 +97,7 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
 }
 
 void keyspace::put_moments(std::string_view key, expiry_store moments) {
+    if (cold_) cold_->thaw(*this, key, false);
     (void)expiries_.change(root_, weight_, key, [&](expiry_store& there) {
         there = std::move(moments);
         there.is_outlived = there.is_only_carried() && outlives(root_, key, there);

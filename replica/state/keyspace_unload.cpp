@@ -1,11 +1,13 @@
 // How a keyspace gives up single entries, for differences.
 #include "replica/state/keyspace.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 #include <utility>
 
 namespace weft {
 
 void keyspace::unload(std::span<const std::string_view> path, type_id type, const value* element) {
+    if (cold_) cold_->thaw(*this, path[0], false);
     indexes_.clear();
     if (type.kind == type_kind::expiry) return put_moments(path[0], {});
     auto take_out = [&](object& there, const path_hash& here) {

@@ -7,8 +7,8 @@ namespace weft {
 // Null unless that document was moved away. Every other document has a moment that was set, or none.
 [[nodiscard]] inline const map_store* moved_document(const keyspace& state, std::string_view key) {
     if (!state.expiries().had_carried() || !state.moments_of(key).is_only_carried()) return nullptr;
-    auto at = state.root().children().locate(child_ref{key, {type_kind::map}});
-    if (at == state.root().children().end()) return nullptr;
+    auto at = state.root_of(key).children().locate(child_ref{key, {type_kind::map}});
+    if (at == state.root_of(key).children().end()) return nullptr;
     const auto& fields = at->value.unhidden().as<map_store>();
     return fields.creations() == nullptr ? nullptr : &fields;
 }

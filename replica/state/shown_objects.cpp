@@ -1,5 +1,6 @@
 #include "replica/state/shown_objects.hpp"
 
+#include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "replica/state/object_content.hpp"
 
@@ -65,6 +66,17 @@ std::size_t count_shown(const map_store& in, std::span<const std::string_view> a
     if (rules == nullptr || !rules->rules().any_keeps_removes()) return in.live_children();
     std::size_t out = 0;
     for (const child_entry& child : in.children()) out += is_shown(child, above, rules) ? 1 : 0;
+    return out;
+}
+
+// Rules hide only objects with concurrent writes, and those are resident.
+std::size_t count_users_objects(const state_view& now) {
+    const map_store& resident = now.objects.resident();
+    std::size_t out = now.objects.objects() - resident.live_children() +
+                      count_shown(resident, {}, &now.conflicts);
+    for (auto at = resident.children().lower_bound(child_ref{reserved_prefix, before_all_types});
+         at != resident.children().end() && is_reserved(at->key.name()); ++at)
+        out -= is_shown(*at, {}, &now.conflicts) ? 1 : 0;
     return out;
 }
 

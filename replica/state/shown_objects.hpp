@@ -70,4 +70,7 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
 [[nodiscard]] bool is_in_shown_elements(const state_view& now,
                                         std::span<const std::string_view> path);
 
+// The top-level objects that readers see, without those of reserved keys.
+[[nodiscard]] std::size_t count_users_objects(const state_view& now);
+
 } // namespace weft

@@ -186,8 +186,8 @@ void encode_part_type(byte_writer& out, type_id type, const object* content) {
     }
 }
 
-image_chunks::level::level(const map_store& whole)
-    : map(&whole), at(whole.children().begin()), fetched(at) {
+image_chunks::level::level(const key_window::place& first, const key_window::place& behind)
+    : end(behind), at(first), fetched(first) {
     fetch_next();
 }
 
@@ -199,14 +199,29 @@ void image_chunks::level::step() {
 void image_chunks::level::fetch_next() {
     std::array<const object*, 32> next{};
     std::size_t count = 0;
-    for (; count < next.size() && fetched != map->children().end(); ++fetched)
-        next[count++] = &fetched->value;
+    for (; count < next.size() && fetched != end; ++fetched) next[count++] = &fetched->value;
     for (std::size_t i = 0; i < count; ++i) next[i]->fetch();
 }
 
 image_chunks::image_chunks(keyspace frozen, std::size_t bytes_target)
     : frozen_(std::move(frozen)), bytes_target_(bytes_target) {
-    if (!frozen_.root().empty()) levels_.emplace_back(frozen_.root());
+    enter(frozen_, frozen_.window({}));
+}
+
+void image_chunks::enter(const keyspace& of, key_window next) {
+    window_ = std::move(next);
+    timers_ = &(window_.decoded ? *window_.decoded : of).expiries();
+    path_.clear();
+    if (window_.at != window_.end) levels_.emplace_back(window_.at, window_.end);
+}
+
+void image_chunks::pack(const keyspace& of, key_window entries, byte_writer& out) {
+    constexpr std::size_t usual_depth = 4;
+    image_chunks one;
+    one.levels_.reserve(usual_depth);
+    one.path_.reserve(usual_depth);
+    one.enter(of, std::move(entries));
+    one.fill(out);
 }
 
 bytes image_chunks::next() {
@@ -214,11 +229,16 @@ bytes image_chunks::next() {
     byte_writer out;
     out.reserve(bytes_target_);
     path_.clear();
+    fill(out);
+    return out.take();
+}
+
+void image_chunks::fill(byte_writer& out) {
     while (!levels_.empty() && out.size() < bytes_target_) {
         const level& here = levels_.back();
         const object& one = here.at->value.unhidden();
         if (const auto* map = std::get_if<map_store>(&one.data())) {
-            levels_.emplace_back(*map);
+            levels_.emplace_back(map->children().begin(), map->children().end());
         } else {
             encode_part_type(out, here.at->key.type(), &one);
             write_path(out);
@@ -227,15 +247,21 @@ bytes image_chunks::next() {
             step(out);
         }
         leave_what_is_done(out);
+        if (!levels_.empty() || window_.next.empty()) continue;
+        // Packed keys are copied as they are. Only one that may have to be split is decoded.
+        enter(frozen_, frozen_.window(window_.next, [&](byte_view parts) {
+            const bool fits = out.size() + parts.size() < bytes_target_;
+            if (fits) out.raw(parts);
+            return fits;
+        }));
     }
-    return out.take();
 }
 
 // A timer is written where an entry of type `expiry` would lie.
 void image_chunks::step(byte_writer& out) {
     level& here = levels_.back();
-    if (levels_.size() > 1 || !frozen_.expiries().has_timers()) return here.step();
-    if (here.at.timer()) timer_ = frozen_.expiries().timer_at(here.at);
+    if (levels_.size() > 1 || !timers_->has_timers()) return here.step();
+    if (here.at.timer()) timer_ = timers_->timer_at(here.at);
     const child_ref expiry{here.at->key.name(), {type_kind::expiry}};
     here.step();
     if (timer_.empty() || (!here.done() && child_less()(here.at->key, expiry))) return;
@@ -350,8 +376,10 @@ result<void> read_image_chunk(byte_view chunk,
                               const std::function<result<void>(image_part&&)>& part) {
     byte_reader in(chunk);
     std::vector<std::string_view> path;
+    std::vector<std::string_view> spare; // the memory of the last part's path
     while (in.good() && !in.at_end()) {
         image_part out;
+        out.path.swap(spare);
         bool summed = chunk[in.position()] == std::byte{summed_register_byte};
         bool carries = chunk[in.position()] == std::byte{carried_expiry_byte};
         if (summed || carries) (void)in.u8();
@@ -394,6 +422,7 @@ result<void> read_image_chunk(byte_view chunk,
         if (!in.good()) break;
         out.path = path;
         if (auto taken = part(std::move(out)); !taken) return taken;
+        spare.swap(out.path); // NOLINT(bugprone-use-after-move): any content will do
     }
     if (!in.good()) return fail(errc::bad_message, "chunk of a state image: " + in.problem());
     return {};

@@ -85,6 +85,9 @@ public:
     image_chunks& operator=(const image_chunks&) = delete;
     ~image_chunks() = default;
 
+    // Appends the parts of these hot entries, each object whole.
+    static void pack(const keyspace& of, key_window entries, byte_writer& out);
+
     // Whether all chunks were given.
     [[nodiscard]] bool done() const { return levels_.empty(); }
     [[nodiscard]] bytes next(); // not when done
@@ -96,12 +99,12 @@ public:
 
 private:
     struct level { // a map, and where in it
-        explicit level(const map_store& whole);
+        level(const key_window::place& first, const key_window::place& behind);
         void step();
         void fetch_next();
-        [[nodiscard]] bool done() const { return at == map->children().end(); }
+        [[nodiscard]] bool done() const { return at == end; }
 
-        const map_store* map;
+        map_store::children_type::const_iterator end;
         map_store::children_type::const_iterator at;
         map_store::children_type::const_iterator fetched; // memory was asked for what is before
     };
@@ -110,6 +113,9 @@ private:
         std::variant<std::monostate, std::size_t, add_wins_store<value>::map_type::const_iterator,
                      remove_wins_store<value>::map_type::const_iterator, item_id>;
 
+    image_chunks() = default;
+    void enter(const keyspace& of, key_window next);
+    void fill(byte_writer& out);
     void step(byte_writer& out);
     void leave_what_is_done(byte_writer& out);
     void write_path(byte_writer& out);
@@ -120,7 +126,9 @@ private:
     void write_elements(byte_writer& out, const Store& elements);
 
     keyspace frozen_;
-    std::size_t bytes_target_;
+    std::size_t bytes_target_ = SIZE_MAX;
+    key_window window_;
+    const expiry_index* timers_ = nullptr; // of that window
     std::vector<level> levels_;
     place inside_;
     expiry_store timer_; // of the key that is being written, once the entry that has it is passed

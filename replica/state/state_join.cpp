@@ -49,6 +49,7 @@ void find_dropped(std::string_view key, const object* one, const object* other,
 state_join::state_join(side mine, side theirs, std::size_t large)
     : mine_(std::move(mine)), theirs_(std::move(theirs)), large_(large),
       strangers_(!share_an_origin(mine_.seen, theirs_.seen)) {
+    mine_.objects = keyspace(mine_.objects.whole());
     dropped_.their_seen = theirs_.seen;
     joined_.hide_upto(mine_.objects.expiries().hidden_upto_ms(), {});
     levels_.emplace_back().begin(mine_.objects.root().children().begin(),

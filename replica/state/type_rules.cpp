@@ -127,7 +127,7 @@ result<const map_store*> map_in(const state_view& now, const map_store* above, p
 }
 
 result<const map_store*> map_around(const state_view& now, path_names path) {
-    const map_store* above = &now.objects.root();
+    const map_store* above = &now.objects.root_of(path.front());
     for (std::size_t depth = 1; depth < path.size() && above != nullptr; ++depth) {
         if (is_object_name(path[depth])) {
             const object* there = above->find({path[depth - 1], {type_kind::list_objects}});

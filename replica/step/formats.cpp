@@ -192,8 +192,8 @@ bool member_formats::leave_out(const std::string& member) {
     return learn(std::vector<member_format>{{member, uncounted, version + 2}});
 }
 
-std::uint32_t member_formats::held_level(const map_store& state) {
-    if (!std::exchange(knows_held_, true)) held_ = level_in(state);
+std::uint32_t member_formats::held_level(const keyspace& state) {
+    if (!std::exchange(knows_held_, true)) held_ = level_in(state.root());
     return held_;
 }
 
@@ -203,7 +203,7 @@ void member_formats::hold(std::span<const operation> applied) {
     if (held_ > before) too_old_checked_at_ = 0;
 }
 
-bool member_formats::leave_out_too_old(const map_store& state, bool holds_level_4) {
+bool member_formats::leave_out_too_old(const keyspace& state, bool holds_level_4) {
     if (std::exchange(held_level_4_, holds_level_4) != holds_level_4) too_old_checked_at_ = 0;
     if (std::exchange(too_old_checked_at_, revision_) == revision_) return false;
     if (!holds_level_4 && unable_to_read(types_level).empty()) return false;

@@ -3,6 +3,7 @@
 #include "base/format_level.hpp"
 #include "base/limits.hpp"
 #include "replica/state/change.hpp"
+#include "replica/state/keyspace.hpp"
 
 #include <map>
 #include <set>
@@ -79,7 +80,7 @@ public:
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
 
     // The highest level of what the data holds. It is looked for only where some member reads less.
-    [[nodiscard]] std::uint32_t held_level(const map_store& state);
+    [[nodiscard]] std::uint32_t held_level(const keyspace& state);
     void hold(std::span<const operation> applied);
     void may_hold(std::uint32_t level) { knows_held_ = knows_held_ && level <= held_; }
     void hold_other_state() {
@@ -88,7 +89,7 @@ public:
     }
     // Makes the members uncounted that cannot read what the data holds. True if one of them was counted
     // before.
-    [[nodiscard]] bool leave_out_too_old(const map_store& state, bool holds_level_4);
+    [[nodiscard]] bool leave_out_too_old(const keyspace& state, bool holds_level_4);
 
 private:
     struct knowledge {

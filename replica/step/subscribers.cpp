@@ -146,13 +146,11 @@ void subscribers::add_types(const state_view& state, std::string_view key,
 
 bool subscribers::add_next(const state_view& state, const subscription_filter& wanted,
                            std::string& after, std::vector<object_change>& to) {
-    const auto& all = state.objects.root().children();
     std::size_t visited = 0;
     bool more = false;
-    std::string_view last = after;
-    for (auto at = all.lower_bound(
-             child_ref{std::max<std::string_view>(wanted.key_or_prefix, last), before_all_types});
-         at != all.end(); ++at) {
+    std::string last = after;
+    for (key_cursor at(state.objects, std::max<std::string_view>(wanted.key_or_prefix, last)); at;
+         ++at) {
         std::string_view key = at->key.name();
         if (!key.starts_with(wanted.key_or_prefix)) break;
         if (key == last) continue;

@@ -23,6 +23,8 @@
 
 namespace weft {
 
+class key_cache;
+
 // When the log is made durable (fdatasync).
 enum class sync_policy : std::uint8_t {
     commit,   // at once; own changes leave the replica only when durable
@@ -184,6 +186,11 @@ struct replica_options {
     bool manual_reset = false;
     // The network is private: no warning if other machines reach a listener without TLS.
     bool insecure_listen = false;
+    // Keys beyond so much memory are packed, which makes them smaller and slower: docs/operations.md, "Packed
+    // keys". All areas share it. By default nothing is packed.
+    std::optional<std::uint64_t> cache_bytes = {};
+    // Set by weft.
+    std::shared_ptr<key_cache> cache = {};
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

@@ -476,7 +476,7 @@ http_response api::object_at(const http_request& request) const {
             json_of(around, chosen, there.front(), {path.begin(), path.end()}, now.conflicts);
         (*out)["value"] = content ? std::move(*content) : json::value();
         add_creation(*out, state, key);
-        add_expiry(*out, state.root(), key, there.front());
+        add_expiry(*out, state.root_of(key), key, there.front());
         if (const json::value* moment = out->if_contains("expires_at_ms")) {
             std::int64_t left_ms = moment->get_int64() - now.now_ms;
             (*out)["expires_in_ms"] = left_ms;

@@ -21,7 +21,7 @@ void describe_bound(json::object& out, const object& there, const own_rights& ri
 std::optional<json::object> list_object(const state_view& state, std::string_view key, type_id type,
                                         const object& there, listed_as how) {
     json::object out{{"key", key}, {"type", to_string(type)}};
-    const map_store& all = state.objects.root();
+    const map_store& all = state.objects.root_of(key);
     if (text_bytes(all, {key, type}, limits::http_answer_bytes_max) >
         limits::http_answer_bytes_max) {
         out["error"] = json_of(too_large(key, type, there)).at("error");
@@ -64,11 +64,9 @@ error too_large(std::string_view key, type_id type, const object& there) {
 object_page list_objects(const state_view& state, std::string_view prefix, std::string_view after,
                          std::size_t most, listed_as how) {
     object_page out;
-    const auto& all = state.objects.root().children();
     std::size_t size = 0;
-    std::string_view last;
-    for (auto at = all.lower_bound(child_ref{std::max(prefix, after), before_all_types});
-         at != all.end(); ++at) {
+    std::string last;
+    for (key_cursor at(state.objects, std::max(prefix, after)); at; ++at) {
         std::string_view key = at->key.name();
         if (!key.starts_with(prefix)) break;
         if (!at->value.live() || is_reserved(key) || (!after.empty() && key <= after)) continue;
@@ -81,7 +79,7 @@ object_page list_objects(const state_view& state, std::string_view prefix, std::
         type_id type = at->key.type();
         if (auto one = list_object(state, key, type, at->value, how))
             out.objects.push_back(std::move(*one));
-        size += key.size() + text_bytes(state.objects.root(), {key, type}, limits::http_page_bytes);
+        size += key.size() + text_bytes(at.root(), {key, type}, limits::http_page_bytes);
     }
     return out;
 }

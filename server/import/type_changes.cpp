@@ -63,11 +63,11 @@ void type_changes::add_record(const std::string& above, const object& stored) {
 
 void type_changes::add_stored(const keyspace& state, std::string_view prefix) {
     for (const std::string& key : keys_) {
-        if (const child_entry* there = first_live(state.root(), key)) add_record("", there->value);
+        if (const child_entry* there = first_live(state.root_of(key), key))
+            add_record("", there->value);
     }
-    const auto& all = state.root().children();
-    auto at = all.lower_bound(child_ref{prefix, before_all_types});
-    for (std::size_t read = 0; read < searched_records_max && at != all.end(); ++read, ++at) {
+    key_cursor at(state, prefix);
+    for (std::size_t read = 0; read < searched_records_max && at; ++read, ++at) {
         if (read >= sample_records && stored_.size() == imported_.size()) break;
         std::string_view key = at->key.name();
         if (!key.starts_with(prefix)) break;

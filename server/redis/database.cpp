@@ -74,22 +74,16 @@ const state_view& redis_database::read_state() {
     return *state_;
 }
 
-std::size_t redis_database::size() {
-    std::size_t out = count_shown(root(), {}, &state().conflicts);
-    const auto& all = root().children();
-    for (auto at = all.lower_bound(child_ref{reserved_prefix, before_all_types});
-         at != all.end() && is_reserved(at->key.name()); ++at)
-        out -= is_shown(*at, {}, &state().conflicts) ? 1 : 0;
-    return out;
-}
+std::size_t redis_database::size() { return count_users_objects(state()); }
 
 const child_entry* redis_database::find(std::string_view key, redis_type likely) {
     const conflict_index* rules = &state().conflicts;
     if (likely != redis_type::string) { // `first_shown` tries a register first
-        const child_entry* usual = root().children().find_entry(child_ref{key, usual_type(likely)});
+        const child_entry* usual =
+            root_of(key).children().find_entry(child_ref{key, usual_type(likely)});
         if (usual != nullptr && is_shown(*usual, {}, rules)) return usual;
     }
-    return first_shown(root(), {}, key, rules);
+    return first_shown(root_of(key), {}, key, rules);
 }
 
 const child_entry* redis_database::find_as(std::string_view key, redis_type wanted) {
@@ -103,7 +97,7 @@ const child_entry* redis_database::find_as(std::string_view key, redis_type want
 }
 
 const value& redis_database::content(const child_entry& string, value& made) {
-    return content_at(root(), string, string.key.name(), made);
+    return content_at(root_of(string.key.name()), string, string.key.name(), made);
 }
 
 const value& redis_database::content(const child_entry& hash, const child_entry& field,

@@ -51,7 +51,9 @@ public:
     }
 
     [[nodiscard]] const state_view& state() { return state_ ? *state_ : read_state(); }
-    [[nodiscard]] const map_store& root() { return state().objects.root(); }
+    [[nodiscard]] const map_store& root_of(std::string_view key) {
+        return state().objects.root_of(key);
+    }
     [[nodiscard]] std::int64_t now_ms() { return state().now_ms; }
     [[nodiscard]] std::int64_t latest_now_ms() { return state().latest_now_ms; }
     [[nodiscard]] std::size_t size(); // of users' objects

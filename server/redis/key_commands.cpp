@@ -76,10 +76,11 @@ void copy_object(redis_database& from, const child_entry& there, redis_database&
     if (there.key.type().kind == type_kind::bounded_counter)
         refuse("a bounded counter cannot be copied");
     constexpr std::size_t most = 3 * limits::change_bytes_max; // as JSON
-    if (text_bytes(from.root(), {there.key.name(), there.key.type()}, most) > most)
+    if (text_bytes(from.root_of(there.key.name()), {there.key.name(), there.key.type()}, most) >
+        most)
         refuse("over_limit: the object is too large to be copied in one change");
-    auto whole = exported(from.root(), there.value, there.key.type(), there.key.name(),
-                          from.state().conflicts);
+    auto whole = exported(from.root_of(there.key.name()), there.value, there.key.type(),
+                          there.key.name(), from.state().conflicts);
     (void)to.remove(key);
     if (whole) to.must(write_exported(to.change(), std::string(key), *whole));
 }
@@ -238,14 +239,12 @@ void check_flush_args(std::span<const std::string_view> args) {
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
                       std::size_t most) {
     std::vector<std::string> keys;
-    const auto& all = in.root().children();
-    for (auto at = all.lower_bound(
-             child_ref{std::max<std::string_view>(after, prefix), before_all_types});
-         at != all.end() && at->key.name().starts_with(prefix) && most > 0; ++at) {
+    for (key_cursor at(in.state().objects, std::max<std::string_view>(after, prefix));
+         at && at->key.name().starts_with(prefix) && most > 0; ++at) {
         if (at->key.name() == after) continue;
         after = at->key.name();
         --most;
-        if (!is_reserved(after) && in.root().find({after, {type_kind::bounded_counter}}) == nullptr)
+        if (!is_reserved(after) && at.root().find({after, {type_kind::bounded_counter}}) == nullptr)
             keys.push_back(after);
     }
     for (const std::string& key : keys) (void)in.remove(key);

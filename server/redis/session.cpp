@@ -256,7 +256,7 @@ void redis_session::run_together(std::size_t count) {
         if (count > 1) {
             std::array<std::span<const std::string_view>, redis_bounds::commands_at_once> args;
             std::ranges::transform(some, args.begin(), &request::args);
-            prefetch_commands(selected.root(), std::span(args).first(count));
+            prefetch_commands(selected.state().objects.resident(), std::span(args).first(count));
         }
         for (; done < count && answers.size() - from < redis_bounds::answer_bytes_at_once; ++done) {
             std::size_t before = answers.size();

@@ -56,7 +56,7 @@ public:
 
 private:
     [[nodiscard]] bool holds(const value& element) const {
-        const object* there = in_.root().find({key_, type_});
+        const object* there = in_.root_of(key_).find({key_, type_});
         return there != nullptr && there->as<add_wins_store<value>>().find(element) != nullptr;
     }
 

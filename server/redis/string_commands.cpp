@@ -179,7 +179,7 @@ bool is_plain_text(std::string_view bytes) {
 // A register is written whole, and a text takes only the new bytes. Two members that turned one string into a
 // text would have it twice, so only the one writer of an area does that.
 bool becomes_text(redis_database& in, std::string_view key, std::string_view bytes) {
-    const object* hidden = in.root().children().find(child_ref{key, {type_kind::text}});
+    const object* hidden = in.root_of(key).children().find(child_ref{key, {type_kind::text}});
     return bytes.size() > redis_bounds::rewritten_bytes_max &&
            (hidden == nullptr || !hidden->live()) && in.is_only_writer() && is_plain_text(bytes);
 }

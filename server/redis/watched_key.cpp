@@ -35,7 +35,7 @@ bool has_same_content(const std::pair<type_id, object>& a, const std::pair<type_
 } // namespace
 
 watched_key::watched_key(redis_database& in, std::string_view key) {
-    const auto& all = in.root().children();
+    const auto& all = in.root_of(key).children();
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at) {
         if (at->value.live()) objects_.emplace_back(at->key.type(), at->value);

@@ -115,8 +115,7 @@ BOOST_AUTO_TEST_CASE(an_index_follows_all_operations_also_while_it_is_built) {
                 a.state.check_invariants();
             }
             if (source.random().chance(0.3)) a.state.roll_back(std::move(undo));
-            for (field_index& one : a.state.indexes())
-                one.build(a.state.root(), round % 10 == 9 ? 1 : 0);
+            for (field_index& one : a.state.indexes()) one.build(a.state, round % 10 == 9 ? 1 : 0);
             a.state.check_invariants();
         }
         BOOST_TEST(a.state.indexes()[0].is_whole());

@@ -5,6 +5,7 @@
 #include "replica/api/area_move.hpp"
 #include "tests/records/members.hpp"
 #include "tests/sim/archiving_office.hpp"
+#include "tests/sim/cache_budgets.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -17,17 +18,19 @@ namespace {
 
 class record_world : sim::archiving_office {
 public:
-    explicit record_world(std::uint64_t seed) : random_(seed) {}
+    explicit record_world(std::uint64_t seed) : seed_(seed), random_(seed) {}
 
     void run() {
         log += std::string(how_.documents ? "documents" : "a collection") + ", rule '" + how_.rule +
                "'" + (how_.keeps_removes ? ", keeps removes\n" : "\n");
         must(hub.stop());
         hub.options().conflict_rules = rules_of_world();
+        hub.options().cache_bytes = sim::drawn_cache_bytes(seed_, 1);
         start(hub);
         for (const char* name : {"shop", "laptop"}) {
             sim::host& fresh = add(name, {});
             fresh.options().join = {"sim:hub"};
+fresh.options().cache_bytes = sim::drawn_cache_bytes(seed_, all().size());
             fresh.options().conflict_rules = rules_of_world();
             start(fresh);
         }
@@ -319,6 +322,7 @@ private:
                     kind == 4 ? read_restored() : read_everywhere(), source);
     }
 
+    std::uint64_t seed_;
     random_generator random_;
     record_settings how_ = draw_settings(random_);
     order_writers writers_{random_, how_, log};

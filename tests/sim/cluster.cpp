@@ -5,6 +5,7 @@
 #include "transport/message.hpp"
 #include "transport/pieces/packed_link.hpp"
 #include "transport/pieces/piece_frame.hpp"
+#include "tests/sim/cache_budgets.hpp"
 
 #include <xxhash.h>
 
@@ -67,6 +68,7 @@ host& cluster::add(const std::string& name, const std::vector<std::string>& peer
     options.cluster = "sim";
     for (const std::string& peer : peers) options.peers.push_back("sim:" + peer);
     options.sync = sync;
+    options.cache_bytes = given_cache_bytes();
     return simulation::add(std::move(options));
 }
 

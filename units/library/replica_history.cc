@@ -23,3 +23,4 @@
 #include "replica/history/snapshots.cpp"
 #include "replica/history/state_transfer.cpp"
 #include "replica/history/undo_plan.cpp"
+#include "replica/history/pager.cpp"

@@ -37,3 +37,8 @@
 #include "replica/state/state_release.cpp"
 #include "replica/types/attachment.cpp"
 #include "replica/types/devices.cpp"
+#include "replica/state/keyspace_paging.cpp"
+#include "replica/state/paging/block_table.cpp"
+#include "replica/state/paging/cold_keys.cpp"
+#include "replica/state/paging/cold_reads.cpp"
+#include "replica/state/paging/key_cache.cpp"

@@ -6,3 +6,4 @@
 #include "tests/replica/state/keyspace_test.cpp"
 #include "tests/replica/state/state_image_test.cpp"
 #include "tests/replica/state/state_size_test.cpp"
+#include "tests/replica/state/paging_test.cpp"

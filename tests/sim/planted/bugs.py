@@ -524,3 +524,29 @@ FEATURE_BUGS = [
     ("restore_hides_missing_files", "recovery/archive/attachment_restore.cpp",
      "        if (report.lost_attachments++ <", "        if (!PLANTED && report.lost_attachments++ <"),
 ]
+
+PAGING_BUGS = [
+    ("timer_is_not_packed", "replica/state/state_image.cpp",
+     "    if (here.at.timer()) timer_", "    if (here.at.timer() && !(PLANTED && bytes_target_ == SIZE_MAX)) timer_"),
+    ("removed_key_stays_packed", "replica/state/paging/cold_keys.cpp",
+     "table_.block_of(key) == nullptr) return;", "(PLANTED || table_.block_of(key) == nullptr)) return;"),
+    ("cold_keys_do_not_expire", "replica/state/keyspace_paging.cpp",
+     "if (cold_) cold_->thaw_due", "if (cold_ && !PLANTED) cold_->thaw_due"),
+    ("eviction_compares_digests", "replica/state/paging/cold_keys.cpp",
+     "    const byte_view parts = into.scratch.view();",
+     """    const key_block* block = PLANTED ? table_.block_of(key) : nullptr;
+    if (block != nullptr && into.scratch.size() > 0 && block_reader(*block).find(key)) {
+        block_reader in(*block);
+        const byte_view old = in.find(key)->parts;
+        keyspace was;
+        (void)read_image_chunk(old, [&](image_part&& part) {
+            was.load(part.path, part.type, std::move(part.fragment));
+            return result<void>();
+        });
+        if (was.digest() == moved.digest) into.scratch.clear(), into.scratch.raw(old);
+    }
+    const byte_view parts = into.scratch.view();"""),
+    ("eviction_keeps_the_old_form", "replica/state/paging/block_table.cpp",
+     "set_union(changes, kept,",
+     "set_union(PLANTED ? decltype(changes)(kept) : changes, PLANTED ? changes : decltype(changes)(kept),"),
+]

@@ -1,0 +1,67 @@
+#include "replica/history/pager.hpp"
+
+#include "replica/state/paging/key_cache.hpp"
+
+namespace weft {
+namespace {
+
+constexpr std::uint64_t evicted_at_once_bytes = 256U << 10U; // about a millisecond of work
+constexpr std::int64_t pager_poll_ms = 1'000; // other areas may need this one's share
+
+// Somewhat less than is allowed, so that neighbours share the rewrite of their block.
+std::uint64_t eviction_goal(std::uint64_t allowed_bytes) {
+    return allowed_bytes - std::min(allowed_bytes / 8, evicted_at_once_bytes);
+}
+
+} // namespace
+
+pager::~pager() {
+    if (cache_) cache_->count(counted_bytes_, 0);
+}
+
+void pager::count() {
+    const keyspace& state = history_.objects();
+    const bool counts = state.is_paged() || state.state_bytes() >= cache_->area_bytes_min();
+    const std::uint64_t now_bytes = counts ? state.evictable_bytes() : 0;
+    cache_->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+}
+
+void pager::keep_budget() {
+    if (history_.own().is_open()) return;
+    history_.unpin();
+    const std::uint64_t before_bytes = counted_bytes_;
+    count();
+    due_ = instant::never();
+    if (counted_bytes_ == 0 && !history_.objects().is_paged()) return;
+    const std::int64_t now_ms = step_.now.ms_since({});
+    if (step_.now >= next_poll_) {
+        next_poll_ = step_.now.after_ms(pager_poll_ms);
+        cache_->tick(now_ms);
+    }
+    due_ = next_poll_;
+    const std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
+    if (counted_bytes_ <= allowed) return;
+    // A state that came whole is packed in slices.
+    const std::uint64_t grown =
+        history_.objects().is_paged() ? counted_bytes_ - std::min(counted_bytes_, before_bytes) : 0;
+    history_.evict(eviction_goal(allowed), evicted_at_once_bytes + 3 * grown, now_ms);
+    count();
+    if (counted_bytes_ > allowed) due_ = step_.now.after_ms(1);
+}
+
+std::function<result<void>(image_part&&)> paging_loader(keyspace& into,
+                                                        std::shared_ptr<key_cache> cache) {
+    return [&into, cache = std::move(cache), key = std::string()](image_part&& part) mutable {
+        if (cache && key != part.path.front()) {
+            key = part.path.front();
+            const std::uint64_t allowed =
+                std::max(cache->allowed_bytes(0), cache->area_bytes_min());
+            if (into.evictable_bytes() > allowed)
+                into.evict(cache, eviction_goal(allowed), into.memory_bytes(), 0);
+        }
+        into.load(part.path, part.type, std::move(part.fragment));
+        return result<void>();
+    };
+}
+
+} // namespace weft

@@ -1,0 +1,40 @@
+#pragma once
+#include "replica/history/history.hpp"
+
+namespace weft {
+
+// Decides when the state of an area evicts keys, and how many: replica/state/paging/cold_keys.hpp. It owns
+// the area's share of the member's cache. Whoever adds hot keys also packs as many, so writers cannot outrun
+// it.
+class pager {
+public:
+    pager(const replica_options& options, const step_context& step, history& history)
+        : cache_(options.cache), step_(step), history_(history) {}
+    pager(const pager&) = delete;
+    pager& operator=(const pager&) = delete;
+    ~pager();
+
+    // After each step, each call under the lock, and each replayed run. Pointers into the state end here.
+    void tick() {
+        if (cache_) [[unlikely]]
+            keep_budget();
+    }
+    [[nodiscard]] instant due() const { return due_; }
+
+private:
+    void keep_budget();
+    void count();
+
+    std::shared_ptr<key_cache> cache_;
+    const step_context& step_;
+    history& history_;
+    std::uint64_t counted_bytes_ = 0;
+    instant next_poll_;
+    instant due_ = instant::never();
+};
+
+// Loads the parts of an image, and packs the finished keys that do not fit the cache. `cache` may be null.
+[[nodiscard]] std::function<result<void>(image_part&&)>
+paging_loader(keyspace& into, std::shared_ptr<key_cache> cache);
+
+} // namespace weft

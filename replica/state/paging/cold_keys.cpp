@@ -1,0 +1,206 @@
+// How keys move between the tree and the blocks.
+#include "replica/state/paging/cold_keys.hpp"
+
+#include "base/reserved_key.hpp"
+#include "replica/state/state_image.hpp"
+
+#include <deque>
+
+namespace weft {
+namespace {
+
+constexpr std::uint64_t written_key_bytes = 48; // in `written_`
+
+key_window entries_of(const map_store& root, std::string_view key) {
+    key_window out{nullptr, root.children().lower_bound(child_ref{key, before_all_types})};
+    for (out.end = out.at; out.end != root.children().end() && out.end->key.name() == key;)
+        ++out.end;
+    return out;
+}
+
+// Whether a search of keyspace::resident has to find something in these entries of a map.
+bool has_resident_content(key_window::place at, const key_window::place& end) {
+    std::string_view last_live;
+    for (; at != end; ++at) {
+        const object& one = at->value;
+        if (one.live() && std::exchange(last_live, at->key.name()) == at->key.name()) return true;
+        const auto* map = std::get_if<map_store>(&one.data());
+        const auto* items = std::get_if<sequence_store>(&one.data());
+        if (at->key.type().kind == type_kind::bounded_counter ||
+            (one.writes() != nullptr && one.writes()->size() > 1) ||
+            (one.summed() != nullptr &&
+             !std::ranges::all_of(one.summed()->rows(), &sum_row::live)) ||
+            (items != nullptr && !items->items().is_whole()) ||
+            (map != nullptr && has_resident_content(map->children().begin(), {})))
+            return true;
+    }
+    return false;
+}
+
+bool is_resident(const keyspace& in, std::string_view key, const key_window& entries) {
+    return is_reserved(key) || in.is_hidden(key) || has_resident_content(entries.at, entries.end);
+}
+
+object_weight weigh_entry(const child_entry& one) {
+    const path_hash path = path_hash{}.child(one.key.name(), one.key.type());
+    object_weight out = weigh(path, one.value);
+    out.state_bytes += path.entry_bytes;
+    return out;
+}
+
+} // namespace
+
+// Keys that have left the tree, and are not in the table yet.
+struct cold_keys::batch {
+    std::deque<std::pair<std::string, bytes>> contents;
+    std::vector<packed_key> keys;
+    byte_writer scratch;
+};
+
+std::uint64_t cold_keys::hot_bytes(const keyspace& of) const {
+    return of.state_bytes() - weight_.state_bytes + written_.size() * written_key_bytes;
+}
+
+void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
+    pins_.is_whole_stale = true;
+    const std::size_t before = written_.size();
+    written_.find_or_insert(child_ref{key, {}}, [] { return usage(); }).is_recent |= is_used;
+    const key_block* block = written_.size() == before ? nullptr : table_.block_of(key);
+    if (block == nullptr) return;
+    block_reader in(*block);
+    const auto packed = in.find(key);
+    if (!packed) return;
+    if (const auto known = cache_->find(*block, key, true)) return adopt(of, *packed, *known);
+    keyspace one;
+    decode(*packed, one);
+    adopt(of, *packed, one);
+}
+
+// The indexes stay as they are, because they have cold keys, too.
+void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& decoded) {
+    const state_digest digest = of.digest();
+    for (const child_entry& one : decoded.root_.children()) {
+        const child_ref name{packed.key, one.key.type()};
+        if (name.type.kind != type_kind::expiry) (void)of.insert(name, object(one.value));
+    }
+    if (decoded.may_hold_expiries()) of.put_moments(packed.key, decoded.moments_of(packed.key));
+    object_weight moved{of.digest(), packed.state_bytes};
+    moved.digest.subtract(digest);
+    of.weight_.subtract(moved);
+    weight_.subtract(moved);
+    of.cold_objects_ -= decoded.objects();
+    if (packed.moment_ms != never_ms) of.expiries_.count_cold(--expiring_, table_.next_ms());
+}
+
+void cold_keys::thaw_due(keyspace& of, std::int64_t now_ms) {
+    pins_.is_whole_stale = true;
+    for (const std::string& key : table_.take_due(now_ms)) thaw(of, key, false);
+    of.expiries_.count_cold(expiring_, table_.next_ms());
+}
+
+std::optional<std::string> cold_keys::next_hot(const keyspace& of) const {
+    const child_ref hand{sweep_.hand, before_all_types};
+    std::optional<std::string> out;
+    if (const auto at = of.root_.children().lower_bound(hand); at != key_window::place())
+        out = at->key.name();
+    if (const auto at = written_.lower_bound(hand);
+        at != written_.end() && (!out || at->key.name() < *out))
+        out = at->key.name();
+    return out;
+}
+
+void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
+                      std::int64_t now_ms) {
+    batch packed;
+    for (std::uint64_t done = 0; evictable_bytes(of) > bytes_max && done < work_bytes;
+         done += written_key_bytes) {
+        if (const auto key = next_hot(of)) {
+            done += visit(of, *key, now_ms, packed);
+            sweep_.hand = *key + '\0';
+        } else {
+            flush(of, packed);
+            sweep_ = {{}, 0, sweep_.staying_bytes};
+        }
+    }
+    flush(of, packed);
+    unpin();
+}
+
+// Packs the key unless it has to stay. Gives the bytes that it had to read.
+std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_t now_ms,
+                               batch& into) {
+    usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
+    const bool is_recent = std::exchange(used.is_recent, false);
+    if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;
+    if (is_recent && !used.has_stayed) return 0;
+
+    const key_window entries = entries_of(of.root_, key);
+    object_weight of_objects;
+    std::uint64_t size = written_key_bytes;
+    for (auto at = entries.at; at != entries.end; ++at) {
+        const object_weight one = weigh_entry(*at);
+        if (at->key.type().kind != type_kind::expiry) of_objects.add(one);
+        size += one.state_bytes + (at.timer() ? of.expiries_.weigh_timer(at).state_bytes : 0);
+    }
+    if ((size >= large_key_bytes && now_ms < used.stays_until_ms) ||
+        is_resident(of, key, entries)) {
+        used.has_stayed = true;
+        sweep_.staying_bytes += size;
+    } else {
+        pack(of, key, of_objects, into);
+    }
+    return size;
+}
+
+void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& of_objects,
+                     batch& into) {
+    into.scratch.clear();
+    image_chunks::pack(of, entries_of(of.root_, key), into.scratch);
+    const std::int64_t moment_ms = of.moment_of(key);
+    if (moment_ms != never_ms) ++expiring_;
+
+    const object_weight total = of.weight_;
+    if (of.may_hold_expiries()) of.put_moments(key, {});
+    object_weight moved = total;
+    moved.subtract(std::exchange(of.weight_, total));
+    moved.add(of_objects);
+    weight_.add(moved);
+    for (key_window left = entries_of(of.root_, key); left.at != left.end;
+         left = entries_of(of.root_, key)) {
+        const child_ref name{key, left.at->key.type()};
+        of.cold_objects_ += left.at->value.live() ? 1 : 0;
+        of.root_.erase(name);
+        if (name.type.kind == type_kind::sorted_set)
+            of.orders_.after_change(of.root_, {&name.name, 1});
+    }
+    written_.erase(child_ref{key, {}});
+
+    const byte_view parts = into.scratch.view();
+    if (parts.empty() && table_.block_of(key) == nullptr) return;
+    const auto& kept = into.contents.emplace_back(key, bytes(parts.begin(), parts.end()));
+    into.keys.push_back({kept.first, kept.second, moment_ms, moved.state_bytes});
+}
+
+void cold_keys::flush(keyspace& of, batch& packed) {
+    table_.update(packed.keys, of.expiries_.hidden_upto_ms());
+    of.expiries_.count_cold(expiring_, table_.next_ms());
+    packed.keys.clear();
+    packed.contents.clear();
+}
+
+void cold_keys::check_invariants(const keyspace& of) const {
+    table_.check_invariants();
+    cache_->check_invariants();
+    const keyspace all = keyspace(of).whole(); // that checks the sums
+    all.check_invariants();
+    table_.for_each({}, [&](const packed_key& one) {
+        if (is_written(one.key)) return true;
+        const key_window hot = entries_of(of.root_, one.key);
+        WEFT_CHECK(hot.at == hot.end && !is_resident(all, one.key, entries_of(all.root_, one.key)));
+        WEFT_CHECK(one.moment_ms == all.moment_of(one.key) &&
+                   one.moment_ms >= of.expiries_.next_ms());
+        return true;
+    });
+}
+
+} // namespace weft

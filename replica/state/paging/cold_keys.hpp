@@ -1,0 +1,112 @@
+#pragma once
+#include "replica/state/paging/key_cache.hpp"
+
+#include <map>
+#include <mutex>
+#include <set>
+
+// Paging keeps a state in a fraction of its usual memory. docs/internals/decisions/0023-packed-keys.md says
+// why.
+//
+// The tree of a keyspace has the *hot* keys. All others are *cold*: they lie packed in the blocks of a table.
+//
+//   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale
+//   read     of a cold key decodes it into a keyspace of its own. That is cached, and *pinned* for the reader
+//   walk     takes *windows*: stretches of the tree, or a few decoded keys
+//   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass
+//
+// What must stay true:
+//
+//   1  A key is wholly hot or wholly cold.
+//   2  Digests, counts, images, events and conflicts are the same under every budget.
+//   3  Readers change no keyspace. Nothing is evicted while a change is open, or a reader is inside.
+//   4  Blocks never change, so copies of a keyspace share them.
+//   5  The keys that keyspace::resident names are never cold.
+namespace weft {
+
+// The cold part of one keyspace, which each function takes as `of`. Const functions: from any thread.
+class cold_keys {
+public:
+    explicit cold_keys(std::shared_ptr<key_cache> cache)
+        : cache_(std::move(cache)), table_(cache_->block_bytes()) {}
+
+    // ---- cold_reads.cpp
+
+    // A keyspace with only that key. Null unless the key is cold.
+    [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key) const;
+    // As in keyspace.
+    [[nodiscard]] const keyspace& holder_of(const keyspace& of, std::string_view key) const;
+    [[nodiscard]] key_window window(const keyspace& of, std::string_view first,
+                                    const keyspace::packed_taker& takes) const;
+    [[nodiscard]] const keyspace& whole(const keyspace& of) const;
+    [[nodiscard]] std::string_view keep_name(std::string_view key) const;
+    void unpin();
+
+    // ---- cold_keys.cpp
+
+    // Makes the key hot, also if it does not exist. `is_used`: the hand passes it once.
+    void thaw(keyspace& of, std::string_view key, bool is_used);
+    void thaw_due(keyspace& of, std::int64_t now_ms);
+    // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited.
+    void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
+               std::int64_t now_ms);
+    [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const {
+        return hot_bytes(of) - std::min(hot_bytes(of), sweep_.stayed_bytes);
+    }
+    [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
+        return hot_bytes(of) + table_.memory_bytes();
+    }
+    [[nodiscard]] const object_weight& weight() const { return weight_; }
+    bool release(std::size_t& left) { return table_.release(left); }
+    void check_invariants(const keyspace& of) const;
+
+private:
+    struct usage {
+        bool is_recent = false;
+        bool has_stayed = false; // so each sweep counts it, however often it is written
+        std::int64_t stays_until_ms = INT64_MIN; // if the key is large
+    };
+    struct sweep {
+        std::string hand;
+        std::uint64_t staying_bytes = 0; // of the keys before the hand that cannot be evicted
+        std::uint64_t stayed_bytes = 0;  // the same of the last whole sweep
+    };
+    // What readers without a read_scope point into. A copy of the keyspace shares only `whole`.
+    struct pins {
+        pins() = default;
+        pins(const pins& other);
+        pins& operator=(const pins&) = delete;
+        ~pins() = default;
+
+        mutable std::mutex mutex;
+        std::map<std::string, std::shared_ptr<const keyspace>, std::less<>> keys;
+        std::set<std::string, std::less<>> names;
+        std::shared_ptr<const keyspace> whole;
+        bool is_whole_stale = false;
+    };
+    struct batch;
+
+    // Adds the key to a keyspace that is only read. Nothing is hashed, so its weight means nothing.
+    static void decode(const packed_key& packed, keyspace& into);
+    [[nodiscard]] bool is_written(std::string_view key) const {
+        return written_.find(child_ref{key, {}}) != nullptr;
+    }
+    [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const;
+    void adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
+    [[nodiscard]] std::optional<std::string> next_hot(const keyspace& of) const;
+    [[nodiscard]] std::uint64_t visit(keyspace& of, const std::string& key, std::int64_t now_ms,
+                                      batch& into);
+    void pack(keyspace& of, const std::string& key, const object_weight& of_objects, batch& into);
+    void flush(keyspace& of, batch& packed);
+
+    std::shared_ptr<key_cache> cache_;
+    block_table table_;
+    // The keys that were thawed, also removed ones. The table has no other key that is hot.
+    ordered_map<child_key, usage, child_less> written_;
+    object_weight weight_;     // of the cold keys
+    std::size_t expiring_ = 0; // how many of them have a moment
+    sweep sweep_;
+    mutable pins pins_;
+};
+
+} // namespace weft

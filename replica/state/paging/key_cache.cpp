@@ -1,0 +1,83 @@
+#include "replica/state/paging/key_cache.hpp"
+
+namespace weft {
+namespace {
+
+std::uint64_t hash_in_block(std::uint64_t block, std::string_view key) {
+    return std::hash<std::string_view>()(key) + block;
+}
+
+} // namespace
+
+void key_cache::count(std::uint64_t before_bytes, std::uint64_t after_bytes) {
+    if (before_bytes == after_bytes) return;
+    hot_bytes_ += after_bytes - before_bytes; // wraps around
+    if (before_bytes == 0) ++areas_;
+    if (after_bytes == 0) --areas_;
+}
+
+std::uint64_t key_cache::allowed_bytes(std::uint64_t counted_bytes) const {
+    const std::uint64_t all = budget_bytes_ / 2;
+    return std::max(all - std::min(all, hot_bytes_ - counted_bytes),
+                    all / std::max<std::uint64_t>(areas_, 1));
+}
+
+void key_cache::shard::drop(std::list<entry>::iterator one) {
+    by_hash.erase(hash_in_block(one->block, one->key));
+    if (one->size < large_key_bytes) small_bytes -= one->size;
+    list_for(one->size).erase(one);
+}
+
+std::shared_ptr<const keyspace> key_cache::find(const key_block& in, std::string_view key,
+                                                bool takes) {
+    const std::uint64_t hash = hash_in_block(in.serial, key);
+    shard& part = shards_[hash % shards_.size()];
+    const std::lock_guard hold(part.mutex);
+    const auto found = part.by_hash.find(hash);
+    if (found == part.by_hash.end()) return nullptr;
+    const auto one = found->second;
+    if (one->block != in.serial || one->key != key) return nullptr;
+    one->used_ms = now_ms_;
+    std::list<entry>& order = part.list_for(one->size);
+    order.splice(order.end(), order, one);
+    std::shared_ptr<const keyspace> out = one->decoded;
+    if (takes) part.drop(one);
+    return out;
+}
+
+void key_cache::add(const key_block& in, const packed_key& packed,
+                    std::shared_ptr<const keyspace> decoded) {
+    const std::uint64_t hash = hash_in_block(in.serial, packed.key);
+    const std::uint64_t size =
+        packed.state_bytes + packed.key.size() + sizeof(keyspace) + 3 * sizeof(entry);
+    shard& part = shards_[hash % shards_.size()];
+    const std::lock_guard hold(part.mutex);
+    if (const auto found = part.by_hash.find(hash); found != part.by_hash.end())
+        part.drop(found->second);
+    std::list<entry>& order = part.list_for(size);
+    part.by_hash[hash] = order.insert(
+        order.end(), {in.serial, std::string(packed.key), std::move(decoded), size, now_ms_});
+    if (size < large_key_bytes) part.small_bytes += size;
+    while (part.small_bytes > budget_bytes_ / 4 / shards_.size()) part.drop(part.small.begin());
+}
+
+void key_cache::tick(std::int64_t now_ms) {
+    now_ms_ = now_ms;
+    for (shard& part : shards_) {
+        const std::lock_guard hold(part.mutex);
+        while (!part.large.empty() && part.large.front().used_ms + large_key_stays_ms < now_ms)
+            part.drop(part.large.begin());
+    }
+}
+
+void key_cache::check_invariants() {
+    for (shard& part : shards_) {
+        const std::lock_guard hold(part.mutex);
+        std::uint64_t size = 0;
+        for (const entry& one : part.small) size += one.size;
+        WEFT_CHECK(size == part.small_bytes && size <= budget_bytes_);
+        WEFT_CHECK(part.by_hash.size() == part.small.size() + part.large.size());
+    }
+}
+
+} // namespace weft

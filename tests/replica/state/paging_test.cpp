@@ -1,0 +1,270 @@
+// Three simulated members write all types concurrently. Their logs are then applied to a plain keyspace, and
+// to one that packs keys at random. No reader may see a difference.
+#include "include/weft/weft.hpp"
+#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/state_join.hpp"
+#include "replica/state/undo_log.hpp"
+#include "simulator/simulation.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+namespace weft::paging_tests {
+namespace {
+
+using run_list = std::vector<shared_bytes>;
+
+void write_anything(replica& at, random_generator& dice) {
+    const std::uint64_t number = dice.below(60);
+    const std::string key = "k" + std::to_string(number);
+    const auto n = static_cast<int>(dice.below(4));
+    const std::string word = "w" + std::to_string(dice.below(3));
+    if (dice.chance(0.12)) return (void)at.remove(key);
+    if (dice.chance(0.12)) {
+        const std::chrono::milliseconds life(dice.between(1, 900));
+        (void)at.map(key).expire_after(life);
+        (void)at.lww_register(key).expire_after(life);
+        (void)at.counter(key).expire_after(life);
+        return (void)at.sorted_set(key).expire_after(life);
+    }
+    auto edit = [&](auto set) { n > 1 ? (void)set.add(word) : (void)set.remove_element(word); };
+    auto single = at.lww_register<int>(key);
+    switch (dice.chance(0.05) ? dice.below(12) : number % 12) {
+        case 0: return (void)single.set(n);
+        case 1: return n > 0 ? (void)single.increment(n) : (void)single.set(7);
+        case 2: return (void)at.mv_register<int>(key).set(n);
+        case 3: return n > 0 ? (void)at.counter(key).increment(n) : (void)at.counter(key).reset();
+        case 4: return edit(at.set<std::string>(key));
+        case 5: return edit(at.remove_wins_set<std::string>(key));
+        case 6: return (void)at.text(key).replace(0, n > 0 ? 0 : 2, n > 0 ? word : "");
+        case 7:
+            (void)at.map(key).map(word).put("a", n);
+            (void)at.map(key).counter("rank").increment();
+            return (void)at.map(key).flag("f").enable();
+        case 8:
+            if (n > 0) return (void)at.remove_wins_map(key).text("t").append(word);
+            return (void)at.remove_wins_map(key).put({{"rank", word}});
+        case 9: {
+            auto list = at.map(key).list("l");
+            if (n > 1) return n == 2 ? (void)list.move(0, 1) : (void)list.erase(0);
+            if (auto made = list.insert_object(0, type_kind::map)) (void)made->map().put("a", n);
+            return;
+        }
+        case 10:
+            for (int left = 8; left > 0; --left)
+                (void)at.sorted_set(key).increment(std::to_string(dice.below(30)), n);
+            return;
+        default:
+            if (n > 0) return (void)at.bounded_counter(key).decrement(1);
+            return (void)at.bounded_counter(key).create_at_least(0, 9);
+    }
+}
+
+std::array<run_list, 2> two_logs(random_generator& dice) {
+    sim::simulation world({});
+    world.add({.name = "a"}).start().value();
+    for (const char* name : {"b", "c"})
+        world.add({.name = name, .join = {"sim:a"}}).start().value();
+    world.run_ms(3'000);
+    for (int writes = 1; writes <= 1'000; ++writes) {
+        write_anything(*world.all()[dice.below(3)]->operator->(), dice);
+        if (writes % 40 == 0) world.run_ms(dice.between(0, 100));
+    }
+    std::array<run_list, 2> out;
+    world.at("a")->make_bundle(
+        {}, [&](const result<bundle_content>& all) { out[0] = all.value().runs; });
+    world.at("b")->make_bundle(
+        {}, [&](const result<bundle_content>& all) { out[1] = all.value().runs; });
+    world.run_ms(500);
+    return out;
+}
+
+std::vector<bytes> chunks_of(const keyspace& state, std::size_t size = 1U << 20U) {
+    std::vector<bytes> out;
+    for (image_chunks all(state, size); !all.done();) out.push_back(all.next());
+    return out;
+}
+
+struct twin_states {
+    keyspace plain;
+    keyspace paged;
+    version_vector seen;
+
+    void compare() const {
+        paged.check_invariants();
+        BOOST_REQUIRE(chunks_of(paged) == chunks_of(plain) &&
+                      chunks_of(paged.whole()) == chunks_of(plain));
+        keyspace loaded;
+        for (const bytes& chunk : chunks_of(paged, 100)) {
+            read_image_chunk(chunk, [&](image_part&& part) {
+                return load_received(loaded, seen, std::move(part));
+            }).value();
+        }
+        BOOST_REQUIRE(loaded.digest() == plain.digest());
+        key_cursor walk(paged);
+        auto next_object = [&] {
+            while (walk && walk->key.type().kind == type_kind::expiry) ++walk;
+            return static_cast<bool>(walk);
+        };
+        for (const child_entry& one : plain.root().children()) {
+            if (one.key.type().kind == type_kind::expiry)
+                continue; // the other may have it as a timer
+            BOOST_REQUIRE(next_object() && walk->key == one.key);
+            const std::string_view key = one.key.name();
+            const read_scope pins(paged);
+            BOOST_REQUIRE(walk->value == one.value &&
+                          *paged.root_of(key).children().find(one.key) == one.value);
+            BOOST_REQUIRE(paged.moments_of(key) == plain.moments_of(key) &&
+                          paged.order_of(key).size() == plain.order_of(key).size());
+            ++walk;
+        }
+        BOOST_REQUIRE(!next_object());
+    }
+
+    void apply(const operation& op, dot at, hlc stamp, const version_vector& causes) {
+        auto report = [&](keyspace& state) {
+            const contested out = state.apply(op, at, stamp, causes, nullptr);
+            return std::tuple(out.object, out.names, out.flipped, out.came_or_went, out.dropped,
+                              state.digest(), state.objects(), state.expiries().size());
+        };
+        BOOST_REQUIRE(report(plain) == report(paged));
+        seen.advance(at.replica, at.counter);
+    }
+
+    void pass_time(std::int64_t now_ms) {
+        auto flips = [&](keyspace& state) {
+            std::vector<std::string> out;
+            state.hide_upto(now_ms, [&](std::string_view key, bool) { out.emplace_back(key); });
+            return out;
+        };
+        BOOST_REQUIRE(flips(plain) == flips(paged));
+    }
+
+    void remove_and_roll_back(std::string_view key) {
+        undo_log undo;
+        for (type_id type : paged.types_at({&key, 1})) {
+            if (type.kind == type_kind::bounded_counter) continue;
+            operation op;
+            op.path = {&key, 1};
+            op.type = type;
+            op.what = action::remove;
+            (void)paged.apply(op, {replica_id{1}, 1}, {}, seen, &undo);
+        }
+        paged.roll_back(std::move(undo));
+    }
+};
+
+// Gives copies from along the way.
+std::vector<twin_states> replay(const run_list& log, random_generator& dice) {
+    const auto cache = std::make_shared<key_cache>(std::uint64_t{512} << dice.below(9));
+    twin_states now;
+    std::vector<twin_states> copies;
+    std::map<replica_id, version_vector> causes;
+    field_index& index = now.paged.indexes().emplace_back("k", "rank", nullptr);
+    for (const shared_bytes& run : log) {
+        const run_header header = read_run_header(run.view).value();
+        const auto decoded = decode_run(header, run.view).value();
+        for (const change_view& change : decoded->changes) {
+            for (const auto& e : change.dependencies)
+                causes[header.origin].advance(e.replica, e.counter);
+            for (std::uint64_t counter = change.first; const operation& op : change.operations)
+                now.apply(op, {header.origin, counter++}, change.stamp, causes[header.origin]);
+            now.pass_time(static_cast<std::int64_t>(change.stamp.ms())); // it also steps back
+            if (dice.chance(0.1)) now.remove_and_roll_back("k" + std::to_string(dice.below(60)));
+            if (dice.chance(0.1)) now.paged.evict(cache, 0, dice.below(30'000), 0);
+        }
+        if (now.paged.objects() > 10) index.build(now.paged, 2);
+        if (dice.chance(0.1)) copies.push_back(now);
+    }
+    copies.push_back(now);
+    return copies;
+}
+
+keyspace joined(state_join::side mine, state_join::side theirs) {
+    state_join work(std::move(mine), std::move(theirs));
+    work.step(SIZE_MAX);
+    return work.take();
+}
+
+struct packing_member {
+    sim::simulation world{{}};
+    sim::host& a =
+        world.add({.name = "a", .memory_bytes_max = 1U << 20U, .cache_bytes = 64U << 10U});
+
+    packing_member() { a.start().value(); }
+    bool is_packed(std::string_view key) {
+        return a->freeze()->view().objects.decoded(key) != nullptr;
+    }
+    void fill(const std::string& area) {
+        for (int number = 1'000; number < 2'500; ++number) {
+            a->area(area)
+                .map("k" + std::to_string(number))
+                .put("text", std::string(900, 'x'))
+                .value();
+            if (number % 50 == 0) world.run_ms(1);
+        }
+        world.run_ms(2'000);
+    }
+};
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(paging)
+
+BOOST_AUTO_TEST_CASE(packing_cannot_be_observed) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        random_generator dice(seed);
+        const auto logs = two_logs(dice);
+        const auto others = replay(logs[1], dice);
+        std::size_t packed = 0;
+        for (const twin_states& mine : replay(logs[0], dice)) {
+            const twin_states& theirs = others[dice.below(others.size())];
+            mine.compare();
+            theirs.compare();
+            BOOST_REQUIRE(chunks_of(joined({mine.paged, mine.seen}, {theirs.paged, theirs.seen})) ==
+                          chunks_of(joined({mine.plain, mine.seen}, {theirs.plain, theirs.seen})));
+            packed += mine.paged.objects() - mine.paged.resident().live_children();
+        }
+        BOOST_TEST(packed > 0U);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(areas_hold_more_than_the_memory_limit_also_after_a_start, packing_member) {
+    fill("");
+    a->snapshot([](const auto& done) { BOOST_TEST(done.has_value()); });
+    fill("shop");
+    for (int starts = 0; starts < 2; ++starts) {
+        BOOST_TEST(a->status()->state_bytes > 1'500'000U);
+        BOOST_TEST(a->area("shop").keys("k")->size() == 1'500U);
+        BOOST_TEST((is_packed("k1000") && a->status()->memory_bytes < 400'000U));
+        a.stop().value();
+        a.start().value();
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(keys_and_objects_of_a_frozen_state_outlive_their_loop, packing_member) {
+    fill("");
+    const frozen_state before = a->freeze().value();
+    std::vector<std::string_view> keys;
+    for (const frozen_object one : before.objects("k1", "k1499")) keys.push_back(one.key());
+    const frozen_object kept = *before.between("k1200", "").begin();
+    a->remove("k1200").value();
+    a.stop().value();
+    BOOST_TEST((keys.size() == 500 && keys.front() == "k1500" && keys.back() == "k1999"));
+    BOOST_TEST(
+        (before.size() == 1'500 && kept.field<std::string>("text") == std::string(900, 'x')));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_large_key_is_packed_only_after_a_minute_without_writes, packing_member) {
+    fill("");
+    a->map("large").put("text", std::string(large_key_bytes, 'x')).value();
+    fill("");
+    BOOST_TEST(!is_packed("large"));
+    world.run_ms(large_key_stays_ms);
+    fill("");
+    BOOST_TEST(is_packed("large"));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft::paging_tests
