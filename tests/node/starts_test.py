@@ -51,7 +51,7 @@ class Plain(Case):
         node.do("backup", archive)
         self.start_damaged(node, "log-*")
         node.stop()
-        self.assertEqual(run("restore", archive, "--dir", self.place / "b").status, 0)
+        self.assertEqual(run("restore", archive, "--dir", self.place / "b").returncode, 0)
         self.assertEqual(Node(self, "b").value("later"), 1)
 
     def test_damage_in_old_log_of_an_area_stops_only_the_next_start(self):

@@ -30,7 +30,7 @@ public:
         for (const char* name : {"shop", "laptop"}) {
             sim::host& fresh = add(name, {});
             fresh.options().join = {"sim:hub"};
-fresh.options().cache_bytes = sim::drawn_cache_bytes(seed_, all().size());
+            fresh.options().cache_bytes = sim::drawn_cache_bytes(seed_, all().size());
             fresh.options().conflict_rules = rules_of_world();
             start(fresh);
         }

@@ -82,7 +82,7 @@ void area_world::build() {
         if (fresh.full && options_.has(feature::devices))
             options.listen_devices = {"sim:" + options.name + "-door"};
         options.keep_alive_ms = 8'000; // a world has to settle within a minute
-options.cache_bytes = drawn_cache_bytes(options_.seed, cluster_.all().size());
+        options.cache_bytes = drawn_cache_bytes(options_.seed, cluster_.all().size());
         fresh.machine = &cluster_.add(std::move(options));
         fresh.machine->set_sync_ms(0, drawn_.sync_ms_max);
         fresh.machine->set_skew_ms(random.between(-5'000, 5'000));

@@ -17,7 +17,8 @@ inline std::optional<std::uint64_t> given_cache_bytes() {
 inline std::optional<std::uint64_t> drawn_cache_bytes(std::uint64_t seed, std::size_t host) {
     random_generator dice(~seed);
     const std::uint64_t turn = (dice.below(3) + host) % 3;
-    return given_cache_bytes() || dice.below(3) > 0 || turn == 2 ? given_cache_bytes() : turn * 4'096;
+    return given_cache_bytes() || dice.below(3) > 0 || turn == 2 ? given_cache_bytes()
+                                                                 : turn * 4'096;
 }
 
 } // namespace weft::sim

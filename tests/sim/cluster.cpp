@@ -2,10 +2,10 @@
 
 #include "base/check.hpp"
 #include "replica/runtime/driver.hpp"
+#include "tests/sim/cache_budgets.hpp"
 #include "transport/message.hpp"
 #include "transport/pieces/packed_link.hpp"
 #include "transport/pieces/piece_frame.hpp"
-#include "tests/sim/cache_budgets.hpp"
 
 #include <xxhash.h>
 

@@ -5,6 +5,9 @@
 namespace weft::sim {
 namespace {
 
+// As on every link, the last frames of areas count as heard only at the next heartbeat.
+constexpr std::int64_t noticed_ms = limits::silence_ms_max + limits::heartbeat_ms;
+
 struct fleet_story : device_story {
     fleet_story() : tab(open_device("tab", {.write = {"a"}})) {
         add_in(hub, "a");
@@ -54,7 +57,7 @@ BOOST_AUTO_TEST_CASE(a_device_that_writes_notices_a_dead_link_as_a_member_does) 
         BOOST_TEST(is_linked());
         network().partition("hub", "tab", sim_partition::stall);
         add_in(tab, "a");
-        wait_until([&] { return !is_linked(); }, limits::silence_ms_max + 100);
+        wait_until([&] { return !is_linked(); }, noticed_ms);
         network().heal_all();
         wait_until([&] { return is_linked(); });
     }
@@ -67,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_link_that_dies_among_writes_is_noticed_as_quickly) {
             add_in(tab, "a");
         }
         network().partition("hub", "tab", sim_partition::stall);
-        wait_until([&] { return !is_linked(); }, limits::silence_ms_max + 100);
+        wait_until([&] { return !is_linked(); }, noticed_ms);
         network().heal_all();
         wait_until([&] { return is_linked(); });
     }

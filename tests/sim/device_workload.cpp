@@ -43,7 +43,7 @@ void device_workload::build(const world_options& options, random_generator rando
         replica_options how{.name = "tab" + std::to_string(i++)};
         how.sync = random.chance(0.7) ? sync_policy::commit : sync_policy::interval;
         how.dir_key = options.key_of(in_.cluster.all().size());
-how.cache_bytes = in_.cluster.all().front()->options().cache_bytes;
+        how.cache_bytes = in_.cluster.all().front()->options().cache_bytes;
         one.machine = &in_.cluster.add(std::move(how), false);
         one.machine->on_event = [this, &one](const log_event& event) {
             if (event.what == "session.active") one.linked_ms = in_.cluster.now_ms();

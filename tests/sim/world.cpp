@@ -5,8 +5,8 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
-#include "transport/registry.hpp"
 #include "tests/sim/cache_budgets.hpp"
+#include "transport/registry.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -122,7 +122,7 @@ void world::build() {
         fresh.options().log_segment_bytes = drawn_.segment_bytes;
         fresh.options().log_bytes_max = drawn_.log_bytes_max;
         fresh.options().dir_key = options_.key_of(i);
- fresh.options().cache_bytes = drawn_cache_bytes(options_.seed, i);
+        fresh.options().cache_bytes = drawn_cache_bytes(options_.seed, i);
         if (options_.conflicts) fresh.options().conflict_rules = all_strategies();
         fresh.set_sync_ms(0, drawn_.sync_ms_max);
         fresh.set_skew_ms(random.between(-drawn_.skew_ms_max, drawn_.skew_ms_max));
