@@ -1,5 +1,6 @@
 #pragma once
 #include "recovery/open_replica.hpp"
+#include "tests/sim/cache_budgets.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -30,6 +31,7 @@ struct place {
         more.listen = std::move(listen);
         more.peers = std::move(peers);
         more.sync = sync_policy::interval;
+        if (!more.cache_bytes) more.cache_bytes = sim::given_cache_bytes();
         auto opened = open_replica((path / name).string(), more, [](const log_event&) {});
         BOOST_REQUIRE_MESSAGE(opened, (opened ? "" : to_string(opened.error())));
         return std::move(*opened);

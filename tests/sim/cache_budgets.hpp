@@ -7,7 +7,7 @@
 
 namespace weft::sim {
 
-// WEFT_CACHE_BYTES gives every simulated host that budget, so that any test can run on packed keys.
+// WEFT_CACHE_BYTES gives the replicas of tests that budget, so that any test can run on packed keys.
 inline std::optional<std::uint64_t> given_cache_bytes() {
     const char* given = std::getenv("WEFT_CACHE_BYTES");
     return given == nullptr ? std::nullopt : std::optional<std::uint64_t>(std::stoull(given));

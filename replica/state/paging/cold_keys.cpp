@@ -2,6 +2,7 @@
 #include "replica/state/paging/cold_keys.hpp"
 
 #include "base/reserved_key.hpp"
+#include "crdt/sequence/list_content.hpp"
 #include "replica/state/state_image.hpp"
 
 #include <deque>
@@ -18,6 +19,19 @@ key_window entries_of(const map_store& root, std::string_view key) {
     return out;
 }
 
+// A list remembers that it had moved objects, and its events depend on that. Its packed form shows it only
+// while one of them is left.
+bool survives_packing(const sequence& items) {
+    if (!items.is_whole()) return false;
+    if (!items.has_moved_objects()) return true;
+    bool shows_one = false;
+    items.for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
+        shows_one = is_moved(item, element);
+        return !shows_one;
+    });
+    return shows_one;
+}
+
 // Whether a search of keyspace::resident has to find something in these entries of a map.
 bool has_resident_content(key_window::place at, const key_window::place& end) {
     std::string_view last_live;
@@ -30,7 +44,7 @@ bool has_resident_content(key_window::place at, const key_window::place& end) {
             (one.writes() != nullptr && one.writes()->size() > 1) ||
             (one.summed() != nullptr &&
              !std::ranges::all_of(one.summed()->rows(), &sum_row::live)) ||
-            (items != nullptr && !items->items().is_whole()) ||
+            (items != nullptr && !survives_packing(items->items())) ||
             (map != nullptr && has_resident_content(map->children().begin(), {})))
             return true;
     }
