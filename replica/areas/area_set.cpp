@@ -281,6 +281,7 @@ bool area_set::expects_state(const held_area& area) const {
 
 void area_set::count_closed(held_area& area, std::uint64_t state_bytes) {
     if (member_ == nullptr || !member_->options().memory) return;
+    if (member_->options().cache) return; // the summary does not say what it takes when packed
     member_->options().memory->count_closed(std::exchange(area.closed_bytes, state_bytes),
                                             state_bytes);
 }

@@ -37,6 +37,7 @@ void pager::keep_budget() {
     if (step_.now >= next_poll_) {
         next_poll_ = step_.now.after_ms(pager_poll_ms);
         cache_->tick(now_ms);
+        if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
     due_ = next_poll_;
     const std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);

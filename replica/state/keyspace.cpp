@@ -64,7 +64,7 @@ contested keyspace::apply(const operation& op, value&& argument, dot at, hlc sta
                           const version_vector& dependencies, undo_log* undo,
                           const glimpse* found) {
     if (cold_) [[unlikely]]
-        cold_->thaw(*this, op.path[0], true);
+        cold_->thaw_for(*this, op);
     contested where;
     const operation_seen seen{dependencies, at};
     bool is_sorted = is_of_sorted_set(op.path, op.type);

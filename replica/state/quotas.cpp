@@ -37,12 +37,12 @@ std::string how_to_raise(const quota_share& of, bool for_attachments) {
 }
 
 // What the texts, lists and counters of deleted keys have left behind. It is estimated from a sample, because
-// each refused write asks.
+// each refused write asks. Packed keys are left out.
 std::uint64_t bytes_of_deleted(const keyspace& state) {
     constexpr std::size_t sample_size = 2'000;
-    const std::size_t step = (state.root().children().size() / sample_size) | 1U;
+    const std::size_t step = (state.resident().children().size() / sample_size) | 1U;
     std::uint64_t out = 0;
-    for (std::size_t deleted = 0; const child_entry& one : state.root().children()) {
+    for (std::size_t deleted = 0; const child_entry& one : state.resident().children()) {
         if (one.key.type().kind == type_kind::expiry || one.value.unhidden().live() ||
             ++deleted % step != 0)
             continue;

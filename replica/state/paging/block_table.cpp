@@ -8,6 +8,20 @@
 namespace weft {
 namespace {
 
+struct last_block {
+    static inline thread_local bool has_ended = false;
+    std::uint64_t serial = 0;
+    std::shared_ptr<bytes> raw;
+
+    ~last_block() { has_ended = true; }
+    // Null while the thread ends: destructors of static objects run later, and may use a replica.
+    static last_block* of_thread() {
+        if (has_ended) return nullptr;
+        thread_local last_block one;
+        return &one;
+    }
+};
+
 std::uint64_t memory_of(const key_block& one) {
     constexpr std::size_t listing_bytes = 96; // its entry in the table, and the allocator's share
     return sizeof one + listing_bytes + 2 * one.first_key.size() + one.stored.size();
@@ -18,12 +32,15 @@ std::uint64_t memory_of(const key_block& one) {
 block_reader::block_reader(const key_block& of) : in_(of.stored) {
     if (of.stored.size() == of.raw_bytes) return;
     constexpr std::size_t kept_bytes_max = 32U << 10U;
-    thread_local std::pair<std::uint64_t, std::shared_ptr<bytes>> last;
-    if (last.first == of.serial) {
-        raw_ = last.second;
+    last_block* last = last_block::of_thread();
+    if (last != nullptr && last->serial == of.serial) {
+        raw_ = last->raw;
     } else {
         raw_ = std::make_shared<bytes>(decompress(codec::lz4, of.stored, of.raw_bytes).value());
-        if (of.raw_bytes <= kept_bytes_max) last = {of.serial, raw_};
+        if (last != nullptr && of.raw_bytes <= kept_bytes_max) {
+            last->serial = of.serial;
+            last->raw = raw_;
+        }
     }
     in_ = byte_reader(*raw_);
 }

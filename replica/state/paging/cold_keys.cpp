@@ -69,16 +69,96 @@ struct cold_keys::batch {
     std::deque<std::pair<std::string, bytes>> contents;
     std::vector<packed_key> keys;
     byte_writer scratch;
+    int sweeps = 0; // that have ended
 };
 
 std::uint64_t cold_keys::hot_bytes(const keyspace& of) const {
     return of.state_bytes() - weight_.state_bytes + written_.size() * written_key_bytes;
 }
 
+std::uint64_t cold_keys::evictable_bytes(const keyspace& of) const {
+    std::uint64_t staying = sweep_.staying_bytes;
+    if (!sweep_.growing_key.empty()) {
+        staying += of.state_bytes();
+        staying -= std::min(staying, sweep_.grows_from_bytes);
+    }
+    // A sweep over many resident keys has to be worth its time.
+    if (staying >= large_key_bytes) staying += staying / 16;
+    return hot_bytes(of) - std::min(hot_bytes(of), staying);
+}
+
+void cold_keys::set_staying(usage& used, std::uint64_t size) {
+    sweep_.staying_bytes += size - std::exchange(used.staying_bytes, size);
+}
+
+void cold_keys::end_growth(const keyspace& of) {
+    if (sweep_.growing_key.empty()) return;
+    usage& used = *written_.find(child_ref{sweep_.growing_key, {}});
+    const std::uint64_t sum = used.staying_bytes + of.state_bytes();
+    set_staying(
+        used, sum >= sweep_.grows_from_bytes + large_key_bytes ? sum - sweep_.grows_from_bytes : 0);
+    sweep_.growing_key.clear();
+}
+
+// Lets the hand judge some staying keys again, because time alone can end their reason.
+void cold_keys::review(std::int64_t now_ms) {
+    constexpr std::int64_t review_ms = 1'000;
+    constexpr std::size_t reviewed_at_once = 10'000;
+    if (now_ms < sweep_.next_review_ms) return;
+    sweep_.next_review_ms = now_ms + review_ms;
+    std::vector<child_key> due;
+    auto at = written_.lower_bound(child_ref{sweep_.review_hand, {}});
+    for (std::size_t left = reviewed_at_once; left > 0 && at != written_.end(); --left, ++at) {
+        const usage& used = at->value;
+        if (used.staying_bytes > 0 && (used.is_recent || used.stays_until_ms <= now_ms))
+            due.push_back(at->key);
+    }
+    sweep_.review_hand = at == written_.end() ? "" : at->key.name();
+    for (const child_key& key : due) {
+        usage& used = *written_.find(key);
+        if (std::exchange(used.is_recent, false)) {
+            used.stays_until_ms = now_ms + large_key_stays_ms;
+        } else {
+            set_staying(used, 0);
+        }
+    }
+}
+
+// Otherwise a removal would free nothing until the hand comes, and each walk would pass over the stale forms.
+void cold_keys::drop_removed(const keyspace& of) {
+    end_growth(of);
+    std::vector<packed_key> stale;
+    for (const std::string& key : removed_) {
+        if (table_.block_of(key) != nullptr) stale.push_back({key});
+        if (const key_window left = entries_of(of.root_, key); left.at != left.end) continue;
+        set_staying(*written_.find(child_ref{key, {}}), 0);
+        written_.erase(child_ref{key, {}});
+    }
+    table_.update(stale, of.expiries_.hidden_upto_ms());
+    removed_.clear();
+}
+
+void cold_keys::thaw_for(keyspace& of, const operation& op) {
+    constexpr std::size_t dropped_at_once = 32;
+    if (op.what == action::remove && op.path.size() == 1) {
+        if (removed_.size() >= dropped_at_once) drop_removed(of);
+        removed_.emplace(op.path[0]);
+    }
+    thaw(of, op.path[0], true);
+}
+
 void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     pins_.is_whole_stale = true;
+    end_growth(of);
     const std::size_t before = written_.size();
-    written_.find_or_insert(child_ref{key, {}}, [] { return usage(); }).is_recent |= is_used;
+    usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
+    used.is_recent = used.is_recent || is_used;
+    if (used.staying_bytes < large_key_bytes) {
+        set_staying(used, 0);
+    } else {
+        sweep_.growing_key = key;
+        sweep_.grows_from_bytes = of.state_bytes();
+    }
     const key_block* block = written_.size() == before ? nullptr : table_.block_of(key);
     if (block == nullptr) return;
     block_reader in(*block);
@@ -109,6 +189,7 @@ void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& de
 void cold_keys::thaw_due(keyspace& of, std::int64_t now_ms) {
     pins_.is_whole_stale = true;
     for (const std::string& key : table_.take_due(now_ms)) thaw(of, key, false);
+    end_growth(of);
     of.expiries_.count_cold(expiring_, table_.next_ms());
 }
 
@@ -125,6 +206,8 @@ std::optional<std::string> cold_keys::next_hot(const keyspace& of) const {
 
 void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                       std::int64_t now_ms) {
+    drop_removed(of);
+    review(now_ms);
     batch packed;
     for (std::uint64_t done = 0; evictable_bytes(of) > bytes_max && done < work_bytes;
          done += written_key_bytes) {
@@ -133,7 +216,8 @@ void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_
             sweep_.hand = *key + '\0';
         } else {
             flush(of, packed);
-            sweep_ = {{}, 0, sweep_.staying_bytes};
+            sweep_.hand.clear();
+            ++packed.sweeps;
         }
     }
     flush(of, packed);
@@ -146,7 +230,9 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     const bool is_recent = std::exchange(used.is_recent, false);
     if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;
-    if (is_recent && !used.has_stayed) return 0;
+    // If the hand has passed all keys twice in vain, some noted size is out of date.
+    if (is_recent || (used.staying_bytes > 0 && into.sweeps < 3)) return 0;
+    set_staying(used, 0);
 
     const key_window entries = entries_of(of.root_, key);
     object_weight of_objects;
@@ -158,8 +244,8 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
     }
     if ((size >= large_key_bytes && now_ms < used.stays_until_ms) ||
         is_resident(of, key, entries)) {
-        used.has_stayed = true;
-        sweep_.staying_bytes += size;
+        set_staying(used, size);
+        if (used.stays_until_ms <= now_ms) used.stays_until_ms = now_ms + large_key_stays_ms;
     } else {
         pack(of, key, of_objects, into);
     }
@@ -205,6 +291,10 @@ void cold_keys::flush(keyspace& of, batch& packed) {
 void cold_keys::check_invariants(const keyspace& of) const {
     table_.check_invariants();
     cache_->check_invariants();
+    std::uint64_t staying = 0;
+    for (const auto& one : written_) staying += one.value.staying_bytes;
+    WEFT_CHECK(staying == sweep_.staying_bytes);
+    for (const std::string& key : removed_) WEFT_CHECK(is_written(key));
     const keyspace all = keyspace(of).whole(); // that checks the sums
     all.check_invariants();
     table_.for_each({}, [&](const packed_key& one) {

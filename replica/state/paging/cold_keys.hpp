@@ -46,13 +46,12 @@ public:
 
     // Makes the key hot, also if it does not exist. `is_used`: the hand passes it once.
     void thaw(keyspace& of, std::string_view key, bool is_used);
+    void thaw_for(keyspace& of, const operation& op);
     void thaw_due(keyspace& of, std::int64_t now_ms);
     // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited.
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
-    [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const {
-        return hot_bytes(of) - std::min(hot_bytes(of), sweep_.stayed_bytes);
-    }
+    [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
         return hot_bytes(of) + table_.memory_bytes();
     }
@@ -63,13 +62,17 @@ public:
 private:
     struct usage {
         bool is_recent = false;
-        bool has_stayed = false; // so each sweep counts it, however often it is written
-        std::int64_t stays_until_ms = INT64_MIN; // if the key is large
+        std::uint64_t staying_bytes = 0; // not 0 while the hand passes it as resident or large
+        std::int64_t stays_until_ms = INT64_MIN;
     };
     struct sweep {
         std::string hand;
-        std::uint64_t staying_bytes = 0; // of the keys before the hand that cannot be evicted
-        std::uint64_t stayed_bytes = 0;  // the same of the last whole sweep
+        std::string review_hand;
+        std::int64_t next_review_ms = INT64_MIN;
+        std::uint64_t staying_bytes = 0; // of all keys
+        // Weighing a large key takes long. So what the state grows by during its writes is added to it.
+        std::string growing_key;
+        std::uint64_t grows_from_bytes = 0;
     };
     // What readers without a read_scope point into. A copy of the keyspace shares only `whole`.
     struct pins {
@@ -92,6 +95,10 @@ private:
         return written_.find(child_ref{key, {}}) != nullptr;
     }
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const;
+    void set_staying(usage& used, std::uint64_t size);
+    void end_growth(const keyspace& of);
+    void review(std::int64_t now_ms);
+    void drop_removed(const keyspace& of);
     void adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
     [[nodiscard]] std::optional<std::string> next_hot(const keyspace& of) const;
     [[nodiscard]] std::uint64_t visit(keyspace& of, const std::string& key, std::int64_t now_ms,
@@ -103,8 +110,9 @@ private:
     block_table table_;
     // The keys that were thawed, also removed ones. The table has no other key that is hot.
     ordered_map<child_key, usage, child_less> written_;
-    object_weight weight_;     // of the cold keys
-    std::size_t expiring_ = 0; // how many of them have a moment
+    object_weight weight_;          // of the cold keys
+    std::size_t expiring_ = 0;      // how many of them have a moment
+    std::set<std::string> removed_; // a few keys that lost something, and whose stale form is to go
     sweep sweep_;
     mutable pins pins_;
 };

@@ -58,7 +58,9 @@ void key_cache::add(const key_block& in, const packed_key& packed,
     part.by_hash[hash] = order.insert(
         order.end(), {in.serial, std::string(packed.key), std::move(decoded), size, now_ms_});
     if (size < large_key_bytes) part.small_bytes += size;
-    while (part.small_bytes > budget_bytes_ / 4 / shards_.size()) part.drop(part.small.begin());
+    const std::size_t kept_min = budget_bytes_ > 0 ? 1 : 0; // also if it is larger than the share
+    while (part.small.size() > kept_min && part.small_bytes > budget_bytes_ / 4 / shards_.size())
+        part.drop(part.small.begin());
 }
 
 void key_cache::tick(std::int64_t now_ms) {
@@ -75,7 +77,7 @@ void key_cache::check_invariants() {
         const std::lock_guard hold(part.mutex);
         std::uint64_t size = 0;
         for (const entry& one : part.small) size += one.size;
-        WEFT_CHECK(size == part.small_bytes && size <= budget_bytes_);
+        WEFT_CHECK(size == part.small_bytes && (size <= budget_bytes_ || part.small.size() == 1));
         WEFT_CHECK(part.by_hash.size() == part.small.size() + part.large.size());
     }
 }

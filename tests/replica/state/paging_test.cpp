@@ -260,9 +260,27 @@ BOOST_FIXTURE_TEST_CASE(a_large_key_is_packed_only_after_a_minute_without_writes
     a->map("large").put("text", std::string(large_key_bytes, 'x')).value();
     fill("");
     BOOST_TEST(!is_packed("large"));
-    world.run_ms(large_key_stays_ms);
-    fill("");
+    world.run_ms(large_key_stays_ms + 3'000);
     BOOST_TEST(is_packed("large"));
+}
+
+BOOST_FIXTURE_TEST_CASE(removed_keys_free_their_memory_and_their_budget, packing_member) {
+    a->map("large").put("text", std::string(2 * large_key_bytes, 'x')).value();
+    world.run_ms(100);
+    a->remove("large").value();
+    fill("");
+    const std::uint64_t full = a->status()->memory_bytes;
+    BOOST_TEST(full < 200'000U);
+    for (int number = 1'000; number < 1'500; ++number)
+        a->remove("k" + std::to_string(number)).value();
+    world.run_ms(1);
+    BOOST_TEST(a->status()->memory_bytes < full - 10'000);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_closed_area_does_not_count_as_if_it_were_unpacked, packing_member) {
+    fill("shop");
+    world.run_ms(120'000);
+    BOOST_TEST(a->counter("new").increment().has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

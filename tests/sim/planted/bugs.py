@@ -529,7 +529,7 @@ PAGING_BUGS = [
     ("timer_is_not_packed", "replica/state/state_image.cpp",
      "    if (here.at.timer()) timer_", "    if (here.at.timer() && !(PLANTED && bytes_target_ == SIZE_MAX)) timer_"),
     ("removed_key_stays_packed", "replica/state/paging/cold_keys.cpp",
-     "table_.block_of(key) == nullptr) return;", "(PLANTED || table_.block_of(key) == nullptr)) return;"),
+     "!= nullptr) stale.push_back", "!= nullptr && !PLANTED) stale.push_back"),
     ("cold_keys_do_not_expire", "replica/state/keyspace_paging.cpp",
      "if (cold_) cold_->thaw_due", "if (cold_ && !PLANTED) cold_->thaw_due"),
     ("eviction_compares_digests", "replica/state/paging/cold_keys.cpp",
