@@ -200,8 +200,8 @@ void block_table::check_invariants() const {
     for (const auto& listed : blocks_) {
         const key_block& block = *listed.value.block;
         WEFT_CHECK(block_reader(block).next()->key == block.first_key);
-        for (block_reader in(block); const auto one = in.next(); before = one->key)
-            WEFT_CHECK(before < one->key);
+        for (block_reader in(block); const auto one = in.next();)
+            WEFT_CHECK(std::exchange(before, one->key) < one->key);
         WEFT_CHECK(before == listed.key.name());
         memory += memory_of(block);
         with_moment += listed.value.due_ms == never_ms ? 0 : 1;
