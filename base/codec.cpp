@@ -4,7 +4,9 @@
 
 namespace weft {
 
-void byte_writer::raw(byte_view data) { out_.insert(out_.end(), data.begin(), data.end()); }
+[[gnu::flatten]] void byte_writer::raw(byte_view data) {
+    out_.insert(out_.end(), data.begin(), data.end());
+}
 
 void byte_writer::u32(std::uint32_t number) {
     number = little_endian(number);
@@ -29,7 +31,7 @@ void byte_writer::zigzag(std::int64_t number) {
     varint(bits << 1U ^ (number < 0 ? ~std::uint64_t{0} : 0));
 }
 
-void byte_writer::text(std::string_view data) {
+[[gnu::flatten]] void byte_writer::text(std::string_view data) {
     varint(data.size());
     raw(as_bytes(data));
 }

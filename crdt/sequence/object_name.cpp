@@ -30,7 +30,9 @@ constexpr auto digit_values = [] {
     return out;
 }();
 
-std::size_t digit_value(char digit) { return digit_values[static_cast<unsigned char>(digit)]; }
+[[gnu::always_inline]] inline std::size_t digit_value(char digit) {
+    return digit_values[static_cast<unsigned char>(digit)];
+}
 
 std::uint64_t number_of_digits(std::string_view digits) {
     std::uint64_t out = 0;

@@ -295,7 +295,7 @@ bool local_changes::follows_field_write(const operation& op) const {
            op.path.front() == last_field_.map.front();
 }
 
-bool local_changes::is_in_last_map(const operation& op) const {
+[[gnu::flatten]] bool local_changes::is_in_last_map(const operation& op) const {
     return last_field_.next_counter == history_.own().next_counter() &&
            std::ranges::equal(op.path.first(op.path.size() - 1), last_field_.map, same_name);
 }

@@ -123,7 +123,7 @@ elector& driver::election() {
 }
 
 // Each write asks twice, so the usual answer must not pay for the messages.
-result<void> driver::takes_writes() const {
+[[gnu::flatten]] result<void> driver::takes_writes() const {
     bool is_plain = !finishing() && !ties().all->finishing() && !options_.is_device() &&
                     !options_.read_only && !ties().releasing;
     return is_plain ? result<void>() : check_writes();

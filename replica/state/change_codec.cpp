@@ -356,7 +356,8 @@ result<run_header> read_run_header(byte_view run) {
     return out;
 }
 
-void run_encoder::begin_change(hlc stamp, std::span<const version_vector::entry> dependencies) {
+[[gnu::flatten]] void
+run_encoder::begin_change(hlc stamp, std::span<const version_vector::entry> dependencies) {
     if (empty()) oldest_ = newest_ = stamp;
     change_at_ = body_.size();
     change_operations_ = 0;
@@ -383,7 +384,7 @@ void run_encoder::begin_change(hlc stamp, std::span<const version_vector::entry>
     }
 }
 
-void run_encoder::add(const operation& op) {
+[[gnu::flatten]] void run_encoder::add(const operation& op) {
     WEFT_CHECK(applies_to(op.what, op.type.kind) && !op.path.empty());
     const operation_lead lead{static_cast<std::uint64_t>(op.type.kind),
                               static_cast<std::uint64_t>(op.what),
@@ -416,7 +417,7 @@ void run_encoder::set_moment(std::int64_t moment) {
     body_.zigzag(std::abs(moment) - static_cast<std::int64_t>(newest_.ms()));
 }
 
-void run_encoder::end_change() {
+[[gnu::flatten]] void run_encoder::end_change() {
     WEFT_CHECK(change_operations_ > 0);
     body_.u8(0);
     operations_ += change_operations_;

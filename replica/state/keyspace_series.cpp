@@ -82,7 +82,7 @@ contested keyspace::series::take(dot at, hlc stamp, const version_vector& depend
     return out;
 }
 
-bool keyspace::series::is_beside_last(const operation& op) const {
+[[gnu::flatten]] bool keyspace::series::is_beside_last(const operation& op) const {
     return last_ != nullptr && op.in_document == last_->in_document &&
            std::ranges::equal(op.path.first(op.path.size() - 1),
                               last_->path.first(last_->path.size() - 1), same_name);
