@@ -28,6 +28,7 @@ struct rank_probe {
 struct rank_less {
     // `probe` gives either kind of key in the form that is compared.
     static rank_probe probe(const ranked_key& of) { return {of.rank, of.key.name()}; }
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): it is used only during a comparison
     static const rank_probe& probe(const rank_probe& of) { return of; }
     // See ordered_map.
     static std::uint64_t head(const auto& of) { return head_as_sql(of.rank); }

@@ -70,6 +70,7 @@ void keyspace::apply_with_expiry(const operation& op, value&& argument, const op
         if (expiries_.replace_timer(root_, weight_, entry, {seen.at, op.moment}, seen)) return;
         is_applied = true;
     }
+    // NOLINTNEXTLINE(bugprone-use-after-move): a moved `argument` is not read, because `is_applied` is set
     auto change = [&](expiry_store& moments) {
         if (undo != nullptr) {
             undo->add(op.path.first(1), {type_kind::expiry});

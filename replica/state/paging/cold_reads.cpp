@@ -117,6 +117,7 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
         if (last == nullptr || last->key != key) return scope->pin(key, decoded(key));
         return last->decoded ? *last->decoded : of;
     }
+    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): `of` owns this object
     if (is_written(key)) return of;
     const std::lock_guard hold(pins_.mutex);
     if (const auto known = pins_.keys.find(key); known != pins_.keys.end()) return *known->second;
