@@ -10,8 +10,8 @@ import subprocess
 import time
 import urllib.parse
 
-from program import DATA, DONE, PATIENCE_S, WEFT, Case, Node, eventually, main, run
-from redis_wire import Door, RealRedis, free_port, request
+from program import DATA, DONE, PATIENCE_S, WEFT, Case, Node, eventually, main, reserve_port, run
+from redis_wire import Door, RealRedis, request
 
 
 class RedisBounds(Case):
@@ -165,7 +165,7 @@ class RedisMembers(Case):
         self.assertIn("RDB file", new.weft("import", "-", stdin=b"REDIS0010\xfa\x09").err)
 
     def test_an_import_names_the_other_shards_of_a_cluster(self):
-        buses = [free_port(), free_port()]
+        buses = [reserve_port(), reserve_port()]
         shards = [RealRedis(self, "--cluster-enabled", "yes", "--cluster-port", bus, "--cluster-config-file", bus)
                   for bus in buses]
         first, second = (one.client() for one in shards)

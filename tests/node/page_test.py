@@ -9,7 +9,6 @@ import json
 import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
@@ -19,7 +18,7 @@ import unittest
 import urllib.parse
 import urllib.request
 
-from program import PATIENCE_S, Case, Node, eventually, main, needs, run
+from program import PATIENCE_S, Case, Node, eventually, main, needs, reserve_port, run
 
 ELEMENT = "element-6066-11e4-a52e-4f735466cecf"  # the name that WebDriver gives to references
 TAB, ENTER, SPACE = "\ue004", "\ue007", " "
@@ -40,15 +39,6 @@ AIM = """if (window.aim === undefined) for (const kind of ["mousedown", "click"]
     window.aim = arguments[0]"""
 
 
-@contextlib.contextmanager
-def reserved_port():
-    """A port that the system gives to nobody else meanwhile. A server that names it can listen there."""
-    with socket.socket() as holder:
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind(("127.0.0.1", 0))
-        yield holder.getsockname()[1]
-
-
 class Browser:
     """Chromium, driven by the W3C WebDriver protocol."""
 
@@ -57,11 +47,11 @@ class Browser:
         for name in programs:
             needs(name)
         self.profile = tempfile.mkdtemp(prefix="weft-browser-")
-        with reserved_port() as self.port:  # with 0 it takes a port that is free for IPv6, and needs it for IPv4, too
-            self.driver = subprocess.Popen([programs["chromedriver"], f"--port={self.port}"], stdout=subprocess.PIPE,
-                                           text=True)
-            if not any("successfully on port" in line for line in self.driver.stdout):
-                raise AssertionError(f"chromedriver ended with status {self.driver.wait(PATIENCE_S)}")
+        self.port = reserve_port()  # with 0 it takes a port that is free for IPv6, and needs it for IPv4, too
+        self.driver = subprocess.Popen([programs["chromedriver"], f"--port={self.port}"], stdout=subprocess.PIPE,
+                                       text=True)
+        if not any("successfully on port" in line for line in self.driver.stdout):
+            raise AssertionError(f"chromedriver ended with status {self.driver.wait(PATIENCE_S)}")
         self.session = ""
         flags = [*FLAGS, f"--user-data-dir={self.profile}", *["--no-sandbox"] * (os.geteuid() == 0)]
         made = self.call("POST", "/session", {"capabilities": {"alwaysMatch": {
@@ -372,7 +362,7 @@ class Look(Page):
         self.clean()
 
     def test_a_node_that_goes_away_and_comes_back(self):
-        a = Node(self, "berlin", "--http", f"127.0.0.1:{self.enterContext(reserved_port())}")
+        a = Node(self, "berlin", "--http", f"127.0.0.1:{reserve_port()}")
         a.do("set", "k", "before")
         self.browser.open(a.http_url)
         self.reads("#keys-table", "before")

@@ -9,20 +9,13 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import threading
 import time
 import urllib.error
 import urllib.request
 
-from program import DATA, DONE, NO_NODE, USAGE, WEFT, Case, Node, clean_environment, eventually, main, run
-
-
-def free_port():
-    with socket.socket() as one:
-        one.bind(("127.0.0.1", 0))
-        return one.getsockname()[1]
+from program import DATA, DONE, NO_NODE, USAGE, WEFT, Case, Node, clean_environment, eventually, main, reserve_port, run
 
 
 def asked(url, method="GET"):
@@ -377,7 +370,7 @@ class NamedJobs(Electing):
 
 class Probes(Electing):
     def node(self, *options, config=""):
-        port = free_port()
+        port = reserve_port()
         (self.place / "node.toml").write_text(config)
         node = Node(self, "a", "--probe", f"127.0.0.1:{port}", "--config", self.place / "node.toml", *options)
         return node, f"http://127.0.0.1:{port}"

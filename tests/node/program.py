@@ -1,4 +1,5 @@
 """What the tests of the program share: nodes as processes, commands, HTTP over the control socket."""
+import contextlib
 import http.client
 import json
 import os
@@ -53,6 +54,20 @@ def clean_environment(**more):
     return {**kept, **more}
 
 
+RESERVED = []  # descriptors of bound sockets, the oldest first
+
+
+def reserve_port(port=0):
+    """The system then gives that port to nobody who asks for any port. A server that names it can listen there."""
+    with socket.socket() as holder:
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(("127.0.0.1", port))
+        RESERVED.append(os.dup(holder.fileno()))
+        if len(RESERVED) > 100:
+            os.close(RESERVED.pop(0))
+        return holder.getsockname()[1]
+
+
 class UnixConnection(http.client.HTTPConnection):
     def __init__(self, path):
         super().__init__("localhost", timeout=PATIENCE_S)
@@ -73,7 +88,7 @@ class Node:
         self.words = [*under, program, "serve", "--dir", self.dir, "--name", name, *options]
         self.words += ["--listen", listen] if listen else []
         self.words += ["--cluster", cluster] if cluster else []
-        self.process = None
+        self.process, self.ready = None, ""
         test.addCleanup(self.kill)
         self.start()
 
@@ -104,6 +119,9 @@ class Node:
 
     def reap(self):
         status = self.process.wait(PATIENCE_S)
+        for port in re.findall(r"127\.0\.0\.1:(\d+)", self.ready):  # the node may come back there
+            with contextlib.suppress(OSError):  # or another node of this test has taken its place
+                reserve_port(int(port))
         self.process.stdout.close()
         self.log.close()
         return status

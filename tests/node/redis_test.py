@@ -9,8 +9,8 @@ import subprocess
 import threading
 import time
 
-from program import DATA, DONE, NO_NODE, Case, Node, clean_environment, eventually, main, run
-from redis_wire import Door, Error, RealRedis, free_port, request
+from program import DATA, DONE, NO_NODE, Case, Node, clean_environment, eventually, main, reserve_port, run
+from redis_wire import Door, Error, RealRedis, request
 
 AREA = ("--area", "redis:0")
 SPRING = b"\xac\xed\x00\x05t\x00\x03key"
@@ -375,7 +375,7 @@ class Importing(Case):
 
     def test_over_tls_and_from_what_is_no_redis(self):
         pem, key = certificate(self.place)
-        port, a = free_port(), Node(self, "a")
+        port, a = reserve_port(), Node(self, "a")
         real = RealRedis(self, "--tls-port", port, "--tls-cert-file", pem, "--tls-key-file", key,
                          "--tls-auth-clients", "no")
         real.client()("set", "x", 1)
@@ -384,7 +384,7 @@ class Importing(Case):
         self.assertEqual(run("import", "--dir", a.dir, f"rediss://localhost:{port}", environment=trusting).returncode,
                          DONE)
         self.assertEqual(a.value("x", *AREA), 1)
-        self.refused(a.weft("import", f"redis://127.0.0.1:{free_port()}"), NO_NODE, "refused")
+        self.refused(a.weft("import", f"redis://127.0.0.1:{reserve_port()}"), NO_NODE, "refused")
         with socket.create_server(("127.0.0.1", 0)) as other:
             def greet():
                 with other.accept()[0] as link:

@@ -3,7 +3,7 @@ import re
 import socket
 import subprocess
 
-from program import PATIENCE_S, Node, eventually, needs
+from program import PATIENCE_S, Node, eventually, needs, reserve_port
 
 
 class Error(str):
@@ -87,16 +87,11 @@ class Door(Node):
         return self.own(*words)
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as taken:
-        return taken.getsockname()[1]
-
-
 class RealRedis:
     def __init__(self, test, *options):
         needs("redis-server")
         self.test = test
-        self.port = free_port()
+        self.port = reserve_port()
         log = test.place / f"redis-{self.port}.log"
         log.touch()
         process = subprocess.Popen(["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--save", "",

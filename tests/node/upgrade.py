@@ -9,13 +9,12 @@ An ORDER names the members as they are upgraded, such as `cab`; without any, all
 the old processes instead of stopping them."""
 import itertools
 import pathlib
-import socket
 import subprocess
 import sys
 import threading
 import time
 
-from program import DATA, PATIENCE_S, WEFT, Case, Node, eventually, main
+from program import DATA, PATIENCE_S, WEFT, Case, Node, eventually, main, reserve_port
 
 OLDER = pathlib.Path(sys.argv.pop(1)).resolve()
 ORDERS = sys.argv[1:] or ["".join(order) for order in itertools.permutations("abc")]
@@ -96,17 +95,9 @@ class Reader(threading.Thread):
                     self.reads += 1
 
 
-def free_ports(number):
-    held = [socket.create_server(("127.0.0.1", 0)) for _ in range(number)]
-    ports = [one.getsockname()[1] for one in held]
-    for one in held:
-        one.close()
-    return ports
-
-
 class Upgrade(Case):
     def cluster(self, names, program=OLDER):
-        urls = dict(zip(names, (f"tcp://127.0.0.1:{port}" for port in free_ports(len(names)))))
+        urls = {name: f"tcp://127.0.0.1:{reserve_port()}" for name in names}
 
         def start(name):
             peers = [word for other in names if other != name for word in ("--peer", urls[other])]
