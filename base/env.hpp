@@ -111,6 +111,11 @@ public:
     // calls it at once, on the thread that synced.
     virtual void sync_and_note(std::function<void()> synced,
                                std::function<void(result<void>)> done);
+    // Like `read`, for bytes that no longer change. Many threads may call it at once, also after the file,
+    // its disk and the loop are destroyed.
+    using shared_reader = std::function<result<bytes>(std::uint64_t offset, std::size_t size)>;
+    // The default gives an empty function. Packed keys then stay in memory.
+    [[nodiscard]] virtual shared_reader reader() { return {}; }
 };
 
 class directory_lock { // held until destroyed

@@ -1,6 +1,7 @@
 #include "c_api/calls.hpp"
 
 #include "base/before_wait.hpp"
+#include "base/unreadable_block.hpp"
 #include "base/whole_characters.hpp"
 
 #include <algorithm>
@@ -39,6 +40,8 @@ std::uint64_t errors_of_thread() { return error_count; }
 
 weft_code report_exception() noexcept try { throw; } catch (const error& why) {
     return report(static_cast<weft_code>(why.code) + 1, why.detail);
+} catch (const unreadable_block& why) {
+    return report(WEFT_IO_FAILED, why.error().detail);
 } catch (const std::bad_alloc&) {
     return report(WEFT_OVER_BUDGET, "out of memory");
 } catch (const std::exception& why) {

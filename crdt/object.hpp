@@ -243,6 +243,10 @@ public:
     [[nodiscard]] bool may_hold(type_kind kind) const {
         return (kinds_ >> static_cast<unsigned>(kind) & 1U) != 0;
     }
+    // The kinds that it may hold, one bit each.
+    [[nodiscard]] std::uint32_t kinds() const { return kinds_; }
+    // For children that lie elsewhere.
+    void add_kinds(std::uint32_t more) { kinds_ |= more; }
     // True if no child of another kind was ever here.
     [[nodiscard]] bool holds_only(type_kind kind) const {
         return kinds_ == 1U << static_cast<unsigned>(kind);

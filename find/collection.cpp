@@ -1,5 +1,6 @@
 #include "find/collection.hpp"
 
+#include "base/unreadable_block.hpp"
 #include "find/matches.hpp"
 #include "replica/api/touch_feed.hpp"
 
@@ -25,7 +26,7 @@ std::vector<std::string> fields_read_by(const object_query& asked) {
 } // namespace
 
 result<void> find_objects(const weak_replica& in, object_query asked, const object_visitor& visit,
-                          result_gaps* gaps) {
+                          result_gaps* gaps) try {
     auto open = in.lock();
     if (!open) return fail(open.error());
     if (auto here = gaps == nullptr ? (*open)->check_synced() : result<void>(); !here) return here;
@@ -44,6 +45,8 @@ result<void> find_objects(const weak_replica& in, object_query asked, const obje
     touch_feed::warn(**open, std::exchange(*found.asked().left_out, {}));
     if (visit) visit_rows(*state, *found.shown(), visit);
     return {};
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 class live_objects::state {
@@ -63,7 +66,7 @@ public:
     [[nodiscard]] const std::string& prefix() const { return found_.asked().prefix; }
 
     // Brings the result up to date. Gives nothing if `known` is still the result.
-    [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr) {
+    [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr) try {
         auto open = of_.lock();
         if (!open) return fail(open.error());
         if (touch_feed::is_inside_call(**open)) {
@@ -89,6 +92,8 @@ public:
             touch_feed::warn(**open, prefix(), found_.unreadable().front());
         touch_feed::warn(**open, std::exchange(*found_.asked().left_out, {}));
         return moment{found_.shown(), *objects, {found_.unreadable(), touched_.is_complete()}};
+    } catch (const unreadable_block& why) {
+        return fail(why.error());
     }
 
 private:
@@ -128,11 +133,13 @@ live_objects::live_objects(const weak_replica& of, object_query asked)
     (void)state_->now();
 }
 
-result<void> live_objects::for_each(const object_visitor& visit) const {
+result<void> live_objects::for_each(const object_visitor& visit) const try {
     auto now = state_->now();
     if (!now) return fail(now.error());
     visit_rows(now->value().objects, *now->value().rows, visit);
     return {};
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 result<result_gaps> live_objects::gaps() const {

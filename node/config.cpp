@@ -288,32 +288,26 @@ void command_line::describe_serve() {
     time("--stop-wait", o.close_ms_max,
          "a stop waits at most so long until linked members and the archive have the last changes; "
          "5 by default");
-    serve
-        .add_option("--log-bytes-max", o.log_bytes_max,
-                    "keep the log for members that are away until it is so large; 1GB by default")
-        ->transform(size_in_bytes())
-        ->type_name("SIZE");
-    serve
-        .add_option("--state-bytes-max", o.state_bytes_max,
-                    "refuse writes that add to an area once its objects take so much memory; 8GB "
-                    "by default")
-        ->transform(size_in_bytes())
-        ->type_name("SIZE");
-    serve
-        .add_option(
-            "--memory-bytes-max", o.memory_bytes_max,
-            "the same for all areas in memory together; by default what the system has left")
-        ->transform(size_in_bytes())
-        ->type_name("SIZE");
+    auto size = [&serve](const char* name, auto& into, const char* help) {
+        serve
+            .add_option_function<std::uint64_t>(
+                name, [&into](std::uint64_t given) { into = given; }, help)
+            ->transform(size_in_bytes())
+            ->type_name("SIZE");
+    };
+    size("--log-bytes-max", o.log_bytes_max,
+         "keep the log for members that are away until it is so large; 1GB by default");
+    size("--cache-bytes", o.cache_bytes,
+         "keep the keys beyond so much memory in files; by default all are in memory");
+    size("--state-bytes-max", o.state_bytes_max,
+         "refuse writes that add to an area once its objects take so much memory; 8GB by default");
+    size("--memory-bytes-max", o.memory_bytes_max,
+         "the same for all areas in memory together; by default what the system has left");
     time("--expired-wait", o.expired_wait_ms_max,
          "keep expired objects hidden so long while a holder of their area is away; 30 days by "
          "default");
-    serve
-        .add_option(
-            "--buffer-bytes-max", o.buffer_bytes_max,
-            "memory for buffers, in addition to the state; 352MB by default, at least 160MB")
-        ->transform(size_in_bytes())
-        ->type_name("SIZE");
+    size("--buffer-bytes-max", o.buffer_bytes_max,
+         "memory for buffers, in addition to the state; 352MB by default, at least 160MB");
     key_option(serve, "--dir-key", o.dir_key,
                "encrypt the directory with the 64 hexadecimal digits in FILE; see 'weft rekey'");
     add_hold_option(serve, o.hold);

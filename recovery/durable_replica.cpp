@@ -5,6 +5,7 @@
 #include "base/one_line.hpp"
 #include "base/path_text.hpp"
 #include "base/secret_file.hpp"
+#include "base/unreadable_block.hpp"
 #include "clock/system_time.hpp"
 #include "recovery/accept_stream.hpp"
 #include "recovery/disk/identity.hpp"
@@ -230,8 +231,11 @@ struct durable_replica::parts {
     struct sink final : event_sink {
         explicit sink(loop& run) : run_(run) {}
         std::function<void(const log_event&)> on_event;
+        std::atomic<bool> is_opening{false};
         void on(const log_event& event) override {
             if (!on_event || application_ended_) return print(event);
+            // The start is one task of the loop, and other events wait for its end.
+            if (is_opening && event.what.starts_with("blocks.")) return on_event(event);
             if (waiting_ >= limits::log_events_waiting_max) {
                 ++left_out_;
                 return;
@@ -390,9 +394,13 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     auto files = open_with_key(std::move(directory), options.dir_key, p.events, p.run);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
+    if (options.cache_bytes)
+        p.wait_for_events(); // so that none is delivered beside those of a rebuild
     auto opened = p.on_loop([&] {
         replica_home home{
             {p.time, p.random, *p.files, p.run, p.events}, *p.transports, [&p](const error& why) {
+                if (why.detail.ends_with(unreadable_block::remedy))
+                    return; // the log can be trusted
                 offer_line(STDERR_FILENO,
                            one_line("weft: the disk failed, the process stops: " + to_string(why)));
                 // The loop ends here, so another thread waits until the application was told.
@@ -404,7 +412,10 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
         home.writers_can_wait = true;
         home.device_transports = &*p.device_transports;
         if (*device_keys) home.device_pin = [keys = *device_keys] { return keys->pin(); };
-        return open_replica(std::move(home), options);
+        p.events.is_opening = true;
+        auto made = open_replica(std::move(home), options);
+        p.events.is_opening = false;
+        return made;
     });
     p.wait_for_events();
     if (!opened) return fail(opened.error());

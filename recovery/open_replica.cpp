@@ -17,6 +17,7 @@
 #include "recovery/memory_left.hpp"
 #include "recovery/open_area.hpp"
 #include "recovery/open_device.hpp"
+#include "recovery/paged_start.hpp"
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
 #include "recovery/slow_strategies.hpp"
@@ -26,6 +27,7 @@
 #include "replica/runtime/mender.hpp"
 #include "replica/state/catalogue.hpp"
 #include "replica/state/paging/key_cache.hpp"
+#include "replica/storage/block_store.hpp"
 #include "transport/limits.hpp"
 
 #include <algorithm>
@@ -419,8 +421,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
 
     auto snapshots = open_snapshots(environment.files, environment.run);
     if (!snapshots) return fail(snapshots.error());
-    auto there = replay_directory(environment, (*snapshots)->kept(), options, *known,
-                                  worth_skipping_bytes(options));
+    open_blocks(environment, options);
+    auto there = replay_with_blocks(environment, (*snapshots)->kept(), options, *known);
     if (!there) return fail(there.error());
     auto& [start, log, missing] = *there;
     for (const std::string& name : missing)
@@ -440,6 +442,10 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
         auto areas = open_areas(home, options, start.state->applied(), may_be_copy);
         if (!areas) return fail(areas.error());
         place.ties->all = std::move(*areas);
+        if (options.blocks) // 0.4.0 leaves the blocks of an area that it releases
+            warn_of_kept_blocks(
+                options.blocks->folder()->keep_only(place.ties->all->store().names()),
+                environment.events);
         start.state->basics.options.hold = options.hold;
     }
     // Without `formats`, the core assumes that a release without format levels wrote the directory.

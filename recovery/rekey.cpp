@@ -8,6 +8,7 @@
 #include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/vote_file.hpp"
 #include "replica/attachments/part_files.hpp"
+#include "replica/storage/block_folder.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -59,6 +60,7 @@ public:
                          "' do not have this directory's key. Move them away first");
         }
         if (done && !found->rekey_unfinished) done = check_no_foreign_parts(*found->key);
+        if (done) done = erase_blocks(stored_);
         if (done && found->key != to_.key_name()) done = change_key();
         auto names = done ? stored_.list() : fail(done.error());
         if (!names) return fail(names.error());

@@ -19,7 +19,7 @@ result<std::unique_ptr<core>> load_one(env& environment, log_index at,
                                        std::uint64_t seed, version_vector& floor) {
     state_image image;
     auto header = read_snapshot(environment.files, at, options.cluster,
-                                paging_loader(image.objects, options.cache));
+                                paging_loader(image.objects, options));
     if (!header) return fail(header.error());
     floor = header->floor;
     image.header = std::move(*header);
@@ -113,6 +113,20 @@ std::uint64_t worth_skipping_bytes(const replica_options& options) {
     return segments * std::min(options.log_segment_bytes, large_segment_bytes / segments);
 }
 
+result<std::unique_ptr<wal>> replay_log(env& environment, starting_state& into, wal_options how) {
+    const replica_options& options = into.state->basics.options;
+    how.from = into.at;
+    how.cluster = options.cluster;
+    how.segment_bytes_target = segment_bytes(options);
+    how.reserves_space = options.is_common();
+    const std::uint64_t wall_ms = environment.time.wall_ms();
+    return open_wal(environment.files, environment.run, environment.events, std::move(how),
+                    [&](log_index, const shared_bytes& run) {
+                        into.state->data.pager.tick();
+                        return into.state->data.history.replay(run, wall_ms);
+                    });
+}
+
 result<replayed_state> replay_directory(env& environment, std::span<const snapshot_info> kept,
                                         const replica_options& options,
                                         const std::optional<identity>& known,
@@ -129,18 +143,9 @@ result<replayed_state> replay_directory(env& environment, std::span<const snapsh
         auto start = load_newest(environment, kept, options, base, rules_since(known, options),
                                  known && known->clock_behind ? known->id : replica_id{});
         if (!start) return fail(with_causes(environment.files.place(), missing, {}, start.error()));
-        std::uint64_t wall_ms = environment.time.wall_ms();
-        auto log = open_wal(environment.files, environment.run, environment.events,
-                            {.cluster = options.cluster,
-                             .segment_bytes_target = segment_bytes(options),
-                             .from = start->at,
-                             .durable = known ? known->durable : 0,
-                             .reserves_space = options.is_common(),
-                             .skipped_bytes_min = skipped_bytes_min},
-                            [&](log_index, const shared_bytes& run) {
-                                start->state->data.pager.tick();
-                                return start->state->data.history.replay(run, wall_ms);
-                            });
+        auto log = replay_log(
+            environment, *start,
+            {.durable = known ? known->durable : 0, .skipped_bytes_min = skipped_bytes_min});
         // Only the identity may have said how far the log was durable.
         if (log && !known && (*log)->report().cut) {
             const log_cut& cut = *(*log)->report().cut;

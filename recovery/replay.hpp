@@ -37,6 +37,10 @@ load_newest(env& environment, std::span<const snapshot_info> kept, const replica
 [[nodiscard]] std::optional<log_index> rules_since(const std::optional<identity>& known,
                                                    const replica_options& options);
 
+// Opens the log, and applies its runs from `into.at` on. The core's options fill in the rest of `how`.
+[[nodiscard]] result<std::unique_ptr<wal>> replay_log(env& environment, starting_state& into,
+                                                      wal_options how);
+
 // What a directory holds: the starting state, with the log after it replayed. replay_directory changes
 // nothing on the disk. `missing` names the files that the identity lists, that are gone, and that were not
 // needed.

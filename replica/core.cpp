@@ -221,15 +221,25 @@ instant core::deadline() const {
                      of_members});
 }
 
-std::vector<effect> core::close() {
-    WEFT_CHECK(!data.history.own().is_open());
-    data.history.seal();
+void core::cancel_waits() {
     const error closed{errc::closed, "the replica was closed"};
     data.durability.cancel({closed.code, closed.detail + "; outcome unknown, not rolled back"});
     data.snapshots.cancel(closed);
     links.digests.cancel(closed);
     links.progress.cancel(basics.step, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
+}
+
+std::vector<effect> core::abandon() {
+    cancel_waits();
+    if (basics.step.wants_identity()) basics.step.give_identity({}); // only answers are performed
+    return basics.step.end({});
+}
+
+std::vector<effect> core::close() {
+    WEFT_CHECK(!data.history.own().is_open());
+    data.history.seal();
+    cancel_waits();
     links.presence_channel.leave();
     data.arbiter.documents().report(basics.step, basics.options.area, true);
     data.arbiter.losses().report(basics.options.area, true);

@@ -53,6 +53,8 @@ public:
     }
     // Ends every wait: the replica closes.
     [[nodiscard]] std::vector<effect> close();
+    // The same without touching the state, of which a block could not be read.
+    [[nodiscard]] std::vector<effect> abandon();
 
     // A local transaction, as in local_changes and history.
     using committed = open_change::made;
@@ -131,6 +133,7 @@ private:
     template <class What>
     [[nodiscard]] bool is_for_devices(const What& what);
     [[nodiscard]] bool is_of_device(session_id id) const;
+    void cancel_waits();
     void on_disk_state(bool full);
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;

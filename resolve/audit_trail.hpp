@@ -129,6 +129,8 @@ public:
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0; // from any thread
     // Ends what the trail does by itself. After this the loop may be destroyed before the trail.
     virtual void stop() = 0;
+    // As `sync_later`, but blocks. The default has nothing to sync.
+    [[nodiscard]] virtual result<void> sync_now() { return {}; }
 };
 
 } // namespace weft

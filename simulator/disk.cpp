@@ -60,6 +60,8 @@ void sim_directory::lose(inode& what, std::uint64_t writes_end) {
 }
 
 std::optional<errc> sim_directory::count(sim_operations kind) {
+    if (kind == sim_operations::shared_reads && (!fault_ || fault_->of != kind))
+        return std::nullopt;
     if (fault_ && fault_->of != sim_operations::all && fault_->of != kind) return std::nullopt;
     std::uint64_t number = operations_++;
     if (!fault_ || number < fault_->at || (number > fault_->at && !fault_->lasting)) {
@@ -253,11 +255,17 @@ public:
     result<bytes> read(std::uint64_t offset, std::size_t size) override {
         if (auto good = disk_.begin(sim_operations::all, "read", name_); !good)
             return weft::fail(good.error());
-        byte_view all = what_->written;
-        if (offset >= all.size()) return bytes{};
-        all = all.subspan(static_cast<std::size_t>(offset));
-        all = all.first(std::min(size, all.size()));
-        return bytes(all.begin(), all.end());
+        return part_of(what_->written, offset, size);
+    }
+
+    shared_reader reader() override {
+        return [&disk = disk_, alive = std::weak_ptr(disk_.pending_), name = name_,
+                what = what_](std::uint64_t offset, std::size_t size) -> result<bytes> {
+            auto good = alive.expired() ? result<void>()
+                                        : disk.begin(sim_operations::shared_reads, "read", name);
+            if (!good && good.error().code != errc::closed) return weft::fail(good.error());
+            return part_of(what->written, offset, size);
+        };
     }
 
     result<std::uint64_t> size() override {
@@ -304,6 +312,12 @@ public:
     }
 
 private:
+    static bytes part_of(byte_view all, std::uint64_t offset, std::size_t size) {
+        if (offset >= all.size()) return {};
+        all = all.subspan(static_cast<std::size_t>(offset));
+        all = all.first(std::min(size, all.size()));
+        return {all.begin(), all.end()};
+    }
     void write_now(byte_view data) {
         disk_.on_.change(*what_,
                          {sim_directory::write_kind::append, bytes(data.begin(), data.end())});

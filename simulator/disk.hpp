@@ -15,8 +15,9 @@ namespace weft {
 // Which operations a fault counts and fails.
 enum class sim_operations : std::uint8_t {
     all,
-    syncs,  // sync, sync_later and their directory twins
-    growth, // create and append: what a full disk refuses
+    syncs,        // sync, sync_later and their directory twins
+    growth,       // create and append: what a full disk refuses
+    shared_reads, // through file::reader. `all` leaves them out, because checkers read that way, too
 };
 
 // Which operation of a simulated directory fails, counted from 0.

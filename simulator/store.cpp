@@ -1,5 +1,7 @@
 #include "simulator/store.hpp"
 
+#include "base/unreadable_block.hpp"
+
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -93,8 +95,7 @@ public:
 private:
     void begin() {
         late([this, alive = std::weak_ptr(alive_), job = std::move(jobs_.front().first)] {
-            job();
-            if (alive.expired()) return;
+            if (!run_replica_task(job) || alive.expired()) return;
             late([this, alive] {
                 if (alive.expired()) return;
                 run_.post([this, alive] {

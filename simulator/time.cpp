@@ -1,5 +1,7 @@
 #include "simulator/time.hpp"
 
+#include "base/unreadable_block.hpp"
+
 #include <algorithm>
 #include <optional>
 
@@ -143,7 +145,7 @@ void sim_loop::run_one() {
     while (more) { // tasks that are posted meanwhile need no event of their own
         auto task = std::move(tasks_.front());
         tasks_.pop_front();
-        task();
+        run_replica_task(task);
         more = !paused_ && !tasks_.empty() && all_.pass_to({all_.now().ns + task_ns});
     }
     scheduled_ = false;

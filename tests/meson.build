@@ -76,13 +76,15 @@ endforeach
 foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands', 'http', 'drill', 'import',
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
-    'tool_edits', 'starts',
+    'tool_edits', 'starts', 'blocks',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
     'encryption', 'lan', 'devices', 'attachments', 'editors']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
 endforeach
+test('node_released_packed', import('python').find_installation(), args: [files('node/released_test.py'), weft_exe],
+  env: {'WEFT_CACHE_BYTES': '0'}, depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
 
 record_program = executable('record_program', 'node/record_program.cpp',
   dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)

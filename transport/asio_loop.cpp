@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/descriptors.hpp"
+#include "base/unreadable_block.hpp"
 #include "clock/boot_clock.hpp"
 #include "clock/system_time.hpp"
 #include "transport/loop_threads.hpp"
@@ -24,7 +25,10 @@ struct asio_loop::state {
     net::steady_timer first{context}; // has Asio open its descriptors here, and not later
     net::executor_work_guard<net::io_context::executor_type> work{context.get_executor()};
     loop_threads threads{
-        [this] { context.run(); },
+        [this] {
+            for (bool is_over = false; !is_over;)
+                is_over = run_replica_task([this] { context.run(); });
+        },
         [this](std::function<void()> task) { net::post(context, std::move(task)); }};
     std::thread thread;
     std::atomic<bool> started{false}; // with threads of its own, which may share the work

@@ -286,9 +286,12 @@ void work_and_die(const workload& load, const figures& out) {
         });
     out.time_each("update, among 1,000", samples,
                   [&](std::size_t turn) { store->update(load.key(load.any(turn % few_orders))); });
+    const double written_bytes = of_process("io", "wchar:");
     out.time_each("update, any order", 5 * samples,
                   [&](std::size_t turn) { store->update(load.key(load.any(turn + 2 * samples))); });
     store->await_disk();
+    out.add("update, any order: bytes written",
+            (of_process("io", "wchar:") - written_bytes) / (5.0 * samples));
     out.add_memory("after this work");
     std::_Exit(0);
 }

@@ -1,5 +1,6 @@
 // Runs a prepared query, and gathers its answer.
 #include "base/plain_text.hpp"
+#include "base/unreadable_block.hpp"
 #include "find/sql.hpp"
 #include "find/sqlite/notes.hpp"
 
@@ -131,7 +132,7 @@ result<sql_answer> answer_query(const std::string& text, const sql_options& how,
 
 } // namespace
 
-result<sql_answer> sql(const sql_sources& of, std::string_view query, const sql_options& how) {
+result<sql_answer> sql(const sql_sources& of, std::string_view query, const sql_options& how) try {
     if (of.areas.empty()) return fail(errc::invalid_argument, "a query needs an area");
     if (query.size() > limits::sql_bytes_max) {
         return fail(errc::over_limit, "a query of " + std::to_string(query.size()) +
@@ -144,8 +145,11 @@ result<sql_answer> sql(const sql_sources& of, std::string_view query, const sql_
     query_context context(of, how.prefix, bounds);
     std::string text = with_common_tables_quoted(query, is_sql_keyword);
     auto out = answer_query((how.plan ? "explain query plan " : "") + text, how, context);
+    if (context.unreadable) return fail(*context.unreadable);
     if (!out && !bounds.may_go_on()) return fail(*bounds.crossed());
     return out;
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 } // namespace weft

@@ -134,6 +134,7 @@ struct query_context {
     bool shows_all_columns = false;
     std::map<std::tuple<const sql_table*, const table_part*, int>, field_order> orders; // by column
     std::map<const sql_table*, table_findings> found;
+    std::optional<error> unreadable; // a block that has ended the query
 };
 
 // Makes `table` known to SQLite. It reads `*run`. The table and `context` must outlive the database.

@@ -1,5 +1,6 @@
 // The functions through which SQLite reads a table.
 #include "base/plain_text.hpp"
+#include "base/unreadable_block.hpp"
 #include "find/sqlite/table.hpp"
 
 #include <algorithm>
@@ -43,6 +44,18 @@ int guarded(Work work) noexcept {
     } catch (...) {
         return SQLITE_INTERNAL;
     }
+}
+
+template <class Work>
+int guarded(table_cursor& cursor, Work work) noexcept {
+    return guarded([&] {
+        try {
+            return work();
+        } catch (const unreadable_block& why) {
+            cursor.context.unreadable = why.error();
+            return SQLITE_IOERR;
+        }
+    });
 }
 
 std::string_view text_of(sqlite3_value* input) {
@@ -341,14 +354,14 @@ sqlite3_module table_module() {
     out.xFilter = [](sqlite3_vtab_cursor* at, int number, const char*, int, sqlite3_value** input) {
         table_cursor& cursor = cursor_of(at);
         const table_access& access = cursor.table.accesses[static_cast<std::size_t>(number)];
-        return guarded([&] { return begin_loop(cursor, access, input); });
+        return guarded(cursor, [&] { return begin_loop(cursor, access, input); });
     };
     out.xNext = [](sqlite3_vtab_cursor* at) {
-        return guarded([&] { return next_row(cursor_of(at)); });
+        return guarded(cursor_of(at), [&] { return next_row(cursor_of(at)); });
     };
     out.xEof = [](sqlite3_vtab_cursor* at) { return cursor_of(at).parts.empty() ? 1 : 0; };
     out.xColumn = [](sqlite3_vtab_cursor* at, sqlite3_context* to, int column) {
-        return guarded([&] { return give_cell(cursor_of(at), to, column); });
+        return guarded(cursor_of(at), [&] { return give_cell(cursor_of(at), to, column); });
     };
     // The tables have no row ids. But SQLite asks for one to tell rows apart in a right join.
     out.xRowid = [](sqlite3_vtab_cursor* at, sqlite3_int64* id) {

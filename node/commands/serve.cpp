@@ -1,6 +1,7 @@
 #include "server/serve.hpp"
 
 #include "base/offer_line.hpp"
+#include "base/unreadable_block.hpp"
 #include "node/commands.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
@@ -102,7 +103,13 @@ int run(const serve_command& args) {
     allow_open_files();
     service_state service;
     event_log log(args.log);
-    auto print_event = [&log](const log_event& event) { log(event); };
+    std::atomic<bool> needs_rebuild{false};
+    auto print_event = [&](const log_event& event) {
+        log(event);
+        if (event.what == "replica.stopped" && event.text.ends_with(unreadable_block::remedy) &&
+            !needs_rebuild.exchange(true))
+            ::kill(::getpid(), SIGTERM);
+    };
 
     if (auto good = check_directory(args.dir); !good) return refuse(good.error());
     auto completed = completed_options(args.dir, args.options);
@@ -186,6 +193,10 @@ int run(const serve_command& args) {
         service.notify("READY=1");
     });
     service.notify("STOPPING=1");
+    if (needs_rebuild) { // a failure, so that the service manager starts the node again
+        server->finish();
+        return complain(node.position().error());
+    }
     print_event(
         {severity::info, "node.stopping", "it was asked to stop; a signal stops it at once"});
     how.drain("it is stopping");

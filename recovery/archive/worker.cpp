@@ -1,6 +1,7 @@
 #include "recovery/archive/worker.hpp"
 
 #include "base/thread_safety.hpp"
+#include "base/unreadable_block.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -31,8 +32,8 @@ void work(const std::shared_ptr<job_queue>& from) {
         task next = std::move(from->tasks.front());
         from->tasks.pop_front();
         hold.unlock();
-        next.job();
-        next.job = nullptr; // what it holds is freed here, and not on the loop
+        if (!run_replica_task(next.job)) return; // later jobs may build on this one
+        next.job = nullptr;                      // what it holds is freed here, and not on the loop
         hold.lock();
         if (from->answers == nullptr) return;
         from->answers->post([still = std::weak_ptr(from), done = std::move(next.done)] {

@@ -437,6 +437,15 @@ void audit_log::sync_later(sync_callback done) {
     begin_sync();
 }
 
+result<void> audit_log::sync_now() {
+    if (unsynced_.empty() && syncing_.empty()) return {};
+    result<void> done = open_ ? open_->sync() : result<void>();
+    for (const auto& one : unsynced_) {
+        if (done) done = one->sync();
+    }
+    return done ? environment_.files.sync_directory() : done;
+}
+
 void audit_log::begin_sync() {
     if (sync_waiters_.empty() || !syncing_.empty()) return;
     syncing_ = std::exchange(sync_waiters_, {});

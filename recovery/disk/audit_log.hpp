@@ -51,6 +51,7 @@ public:
     void sync_later(std::function<void(result<void>)> done) override;
     [[nodiscard]] result<audit_page> find(const audit_query& asked) override;
     [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
+    result<void> sync_now() override;
     void stop() override { retention_timer_.reset(); }
 
 private:

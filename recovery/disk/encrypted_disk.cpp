@@ -6,6 +6,7 @@
 #include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/posix_disk.hpp"
 #include "replica/attachments/part_files.hpp"
+#include "replica/storage/block_folder.hpp"
 
 namespace weft {
 namespace {
@@ -31,6 +32,13 @@ public:
         auto held = keyed_files::lock();
         if (!held) return held;
         if (auto fits = check(); !fits) return fail(fits.error());
+        // The rekey of 0.4.0 leaves blocks as they are: plain, or with the old key.
+        const auto blocks = owned_->folder(blocks_folder, false);
+        const auto foreign =
+            blocks ? files_without_key(**blocks, key_name()) : fail(blocks.error());
+        if (auto erased = foreign && !foreign->empty() ? erase_blocks(*owned_) : result<void>();
+            !erased)
+            return fail(erased.error());
         return held;
     }
 

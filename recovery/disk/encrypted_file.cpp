@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <mutex>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 
@@ -20,6 +21,11 @@ public:
         WEFT_CHECK(work_ && EVP_EncryptInit_ex(work_.get(), mode, nullptr, octets_of(key.data()),
                                                nullptr) == 1);
     }
+    aes_encryptor(const aes_encryptor& other) {
+        WEFT_CHECK(work_ && EVP_CIPHER_CTX_copy(work_.get(), other.work_.get()) == 1);
+    }
+    aes_encryptor& operator=(const aes_encryptor&) = delete;
+    ~aes_encryptor() = default;
 
     // For CFB: goes on behind a stored block.
     void begin(byte_view block) {
@@ -73,6 +79,17 @@ struct chain_before {
     std::uint64_t at;
     std::size_t size;
 };
+
+// The content in the bytes that were read from `lead.at` on.
+result<bytes> content_behind(const chain_before& lead, result<bytes> got,
+                             aes_encryptor& each_block) {
+    if (!got) return got;
+    if (got->size() <= lead.size) return bytes{};
+    decrypt_cfb(each_block, *got);
+    got->erase(got->begin(),
+               got->begin() + static_cast<std::ptrdiff_t>(lead.size - cipher_block_bytes));
+    return got;
+}
 
 class encrypted_file final : public file {
 public:
@@ -133,12 +150,20 @@ public:
         chain_before lead(offset);
         auto got = stored_->read_into(std::move(spare), lead.at,
                                       lead.size + std::min(size, SIZE_MAX - lead.size));
-        if (!got) return got;
-        if (got->size() <= lead.size) return bytes{};
-        decrypt_cfb(reading_, *got);
-        got->erase(got->begin(),
-                   got->begin() + static_cast<std::ptrdiff_t>(offset % cipher_block_bytes));
-        return got;
+        return content_behind(lead, std::move(got), reading_);
+    }
+
+    shared_reader reader() override {
+        shared_reader stored = stored_->reader();
+        if (!stored) return {};
+        return [stored = std::move(stored), mutex = std::make_shared<std::mutex>(),
+                cipher = std::make_shared<aes_encryptor>(reading_)](std::uint64_t offset,
+                                                                    std::size_t size) {
+            const chain_before lead(offset);
+            auto got = stored(lead.at, lead.size + size);
+            const std::lock_guard hold(*mutex);
+            return content_behind(lead, std::move(got), *cipher);
+        };
     }
 
     result<std::uint64_t> size() override {

@@ -261,6 +261,12 @@ public:
         return read_fully(open_->number, path_, offset, std::move(out));
     }
 
+    shared_reader reader() override {
+        return [open = open_, path = path_](std::uint64_t offset, std::size_t size) {
+            return read_fully(open->number, path, offset, bytes(size));
+        };
+    }
+
     result<std::uint64_t> size() override {
         struct stat facts{};
         if (::fstat(open_->number, &facts) != 0) return refused("fstat", path_);

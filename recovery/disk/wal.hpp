@@ -24,8 +24,14 @@ struct segment_header;
 // A segment of this size ends at a snapshot.
 inline constexpr std::uint64_t large_segment_bytes = 1U << 20U;
 
+struct log_head {
+    std::uint64_t counter = 0; // of the last operation of an origin
+    run_hash hash{};
+};
+using log_heads = std::map<replica_id, log_head>;
+
 struct wal_options {
-    std::string cluster; // id; the log of another cluster is refused
+    std::string cluster = {}; // id; the log of another cluster is refused
     std::uint64_t segment_bytes_target = limits::segment_bytes_target;
     // The log index of the loaded snapshot. Runs before it are not given to the sink. The log
     // was durable up to here, so it is damaged if it starts later or ends earlier.
@@ -35,6 +41,8 @@ struct wal_options {
     bool reserves_space = true; // false for files that are themselves kept in a log
     // Of the segments before `from` only the headers are read, if they have so many bytes together.
     std::uint64_t skipped_bytes_min = UINT64_MAX;
+    // Gets each origin's last run before `from`, ahead of any run. An error ends opening.
+    std::function<result<void>(const log_heads&)> check_heads = {};
 };
 
 // A torn tail: from `offset` of `file` on nothing counts, nor do the files after it.
@@ -147,14 +155,11 @@ private:
         std::uint64_t offset = 0;
         std::string what;
     };
-    struct last_run {
-        std::uint64_t counter = 0; // of its last operation
-        run_hash hash{};
-    };
 
     wal(disk& files, loop& event_loop, event_sink& events, wal_options options);
 
     result<void> recover(const run_sink& on_run);
+    result<void> check_heads_once();
     result<void> skip_old_segments();
     result<std::optional<damage>> replay(std::size_t ordinal, const run_sink& on_run);
     result<shared_bytes> read_next_record(segment& s, file& from, std::uint64_t file_bytes);
@@ -200,7 +205,7 @@ private:
     std::vector<std::string> names_; // of the segments found, until `start`
 
     std::vector<segment> segments_;
-    std::map<replica_id, last_run> last_; // of each origin
+    log_heads last_; // of each origin
     std::uint64_t end_ = 0;
     std::uint64_t durable_end_ = 0;
     std::uint64_t durable_position_ = 0;

@@ -84,7 +84,12 @@ result<void> wal::recover(const run_sink& on_run) {
                         ", and " + segment_name(end_) + " is missing, or what followed there; " +
                         identity_proof() + std::string(damage_remedy));
     }
-    return {};
+    return check_heads_once();
+}
+
+result<void> wal::check_heads_once() {
+    return options_.check_heads ? std::exchange(options_.check_heads, nullptr)(last_)
+                                : result<void>();
 }
 
 // Takes in the segment's header: gives the damage if it has any, else adds the segment.
@@ -227,6 +232,7 @@ result<void> wal::replay_record(const record& found, const shared_bytes& content
         }
         auto run = content.part(record_header_bytes, found.payload.size());
         if (end() >= options_.from) {
+            if (auto fits = check_heads_once(); !fits) return fits;
             if (auto taken = on_run(end(), run); !taken)
                 return refuse(taken.error().code, ": " + taken.error().detail);
         }

@@ -80,10 +80,12 @@ struct frozen_state::content final : store_access, std::enable_shared_from_this<
     result<void> together(const std::function<result<void>(store_access&)>& /*what*/) override {
         return fail(errc::read_only, "a transaction on a frozen state: write to the replica");
     }
-    result<void> read(const std::function<void(const state_view&)>& visitor) const override {
+    result<void> read(const std::function<void(const state_view&)>& visitor) const override try {
         const read_scope pins(objects);
         visitor(view());
         return {};
+    } catch (const unreadable_block& why) {
+        return fail(why.error());
     }
     [[nodiscard]] state_view view() const { return {objects, self, conflicts, rights}; }
 

@@ -121,7 +121,8 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         t.has_areas_ = driver_->ties().all->in_use();
         driver_->leave_in(left);
         result<void> done = change(t);
-        if (driver_->left_by_fork()) return fail(driver_->why_closed()); // by `change`
+        if (driver_->left_by_fork() || driver_->has_failed())
+            return fail(driver_->why_closed()); // by `change`
         if (t.failure()) return fail(*t.failure());
         if (!done) return fail(done.error());
         if (left.refused) return fail(*left.refused);
@@ -210,7 +211,7 @@ result<void> replica::read(const std::function<void(const state_view&)>& visitor
 }
 
 result<void> replica::read_object(std::string_view key,
-                                  const std::function<void(const state_view&)>& visitor) const {
+                                  const std::function<void(const state_view&)>& visitor) const try {
     const area_ties& ties = driver_->ties();
     if (ties.all && ties.all->in_use()) {
         if (auto alone = check_alone(); !alone) return alone;
@@ -225,6 +226,8 @@ result<void> replica::read_object(std::string_view key,
         }
     }
     return read(visitor);
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 result<void> replica::read(const std::function<void(const keyspace&)>& visitor) const {

@@ -11,6 +11,7 @@
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/storage/block_store.hpp"
 
 #include <xxhash.h>
 
@@ -621,6 +622,8 @@ void area_set::after_close(driver& engine, result<void>& outcome) {
 void area_set::erase(const std::string& name) {
     joints_.forget(name);
     store_->remove(name);
+    if (const auto& blocks = member_->options().blocks)
+        warn_of_kept_blocks(blocks->folder()->erase_area(name), member_->environment().events);
     count_closed(*find(name), 0);
     announce(*find(name), area_state::released);
     std::lock_guard hold(mutex_);

@@ -3,9 +3,11 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "base/unreadable_block.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/storage/block_store.hpp"
 
 #include <algorithm>
 
@@ -42,6 +44,7 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
         return fail(errc::log_damaged, "a text or list of the snapshot lacks some of its items");
     applied_ = loaded_ = header.vector();
     floor_ = header.floor;
+    lineage_.loaded_at = header.at;
     for (const image_origin& o : header.origins) {
         known_origin& known = origins_[o.id];
         known.last = o.last;
@@ -86,7 +89,7 @@ void history::start(const replica_identity& who, const version_vector& log_floor
             applied_.covers(one.at))
             known->second.newest = one;
     }
-    base_ = who.base;
+    lineage_.base = who.base;
     reserved_.start(state_);
     floor_.join(log_floor);
     arbiter_.start(tail_.end());
@@ -228,8 +231,10 @@ open_change::made history::end_part(joint_part of) {
     return out;
 }
 
+// Destructors call this. After a failed read nobody reads the state again, so it stays as it is.
 void history::roll_back_change() {
-    own_.roll_back(state_);
+    if (options_.blocks && options_.blocks->folder()->has_failed()) return;
+    if (!run_replica_task([this] { own_.roll_back(state_); })) return;
     if (!own_.has_pending()) readers_.clear_pending();
     readers_.open();
     arbiter_.roll_back();
@@ -502,6 +507,13 @@ finding history::find(const origin_state& point, std::size_t runs_max) const {
 
 // ---- whole states
 
+void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms) {
+    WEFT_CHECK(!own_.is_open());
+    (void)state();
+    const read_gate::change meanwhile(readers_);
+    state_.evict(options_.cache, bytes_max, work_bytes, now_ms, options_.blocks);
+}
+
 state_image history::image() const {
     WEFT_CHECK(own_.is_sealed() && !own_.is_open());
     state_image out;
@@ -541,7 +553,8 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     dependencies_ = std::move(joined.header.dependencies);
     durability_.written(durable); // the rest is as durable as the log
     floor_.join(joined.header.floor);
-    base_ = joined.header.at;
+    lineage_.base = joined.header.at;
+    ++lineage_.replacements;
     step_.store_identity_before_runs();
 }
 

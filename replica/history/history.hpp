@@ -40,6 +40,13 @@ struct known_origin {
     instant next_ahead_report; // stamps that are ahead are reported once a second at most
 };
 
+// Where a state came from, apart from runs.
+struct state_lineage {
+    std::optional<log_index> base; // as in replica_identity
+    log_index loaded_at{};
+    std::uint64_t replacements = 0;
+};
+
 enum class run_outcome : std::uint8_t { applied, duplicate, missing_causes };
 
 // What became of a run of another replica.
@@ -78,6 +85,14 @@ public:
     // Rebuilds the state from the log, run by run. Passes over a run that the snapshot holds already.
     // bad_run or dot_reused: the run does not continue what came before.
     [[nodiscard]] result<void> replay(const shared_bytes& run, std::uint64_t wall_ms);
+    // After a replay that began at a checkpoint: `loaded`, `logged_bytes` and `oldest_replayed` get what a
+    // replay from the snapshot would have given.
+    void count_from_snapshot(version_vector vector, std::uint64_t log_bytes,
+                             std::optional<hlc> oldest) {
+        loaded_ = std::move(vector);
+        logged_bytes_ = log_bytes;
+        oldest_replayed_ = oldest;
+    }
     // Ends the replay. `log_floor` covers all runs before the log's first.
     void start(const replica_identity& who, const version_vector& log_floor);
 
@@ -189,16 +204,14 @@ public:
     }
     // As in keyspace; `pager` decides when.
     void unpin() { state_.unpin(); }
-    void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms) {
-        WEFT_CHECK(!own_.is_open());
-        (void)state();
-        const read_gate::change meanwhile(readers_);
-        state_.evict(options_.cache, bytes_max, work_bytes, now_ms);
-    }
+    void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);
     // Of own operations, `applied` covers the sealed ones, and `seen` covers all.
     [[nodiscard]] const version_vector& applied() const { return applied_; }
     // Of the snapshot that the start read.
     [[nodiscard]] const version_vector& loaded() const { return loaded_; }
+    // Where the replay began, and how often another state has taken this one's place since.
+    [[nodiscard]] log_index loaded_at() const { return lineage_.loaded_at; }
+    [[nodiscard]] std::uint64_t replacements() const { return lineage_.replacements; }
     [[nodiscard]] version_vector seen() const;
     // `applied`, with the hash of each origin's newest run.
     [[nodiscard]] std::vector<origin_state> heads() const;
@@ -206,7 +219,7 @@ public:
     // is stamped later is not here: afresh/comparison.hpp.
     [[nodiscard]] std::vector<stamped_dot> newest_stamps() const;
     [[nodiscard]] const version_vector& floor() const { return floor_; }
-    [[nodiscard]] const std::optional<log_index>& base() const { return base_; }
+    [[nodiscard]] const std::optional<log_index>& base() const { return lineage_.base; }
     [[nodiscard]] const std::map<replica_id, known_origin>& origins() const { return origins_; }
     [[nodiscard]] const log_tail& tail() const { return tail_; }
     [[nodiscard]] const held_back& held() const { return held_back_; }
@@ -317,9 +330,9 @@ private:
     log_tail tail_{log_index{0}, {}};
     std::uint64_t logged_bytes_ = 0;
     std::optional<hlc> oldest_replayed_;
-    version_vector floor_;          // operations up to it may be missing in the log
-    version_vector loaded_;         // of the snapshot that the replay began with
-    std::optional<log_index> base_; // as in replica_identity
+    version_vector floor_;  // operations up to it may be missing in the log
+    version_vector loaded_; // of the snapshot that the replay began with
+    state_lineage lineage_;
 
     held_back held_back_;
     part_gate parts_;

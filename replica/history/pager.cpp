@@ -1,6 +1,7 @@
 #include "replica/history/pager.hpp"
 
 #include "replica/state/paging/key_cache.hpp"
+#include "replica/storage/block_store.hpp"
 
 namespace weft {
 namespace {
@@ -24,6 +25,10 @@ void pager::count() {
     const bool counts = state.is_paged() || state.state_bytes() >= cache_->area_bytes_min();
     const std::uint64_t now_bytes = counts ? state.evictable_bytes() : 0;
     cache_->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+}
+
+bool pager::is_behind() const {
+    return counted_bytes_ > cache_->budget_bytes() + evicted_at_once_bytes;
 }
 
 void pager::keep_budget() {
@@ -51,14 +56,15 @@ void pager::keep_budget() {
 }
 
 std::function<result<void>(image_part&&)> paging_loader(keyspace& into,
-                                                        std::shared_ptr<key_cache> cache) {
-    return [&into, cache = std::move(cache), key = std::string()](image_part&& part) mutable {
+                                                        const replica_options& options) {
+    return [&into, cache = options.cache, blocks = options.blocks,
+            key = std::string()](image_part&& part) mutable {
         if (cache && key != part.path.front()) {
             key = part.path.front();
             const std::uint64_t allowed =
                 std::max(cache->allowed_bytes(0), cache->area_bytes_min());
             if (into.evictable_bytes() > allowed)
-                into.evict(cache, eviction_goal(allowed), into.memory_bytes(), 0);
+                into.evict(cache, eviction_goal(allowed), into.memory_bytes(), 0, blocks);
         }
         into.load(part.path, part.type, std::move(part.fragment));
         return result<void>();

@@ -20,6 +20,8 @@ public:
             keep_budget();
     }
     [[nodiscard]] instant due() const { return due_; }
+    // Whether far more keys are hot than the budget allows, as after a state transfer.
+    [[nodiscard]] bool is_behind() const;
 
 private:
     void keep_budget();
@@ -33,8 +35,8 @@ private:
     instant due_ = instant::never();
 };
 
-// Loads the parts of an image, and packs the finished keys that do not fit the cache. `cache` may be null.
+// Loads the parts of an image, and packs the finished keys that do not fit the cache.
 [[nodiscard]] std::function<result<void>(image_part&&)>
-paging_loader(keyspace& into, std::shared_ptr<key_cache> cache);
+paging_loader(keyspace& into, const replica_options& options);
 
 } // namespace weft

@@ -68,6 +68,10 @@ std::vector<held_snapshot> retention::held_snapshots(const fetchers& of) const {
 }
 
 void retention::want_verified(step_context& step) {
+    if (!verifying_ && std::exchange(verify_newest_, false) && !snapshots_.empty()) {
+        verifying_ = true;
+        step.ask(verify_snapshot{snapshots_.back().at});
+    }
     if (!verify_older_ || verifying_ || snapshots_.size() < limits::snapshots_kept) return;
     verify_older_ = false;
     verifying_ = true;

@@ -50,6 +50,8 @@ public:
     // another snapshot becomes the fallback. The newest snapshot needs none: the start read it, or it was
     // just written.
     void want_verified(step_context& step);
+    // Has the newest one verified, too, because the start has not read it.
+    void verify_newest() { verify_newest_ = true; }
     void verified() { verifying_ = false; }
 
     [[nodiscard]] log_index log_first() const { return log_first_; } // the oldest run that is kept
@@ -86,6 +88,7 @@ private:
 
     std::vector<snapshot_info> snapshots_;
     bool verify_older_ = false; // the one to fall back on
+    bool verify_newest_ = false;
     bool verifying_ = false;
     bool joins_ = false;
 

@@ -4,6 +4,7 @@
 #include "base/reused.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/runtime/checkpointer.hpp"
 #include "replica/runtime/elector.hpp"
 #include "replica/runtime/log_search.hpp"
 #include "replica/runtime/member_services.hpp"
@@ -54,6 +55,7 @@ driver*& driver::entered_area() {
 
 driver::~driver() {
     WEFT_CHECK(shutdown_.closed() || connections_.empty());
+    close_blocks();
     if (common_) common_->areas().end();
 }
 
@@ -65,6 +67,7 @@ result<void> driver::start() {
     } in_this_call{is_starting_, !is_common()};
     std::weak_ptr<driver> weak = weak_from_this();
     pacer_.start(run(), weak);
+    if (options_.blocks) start_blocks();
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
     auto drained = [this](session_id id) {
         if (on_loop([&] { return core_->waits_for_room(id); }))
@@ -108,8 +111,21 @@ result<void> driver::start() {
     if (common_) common_->contacts().start();
     if (common_) common_->election().start();
     happened(woken{});
+    if (has_failed()) return fail(why_closed());
     bundles_.start();
     return {};
+}
+
+// The gate is shut before the exception of a failed read opens it over a half-applied change.
+void driver::start_blocks() {
+    block_store& store = *options_.blocks;
+    checkpoints_ = std::make_unique<checkpointer>(*this, *core_);
+    store.end_start();
+    store.folder()->on_failure(store.prefix(), [this] {
+        core_->basics.readers.shut();
+        shutdown_.mark_failed();
+        post(woken{});
+    });
 }
 
 void driver::unsubscribe(core& locked, subscription_id id) {
@@ -162,14 +178,18 @@ result<void> driver::may_wait() {
 }
 
 void driver::leave_core() {
-    if (options_.cache && !closed()) core_->data.pager.tick();
+    if (options_.cache && !closed()) [[unlikely]]
+        run_replica_task([this] { core_->data.pager.tick(); });
     writers_.set_unlogged_bytes(core_->unlogged_bytes());
     // Closing waits for the lock, so the loop is still there.
     if (!closed() && core_->wants_step() && pacer_.request_step()) wake();
     lock_.leave();
 }
 
-void driver::apply_pending() { (void)core_->state(); }
+void driver::apply_pending() {
+    history& kept = core_->data.history;
+    if (kept.own().has_pending() && !has_failed()) run_replica_task([&] { kept.apply_pending(); });
+}
 
 std::uint64_t driver::wall_ms() {
     return core_->basics.clocks.read_wall_ms(parts_.environment.time);
@@ -194,7 +214,11 @@ void driver::post(decltype(event::what) what) {
 }
 
 void driver::happened(decltype(event::what) what) {
-    if (shutdown_.closed()) return;
+    if (!shutdown_.refuses_calls()) run_replica_task([&] { step(what); });
+    if (has_failed()) fatal(why_closed());
+}
+
+void driver::step(decltype(event::what)& what) {
     if (auto* got = std::get_if<received>(&what)) {
         if (common_ && common_->take(*got)) return;
         if (std::holds_alternative<raft_message>(got->what) &&
@@ -203,6 +227,8 @@ void driver::happened(decltype(event::what) what) {
     }
     core_glance glance;
     auto [effects, deadline] = on_loop([&] {
+        if (has_failed()) throw_unreadable();
+        if (checkpoints_) checkpoints_->before_step(*core_);
         instant began = pacer_.begin_step();
         connections_.report_to(*core_, began);
         core_->basics.subscribers.count_waiting(calls_->event_bytes(),
@@ -220,6 +246,10 @@ void driver::happened(decltype(event::what) what) {
         }
         return std::pair(std::move(asked), core_->deadline());
     });
+    if (has_failed()) { // a function of the application may have caught the exception
+        fatal(why_closed());
+        return refuse_waiters(effects, why_closed());
+    }
     ties().all->stepped(*this, glance);
     pacer_.set_deadline(deadline);
     perform(std::move(effects));
@@ -228,6 +258,7 @@ void driver::happened(decltype(event::what) what) {
     if (drain_bytes_) calls_->notify_when_drained(*drain_bytes_);
     if (performing_ || shutdown_.closed())
         return; // an event inside another leaves the rest to the outer one
+    if (checkpoints_) checkpoints_->after_step();
     pacer_.end_step();
     if (common_) common_->notify_elector();
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/check.hpp"
 #include "base/env.hpp"
+#include "base/unreadable_block.hpp"
 #include "replica/runtime/back_pressure.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "replica/runtime/callbacks.hpp"
@@ -23,6 +24,7 @@
 
 namespace weft {
 
+class checkpointer;
 class core;
 class elector;
 class member_services;
@@ -114,9 +116,18 @@ public:
     // The same for a change. The state may lack the newest changes: history::state applies them.
     template <class Use>
     auto with_core_behind(Use use) {
+        using outcome = std::decay_t<std::invoke_result_t<Use&, core&>>;
         if (left_by_fork()) return use(*core_);
         caller_lock hold(*this);
-        return use(*core_);
+        if constexpr (is_expected<outcome>) {
+            try {
+                return use(*core_);
+            } catch (const unreadable_block& why) {
+                return outcome(fail(why.error()));
+            }
+        } else {
+            return use(*core_);
+        }
     }
     // As with_core, for a function that returns a result. May be called inside with_core. Answers `closed` if
     // the replica is closed.
@@ -169,10 +180,10 @@ public:
         };
         using outcome = std::invoke_result_t<Use&>;
         if constexpr (std::is_void_v<outcome>) {
-            lock_.run_for_loop(work);
+            run_for_loop(work);
         } else {
             std::optional<outcome> out;
-            lock_.run_for_loop([&] { out.emplace(work()); });
+            run_for_loop([&] { out.emplace(work()); });
             return std::move(*out);
         }
     }
@@ -239,7 +250,8 @@ public:
     }
 
     // Also in a child that fork() made: it has neither the loop nor the files of the replica.
-    [[nodiscard]] bool closed() const { return shutdown_.closed() || left_by_fork(); }
+    [[nodiscard]] bool closed() const { return shutdown_.refuses_calls() || left_by_fork(); }
+    [[nodiscard]] bool has_failed() const { return shutdown_.failed(); }
     [[nodiscard]] bool left_by_fork() const { return lock_.is_in_forked_child(); }
     [[nodiscard]] error why_closed() const;
     // Whether the close is complete. Another thread or a callback may have begun it. Callbacks may still run.
@@ -285,6 +297,17 @@ private:
     private:
         driver& of_;
     };
+    // No exception can pass the lock, because `work` may run in another thread.
+    template <class Work>
+    void run_for_loop(Work work) {
+        bool is_done = false;
+        lock_.run_for_loop([&] { is_done = run_replica_task(work); });
+        if (!is_done) throw_unreadable();
+    }
+    [[noreturn]] void throw_unreadable() const;
+    void start_blocks();
+    void close_blocks();
+    void step(decltype(event::what)& what);
     // Gives the lock back, and wakes the loop if the core has something to do.
     void leave_core() WEFT_RELEASE(lock_);
     [[nodiscard]] result<void> check_writes() const; // as takes_writes
@@ -312,7 +335,9 @@ private:
     void pass_events_on();
     void on_writes_tried(bool runs); // write_order has tried to write what waited
     [[nodiscard]] result<void> end();
+    [[nodiscard]] std::vector<effect> close_core();
     void stop();
+    static void refuse_waiters(std::vector<effect>& dropped, const error& why);
     void stop_election(bool cleanly);
 
     std::unique_ptr<core> core_;
@@ -339,7 +364,8 @@ private:
     std::vector<callbacks::event> held_events_;
     // Set while the core waits until at most so many bytes of events are queued for subscribers.
     std::optional<std::size_t> drain_bytes_;
-    std::unique_ptr<member_services> common_; // null in the drivers of other areas
+    std::unique_ptr<member_services> common_;   // null in the drivers of other areas
+    std::unique_ptr<checkpointer> checkpoints_; // null without replica_options::cache_bytes
     bundle_shelf bundles_{*this};
     bool performing_ = false;
     bool is_starting_ = true;    // the loop may begin to run only after `start`

@@ -1,6 +1,7 @@
 // How a driver ends: cleanly, as if killed, or because its disk failed.
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/runtime/checkpointer.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/elector.hpp"
 #include "replica/runtime/member_services.hpp"
@@ -39,7 +40,10 @@ std::shared_ptr<driver> driver::refusing(const std::shared_ptr<driver>& member,
     return std::make_shared<driver>(*member, std::move(options), std::move(ties));
 }
 
+void driver::throw_unreadable() const { throw unreadable_block(why_closed()); }
+
 error driver::why_closed() const {
+    if (has_failed()) return options_.blocks->folder()->failure();
     if (shutdown_.closed() && ties().why_closed) return *ties().why_closed;
     if (!left_by_fork()) return {errc::closed, "the replica is closed"};
     return {errc::closed,
@@ -49,17 +53,27 @@ error driver::why_closed() const {
 
 result<void> driver::close() {
     if (shutdown_.closed()) return {};
+    auto close_failed = [this] {
+        fatal(why_closed());
+        return fail(why_closed());
+    };
+    if (has_failed()) return close_failed();
     // Called from a callback: the remaining effects are performed before the close.
     if (performing_ || (common_ && common_->areas().performs())) {
         parts_.environment.run.post([self = shared_from_this()] { (void)self->close(); });
         return {};
     }
-    ties().all->before_close(*this);
+    run_replica_task([this] { ties().all->before_close(*this); });
+    if (has_failed()) return close_failed();
     if (shutdown_.closed())
         return fail(errc::io_failed, "the disk failed while the areas were closed");
     core_->basics.readers.shut();
     shutdown_.begin_close();
     result<void> outcome = end();
+    if (outcome && checkpoints_) checkpoints_->write_last(ties().all->finishing());
+    close_blocks();
+    // The record that the areas have gathered may lack this one's part of a change.
+    if (!outcome && has_failed() && !common_ && parts_.on_fatal) parts_.on_fatal(outcome.error());
     ties().all->after_close(*this, outcome);
     shutdown_.complete(outcome);
     return outcome;
@@ -67,6 +81,7 @@ result<void> driver::close() {
 
 void driver::finish(std::function<void(result<void>)> done) {
     if (shutdown_.closed()) return done({});
+    if (has_failed()) return done(close());
     if (!shutdown_.request(std::move(done))) return;
     stop_election(true); // a replica that takes no writes cannot be the primary
     auto close_soon = [weak = weak_from_this()] {
@@ -86,10 +101,13 @@ result<void> driver::end() {
     if (common_) common_->contacts().save();
     stop_election(true);
     writes_.stop();
-    auto [last, who] = on_loop([this] {
-        auto effects = core_->close();
-        return std::pair(std::move(effects), core_->identity());
-    });
+    std::vector<effect> last = close_core();
+    if (has_failed()) {
+        stop();
+        refuse_waiters(last, why_closed());
+        return fail(why_closed());
+    }
+    const replica_identity who = on_loop([this] { return core_->identity(); });
     perform(std::move(last));
     auto written = writes_.write_all_now();
     stop();
@@ -98,8 +116,33 @@ result<void> driver::end() {
     return parts_.identities->store(who);
 }
 
+std::vector<effect> driver::close_core() {
+    return on_loop([this] {
+        std::vector<effect> out;
+        if (has_failed() || !run_replica_task([&] { out = core_->close(); }))
+            out = core_->abandon();
+        return out;
+    });
+}
+
+void driver::refuse_waiters(std::vector<effect>& dropped, const error& why) {
+    for (effect& e : dropped) {
+        if (auto* waiting = std::get_if<answer>(&e)) waiting->callback(fail(why));
+    }
+}
+
+// Only once, because the area may be open again when this driver is destroyed.
+void driver::close_blocks() {
+    if (!std::exchange(checkpoints_, nullptr)) return;
+    block_store& store = *options_.blocks;
+    store.folder()->on_failure(store.prefix(), {});
+    store.close();
+    if (common_) store.folder()->close();
+}
+
 void driver::abandon() {
     stop();
+    close_blocks();
     if (common_) common_->areas().abandon(std::nullopt);
 }
 
@@ -116,6 +159,7 @@ void driver::stop() {
     connections_.close_all();
     bundles_.stop();
     pacer_.stop();
+    if (checkpoints_) checkpoints_->stop();
     shutdown_.cancel_work();
     kept_.clear();
     if (parts_.mends) parts_.mends->stop();
@@ -132,13 +176,12 @@ void driver::fatal(const error& why) {
     ends_at_exit ends{shutdown_};
     parts_.environment.events.on({severity::error, "replica.stopped", to_string(why)});
     stop_election(true);
-    std::vector<effect> rest = on_loop([this] { return core_->close(); });
+    std::vector<effect> rest = close_core();
     stop();
+    close_blocks();
     if (common_) common_->areas().abandon(why);
     // Whoever waits is notified; nothing is logged or sent any more.
-    for (effect& e : rest) {
-        if (auto* waiting = std::get_if<answer>(&e)) waiting->callback(fail(why));
-    }
+    refuse_waiters(rest, why);
     shutdown_.answer_waiters(fail(why));
     if (parts_.on_fatal) parts_.on_fatal(why);
 }

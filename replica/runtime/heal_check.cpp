@@ -72,6 +72,7 @@ std::optional<heal_refusal> rehearse_healing(const core& device, const state_ima
     replica_options options = device.basics.options;
     options.memory.reset();
     options.cache.reset();
+    options.blocks.reset();
     auto copy = std::make_unique<core>(std::move(options), 1);
     copy->basics.step.wall_ms = wall_ms;
     copy->start({.id = who.id}, {}, device.basics.step.now);

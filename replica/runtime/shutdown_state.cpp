@@ -26,7 +26,7 @@ void shutdown_state::cancel_work() {
 
 void shutdown_state::begin_close() {
     closing_thread_ = std::this_thread::get_id();
-    closed_ = true;
+    mark_closed();
 }
 
 void shutdown_state::answer_waiters(const result<void>& outcome) {

@@ -23,7 +23,11 @@ public:
     using waiter = std::function<void(result<void>)>;
 
     [[nodiscard]] bool finishing() const { return finishing_; }
-    [[nodiscard]] bool closed() const { return closed_; }
+    [[nodiscard]] bool closed() const { return (stopped_ & by_close) != 0; }
+    // A block could not be read. Calls are refused at once, and the loop then closes the driver.
+    [[nodiscard]] bool failed() const { return (stopped_ & by_failure) != 0; }
+    [[nodiscard]] bool refuses_calls() const { return stopped_ != 0; }
+    void mark_failed() { stopped_ |= by_failure; } // from any thread
     [[nodiscard]] bool ended() const { return ended_; }
     // Whether this thread is in the middle of closing the driver.
     [[nodiscard]] bool is_closing_thread() const {
@@ -39,7 +43,7 @@ public:
                                                    const std::function<void()>& close);
     void cancel_work();
 
-    void mark_closed() { closed_ = true; }
+    void mark_closed() { stopped_ |= by_close; }
     // As mark_closed, by the thread that then performs the close.
     void begin_close();
     void mark_ended() { ended_ = true; }
@@ -48,8 +52,11 @@ public:
     void complete(const result<void>& outcome);
 
 private:
+    static constexpr std::uint8_t by_close = 1;
+    static constexpr std::uint8_t by_failure = 2;
+
     std::atomic<bool> finishing_{false};
-    std::atomic<bool> closed_{false};
+    std::atomic<std::uint8_t> stopped_{0};
     std::atomic<bool> ended_{false};
     std::atomic<std::thread::id> closing_thread_;
     std::unique_ptr<timer> time_limit_;

@@ -52,9 +52,13 @@ public:
     // A read for that session has failed. Damage that the start has passed over stops only that session,
     // because the next start would pass over it again. Any other failure stops the replica.
     void on_unreadable_log(session_id of, const error& why);
+    void once_audits_are_durable(std::function<void()> then);
+    [[nodiscard]] result<void> sync_audits_now() {
+        audits_.write();
+        return parts_.audits->sync_now();
+    }
 
 private:
-    void once_audits_are_durable(std::function<void()> then);
     [[nodiscard]] std::uint64_t log_bytes_allowed() const;
 
     driver& driver_;

@@ -110,6 +110,8 @@ public:
     void check_invariants(const map_store& root) const;
 
 private:
+    friend class checkpoint_codec;
+
     struct due_less : std::less<> { // see ordered_map
         static std::uint64_t head(const due_key& of) {
             return static_cast<std::uint64_t>(std::max<std::int64_t>(of.moment_ms, 0));

@@ -57,6 +57,7 @@ struct undo_step; // replica/state/undo_log.hpp
 struct undo_log;
 class cold_keys; // replica/state/paging/cold_keys.hpp
 class key_cache;
+class block_sink;
 class keyspace;
 
 // The top-level entries of some keys that follow one another. It is empty only behind the last key.
@@ -206,9 +207,13 @@ public:
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
     // Frees the keys that were decoded for readers without a read_scope.
     void unpin();
-    // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited.
+    // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited. The `sink` of
+    // the first call gets all blocks.
     void evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
-               std::uint64_t work_bytes, std::int64_t now_ms);
+               std::uint64_t work_bytes, std::int64_t now_ms,
+               std::shared_ptr<block_sink> sink = {});
+    // Null unless the state is paged.
+    [[nodiscard]] const cold_keys* cold() const { return cold_.get(); }
     // About the memory of the keys that could be packed.
     [[nodiscard]] std::uint64_t evictable_bytes() const;
 
@@ -221,6 +226,7 @@ public:
 
 private:
     friend cold_keys;
+    friend class checkpoint_codec;
     using glimpse = map_store::children_type::glimpse;
 
     struct cold_deleter {

@@ -28,8 +28,9 @@ void keyspace::unpin() {
 }
 
 void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
-                     std::uint64_t work_bytes, std::int64_t now_ms) {
-    if (!cold_) cold_.reset(new cold_keys(cache));
+                     std::uint64_t work_bytes, std::int64_t now_ms,
+                     std::shared_ptr<block_sink> sink) {
+    if (!cold_) cold_.reset(new cold_keys(cache, std::move(sink)));
     cold_->evict(*this, bytes_max, work_bytes, now_ms);
 }
 

@@ -56,19 +56,20 @@ public:
     // stays closed for long, or `holds_lock()`: then nobody else would open it.
     template <class HoldsLock>
     [[nodiscard]] pass enter(std::string_view key, HoldsLock holds_lock) {
-        if (shut_.load(std::memory_order_relaxed) || home_.left()) return {};
+        if (home_.left()) return {};
         std::size_t place = number_of_thread() % counters_.size();
         counter& mine = counters_[place];
         // Before `closed_` is read: so either `close` sees this counter, or this reader sees it closed.
         if (std::uint32_t bit = 1U << place; (used_.load() & bit) == 0) used_.fetch_or(bit);
         for (int polls = 0; polls < polls_max; ++polls) {
             if (closed_.load(std::memory_order_relaxed)) {
-                if (polls == 0 && holds_lock()) break;
+                if (is_shut() || (polls == 0 && holds_lock())) break;
                 pause();
                 continue;
             }
             mine.readers.fetch_add(1);
-            if (!closed_.load() && !is_pending(key)) return pass(&mine);
+            // It may have been shut while this reader waited, over a change that is half applied.
+            if (!closed_.load() && !is_shut() && !is_pending(key)) return pass(&mine);
             mine.readers.fetch_sub(1, std::memory_order_release);
             if (!closed_.load(std::memory_order_relaxed)) break;
         }
@@ -132,6 +133,7 @@ private:
     // The gate is mostly closed for some microseconds. So many polls take longer than that.
     static constexpr int polls_max = 1'000;
 
+    [[nodiscard]] bool is_shut() const { return shut_.load(std::memory_order_relaxed); }
     [[nodiscard]] bool is_closed() const { return closed_.load(std::memory_order_relaxed); }
     [[nodiscard]] std::size_t place_of(std::string_view key) const {
         return hash_of(key) >> unused_bits_;

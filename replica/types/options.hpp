@@ -23,6 +23,7 @@
 
 namespace weft {
 
+class block_store;
 class key_cache;
 
 // When the log is made durable (fdatasync).
@@ -186,11 +187,13 @@ struct replica_options {
     bool manual_reset = false;
     // The network is private: no warning if other machines reach a listener without TLS.
     bool insecure_listen = false;
-    // Keys beyond so much memory are packed, which makes them smaller and slower: docs/operations.md, "Packed
-    // keys". All areas share it. By default nothing is packed.
+    // Keys beyond so much memory are packed into files, where they are slower to use: docs/operations.md,
+    // "Packed keys". All areas share it. By default nothing is packed.
     std::optional<std::uint64_t> cache_bytes = {};
     // Set by weft.
     std::shared_ptr<key_cache> cache = {};
+    // Set by weft, for each area.
+    std::shared_ptr<block_store> blocks = {};
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

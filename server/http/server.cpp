@@ -3,6 +3,7 @@
 #include "base/descriptors.hpp"
 #include "base/file_owner.hpp"
 #include "base/limits.hpp"
+#include "base/unreadable_block.hpp"
 #include "server/http/connection.hpp"
 #include "transport/own_listener.hpp"
 #include "transport/sockets.hpp"
@@ -127,6 +128,7 @@ void http_server::state::run(net::io_context& loop, bool ready_only) {
 }
 
 http_response http_server::state::explain(const std::string& thrown) {
+    if (thrown.ends_with(unreadable_block::remedy)) return refusal(500, {errc::io_failed, thrown});
     auto now = std::chrono::steady_clock::now().time_since_epoch();
     std::int64_t second = std::chrono::duration_cast<std::chrono::seconds>(now).count();
     if (on_event && exception_logged_s.exchange(second) != second)

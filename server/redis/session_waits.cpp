@@ -1,4 +1,5 @@
 // The commands of redis_session that take more than one lock, or wait.
+#include "base/unreadable_block.hpp"
 #include "server/redis/session.hpp"
 
 #include <thread>
@@ -108,6 +109,9 @@ void redis_session::read_aside(const request& one) {
             } catch (const redis_error& why) {
                 std::string().swap(reader.out.bytes);
                 reader.out.error(why.text);
+            } catch (const unreadable_block& why) {
+                std::string().swap(reader.out.bytes);
+                reader.out.error(redis_error_text(why.error()));
             } catch (const std::bad_alloc&) {
                 std::string().swap(reader.out.bytes);
                 reader.out.error("OOM the node has no memory for this answer");

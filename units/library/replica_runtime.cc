@@ -16,6 +16,7 @@
 #include "replica/runtime/shutdown_state.cpp"
 #include "replica/runtime/step_pacer.cpp"
 #include "replica/runtime/storage_effects.cpp"
+#include "replica/runtime/checkpointer.cpp"
 #include "replica/runtime/usage_meter.cpp"
 #include "replica/runtime/contact_file.cpp"
 #include "replica/runtime/write_order.cpp"

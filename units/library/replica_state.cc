@@ -41,4 +41,8 @@
 #include "replica/state/paging/block_table.cpp"
 #include "replica/state/paging/cold_keys.cpp"
 #include "replica/state/paging/cold_reads.cpp"
+#include "replica/state/paging/checkpoint_codec.cpp"
+#include "replica/storage/block_folder.cpp"
+#include "replica/storage/block_store.cpp"
+#include "replica/storage/checkpoint.cpp"
 #include "replica/state/paging/key_cache.cpp"

@@ -2,6 +2,7 @@
 
 #include "base/compress.hpp"
 #include "base/limits.hpp"
+#include "base/reserved_key.hpp"
 
 #include <atomic>
 
@@ -22,28 +23,41 @@ struct last_block {
     }
 };
 
-std::uint64_t memory_of(const key_block& one) {
-    constexpr std::size_t listing_bytes = 96; // its entry in the table, and the allocator's share
-    return sizeof one + listing_bytes + 2 * one.first_key.size() + one.stored.size();
+class memory_block final : public block_source {
+public:
+    explicit memory_block(byte_view content) : content_(content.begin(), content.end()) {}
+    [[nodiscard]] bytes read(const block_place& /*at*/) const override { return content_; }
+
+private:
+    bytes content_;
+};
+
+std::uint64_t listing_bytes_of(std::string_view last_key) {
+    return sizeof(key_block) + 2 * sizeof(child_key) + last_key.size();
+}
+
+std::shared_ptr<bytes> raw_content_of(const key_block& block) {
+    constexpr std::size_t kept_bytes_max = 32U << 10U;
+    last_block* last = last_block::of_thread();
+    if (last != nullptr && last->serial == block.serial) return last->raw;
+    auto out = std::make_shared<bytes>(block.stored.source->read(block.stored));
+    bytes spare; // after many small frees, a large allocation is slow
+    if (last != nullptr && last->raw.use_count() == 1) {
+        spare.swap(*last->raw);
+        last->serial = 0;
+    }
+    if (out->size() < block.raw_bytes)
+        *out = decompress(codec::lz4, *out, block.raw_bytes, std::move(spare)).value();
+    if (last != nullptr && block.raw_bytes <= kept_bytes_max) {
+        last->serial = block.serial;
+        last->raw = out;
+    }
+    return out;
 }
 
 } // namespace
 
-block_reader::block_reader(const key_block& of) : in_(of.stored) {
-    if (of.stored.size() == of.raw_bytes) return;
-    constexpr std::size_t kept_bytes_max = 32U << 10U;
-    last_block* last = last_block::of_thread();
-    if (last != nullptr && last->serial == of.serial) {
-        raw_ = last->raw;
-    } else {
-        raw_ = std::make_shared<bytes>(decompress(codec::lz4, of.stored, of.raw_bytes).value());
-        if (last != nullptr && of.raw_bytes <= kept_bytes_max) {
-            last->serial = of.serial;
-            last->raw = raw_;
-        }
-    }
-    in_ = byte_reader(*raw_);
-}
+block_reader::block_reader(const key_block& of) : raw_(raw_content_of(of)), in_(*raw_) {}
 
 std::optional<packed_key> block_reader::next() {
     if (in_.at_end()) return std::nullopt;
@@ -68,13 +82,13 @@ std::optional<packed_key> block_reader::find(std::string_view key) {
 
 const key_block* block_table::block_of(std::string_view key) const {
     const auto at = blocks_.lower_bound(child_ref{key, {}});
-    return at != blocks_.end() && at->value.block->first_key <= key ? at->value.block.get()
-                                                                    : nullptr;
+    if (at == blocks_.end() || is_reserved(key)) return nullptr;
+    return at->value.has_one_key && at->key.name() != key ? nullptr : &at->value;
 }
 
 void block_table::for_each(std::string_view first, const visitor& visit) const {
     for (auto at = blocks_.lower_bound(child_ref{first, {}}); at != blocks_.end(); ++at) {
-        for (block_reader in(*at->value.block); const auto one = in.next();) {
+        for (block_reader in(at->value); const auto one = in.next();) {
             if (one->key >= first && !visit(*one)) return;
         }
     }
@@ -90,25 +104,26 @@ std::size_t block_table::update_block(std::span<const packed_key> changes, std::
     const child_ref first{changes.front().key, {}};
     std::vector<child_key> replaced;
     if (const auto* before = blocks_.last_below(first);
-        before != nullptr && before->value.block->raw_bytes < block_bytes_ / 2)
+        before != nullptr && before->value.raw_bytes < block_bytes_ / 2)
         replaced.push_back(before->key);
     if (const auto at = blocks_.lower_bound(first); at != blocks_.end()) {
-        const key_block& next = *at->value.block;
-        const bool stays = next.raw_bytes > 2 * block_bytes_ && first.name < next.first_key;
+        const std::string_view last_key = at->key.name();
+        const bool stays =
+            at->value.has_one_key && at->value.raw_bytes > block_bytes_ && first.name < last_key;
         changes = {changes.begin(),
                    std::ranges::partition_point(changes, [&](const packed_key& one) {
-                       return stays ? one.key < next.first_key : one.key <= at->key.name();
+                       return stays ? one.key < last_key : one.key <= last_key;
                    })};
         if (!stays) replaced.push_back(at->key);
     }
-    std::vector<listed_block> old;
     std::vector<block_reader> readers;
     std::vector<packed_key> kept;
     for (const child_key& last_key : replaced) {
-        block_reader& in = readers.emplace_back(*old.emplace_back(unlist(last_key)).block);
+        block_reader& in = readers.emplace_back(unlist(last_key));
         while (const auto one = in.next()) kept.push_back(*one);
     }
     std::vector<packed_key> merged; // of equal keys, the union takes that of its first range
+    merged.reserve(changes.size() + kept.size());
     std::ranges::set_union(changes, kept, std::back_inserter(merged), {}, &packed_key::key,
                            &packed_key::key);
     std::erase_if(merged, [](const packed_key& one) { return one.parts.empty(); });
@@ -137,7 +152,6 @@ void block_table::add_blocks(std::span<const packed_key> keys, std::int64_t now_
 }
 
 void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_ms) {
-    static std::atomic<std::uint64_t> last_serial{0};
     std::int64_t due_ms = never_ms;
     byte_writer raw;
     raw.reserve(2 * block_bytes_);
@@ -150,34 +164,89 @@ void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_m
     const bytes shorter =
         raw.size() <= limits::run_bytes_max ? compress(codec::lz4, raw.view()) : bytes();
     const byte_view stored = !shorter.empty() && shorter.size() < raw.size() ? shorter : raw.view();
-    key_block made{++last_serial, std::string(keys.front().key), raw.size(),
-                   bytes(stored.begin(), stored.end())};
-    list(keys.back().key, {std::make_shared<const key_block>(std::move(made)), due_ms});
+    WEFT_CHECK(raw.size() <= UINT32_MAX);
+    std::optional<block_place> place = sink_ ? sink_->put(stored) : std::nullopt;
+    if (!place)
+        place = {std::make_shared<memory_block>(stored), 0,
+                 static_cast<std::uint32_t>(stored.size())};
+    add(keys.back().key,
+        {std::move(*place), static_cast<std::uint32_t>(raw.size()), keys.size() == 1, due_ms});
 }
 
-void block_table::list(std::string_view last_key, listed_block one) {
-    const child_key name({last_key, {}});
-    memory_bytes_ += memory_of(*one.block);
+void block_table::add(std::string_view last_key, key_block one) {
+    static std::atomic<std::uint64_t> last_serial{0};
+    one.serial = ++last_serial;
+    list(last_key, std::move(one));
+}
+
+void block_table::list(std::string_view last_key, key_block one) {
+    const child_ref name{last_key, {}};
+    listing_bytes_ += listing_bytes_of(last_key);
+    count(one.stored, true);
     if (one.due_ms != never_ms)
-        (void)due_.find_or_insert(expiry_index::due_key{one.due_ms, name},
+        (void)due_.find_or_insert(expiry_index::due_key{one.due_ms, child_key(name)},
                                   [] { return no_payload{}; });
     (void)blocks_.find_or_insert(name, [&] { return std::move(one); });
 }
 
-block_table::listed_block block_table::unlist(const child_key& last_key) {
-    listed_block out = *std::as_const(blocks_).find(last_key);
-    memory_bytes_ -= memory_of(*out.block);
+key_block block_table::unlist(const child_key& last_key) {
+    key_block out = *std::as_const(blocks_).find(last_key);
+    listing_bytes_ -= listing_bytes_of(last_key.name());
+    count(out.stored, false);
     due_.erase(expiry_index::due_key{out.due_ms, last_key});
     blocks_.erase(last_key);
     return out;
+}
+
+void block_table::count(const block_place& block, bool is_added) {
+    const std::uint64_t change =
+        is_added ? block.size : 0 - std::uint64_t{block.size}; // wraps around
+    if (block.source->number() == 0) {
+        unsaved_bytes_ += change;
+        return;
+    }
+    auto used = std::ranges::find(files_, block.source, &file_usage::file);
+    if (used == files_.end()) used = files_.insert(used, {block.source});
+    used->live_bytes += change;
+    if (used->live_bytes == 0) files_.erase(used);
+}
+
+std::size_t block_table::compact(std::size_t blocks_max) {
+    constexpr std::size_t searched_per_block = 64;
+    if (blocks_max == 0 || !sink_ || !sink_->takes_blocks()) return 0;
+    std::vector<std::uint64_t> emptied;
+    if (!is_on_disk()) emptied.push_back(0);
+    for (const file_usage& one : files_) {
+        if (one.file->retire_if_sparse(one.live_bytes)) emptied.push_back(one.file->number());
+    }
+    if (emptied.empty()) return 0;
+
+    std::vector<child_key> found;
+    auto at = blocks_.lower_bound(child_ref{compacted_upto_, {}});
+    for (std::size_t left = blocks_max * searched_per_block;
+         left > 0 && found.size() < blocks_max && at != blocks_.end(); --left, ++at) {
+        if (std::ranges::count(emptied, at->value.stored.source->number()) > 0)
+            found.push_back(at->key);
+    }
+    compacted_upto_ = at == blocks_.end() ? "" : at->key.name();
+    std::size_t moved = 0;
+    for (; moved < found.size(); ++moved) {
+        block_place& place = blocks_.find(found[moved])->stored;
+        auto fresh = sink_->put(place.source->read(place));
+        if (!fresh) break;
+        count(*fresh, true);
+        count(std::exchange(place, std::move(*fresh)), false);
+    }
+    return moved;
 }
 
 std::vector<std::string> block_table::take_due(std::int64_t now_ms) {
     std::vector<std::string> out;
     while (!due_.empty() && next_ms() <= now_ms) {
         const child_key last_key = due_.begin()->key.key;
-        listed_block again{unlist(last_key).block};
-        for (block_reader in(*again.block); const auto one = in.next();) {
+        key_block again = unlist(last_key);
+        again.due_ms = never_ms;
+        for (block_reader in(again); const auto one = in.next();) {
             if (one->moment_ms <= now_ms) {
                 out.emplace_back(one->key);
             } else {
@@ -190,23 +259,22 @@ std::vector<std::string> block_table::take_due(std::int64_t now_ms) {
 }
 
 bool block_table::release(std::size_t& left) {
-    return blocks_.release(left, [](listed_block&, std::size_t&) { return true; });
+    return blocks_.release(left, [](key_block&, std::size_t&) { return true; });
 }
 
 void block_table::check_invariants() const {
     std::string before;
-    std::uint64_t memory = 0;
-    std::size_t with_moment = 0;
+    block_table again(block_bytes_, nullptr);
     for (const auto& listed : blocks_) {
-        const key_block& block = *listed.value.block;
-        WEFT_CHECK(block_reader(block).next()->key == block.first_key);
-        for (block_reader in(block); const auto one = in.next();)
+        std::size_t keys = 0;
+        for (block_reader in(listed.value); const auto one = in.next(); ++keys)
             WEFT_CHECK(std::exchange(before, one->key) < one->key);
-        WEFT_CHECK(before == listed.key.name());
-        memory += memory_of(block);
-        with_moment += listed.value.due_ms == never_ms ? 0 : 1;
+        WEFT_CHECK(before == listed.key.name() && listed.value.has_one_key == (keys == 1));
+        again.list(before, listed.value);
     }
-    WEFT_CHECK(memory == memory_bytes_ && with_moment == due_.size());
+    WEFT_CHECK(again.memory_bytes() == memory_bytes() && again.due_.size() == due_.size());
+    WEFT_CHECK(std::ranges::is_permutation(files_, again.files_, {}, &file_usage::live_bytes,
+                                           &file_usage::live_bytes));
 }
 
 } // namespace weft

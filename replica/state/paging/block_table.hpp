@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/state/expiry_index.hpp"
+#include "replica/state/paging/block_source.hpp"
 
 #include <functional>
 #include <memory>
@@ -16,12 +17,13 @@ struct packed_key {
     std::uint64_t state_bytes = 0; // when it was hot
 };
 
-// Packed keys in order, compressed. It never changes.
+// Packed keys in order, compressed. Its content never changes.
 struct key_block {
-    std::uint64_t serial = 0; // unique in the process, so that caches can name the block
-    std::string first_key;
-    std::size_t raw_bytes = 0;
-    bytes stored; // compressed if it is shorter than that
+    block_place stored; // compressed if it is shorter than `raw_bytes`
+    std::uint32_t raw_bytes = 0;
+    bool has_one_key = false;
+    std::int64_t due_ms = never_ms; // the next moment of its keys
+    std::uint64_t serial = 0;       // unique in the process, so that caches can name the block
 };
 
 // Reads the keys of a block. They stay valid while it lives. A thread keeps the last small block that it has
@@ -44,7 +46,15 @@ class block_table {
 public:
     using visitor = std::function<bool(const packed_key&)>;
 
-    explicit block_table(std::size_t block_bytes) : block_bytes_(block_bytes) {}
+    using block_map = ordered_map<child_key, key_block, child_less>; // by last key
+    struct file_usage {
+        std::shared_ptr<const block_source> file;
+        std::uint64_t live_bytes = 0;
+    };
+
+    // Without a sink, the blocks stay in memory.
+    block_table(std::size_t block_bytes, std::shared_ptr<block_sink> sink)
+        : block_bytes_(block_bytes), sink_(std::move(sink)) {}
 
     // The block that may have that key, or null.
     [[nodiscard]] const key_block* block_of(std::string_view key) const;
@@ -59,27 +69,36 @@ public:
         return due_.empty() ? never_ms : due_.begin()->key.moment_ms;
     }
 
-    [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+    // Moves at most so many blocks out of memory, and out of files that are mostly dead. Gives their number.
+    std::size_t compact(std::size_t blocks_max);
+    // Adds a block that overlaps no other one, and gives it a serial.
+    void add(std::string_view last_key, key_block one);
+
+    [[nodiscard]] const block_map& blocks() const { return blocks_; }
+    [[nodiscard]] const std::vector<file_usage>& files() const { return files_; }
+    [[nodiscard]] const block_sink* sink() const { return sink_.get(); }
+    [[nodiscard]] bool is_on_disk() const { return unsaved_bytes_ == 0; }
+    [[nodiscard]] std::uint64_t memory_bytes() const { return listing_bytes_ + unsaved_bytes_; }
     bool release(std::size_t& left); // see ordered_map
     void check_invariants() const;
 
 private:
-    struct listed_block {
-        std::shared_ptr<const key_block> block;
-        std::int64_t due_ms = never_ms;
-    };
-
     [[nodiscard]] std::size_t update_block(std::span<const packed_key> changes,
                                            std::int64_t now_ms);
     void add_blocks(std::span<const packed_key> keys, std::int64_t now_ms);
     void add_block(std::span<const packed_key> keys, std::int64_t now_ms);
-    void list(std::string_view last_key, listed_block one);
-    listed_block unlist(const child_key& last_key);
+    void list(std::string_view last_key, key_block one);
+    key_block unlist(const child_key& last_key);
+    void count(const block_place& block, bool is_added);
 
     std::size_t block_bytes_;
-    ordered_map<child_key, listed_block, child_less> blocks_; // by last key
-    ordered_map<expiry_index::due_key, no_payload> due_;      // those with a moment
-    std::uint64_t memory_bytes_ = 0;
+    std::shared_ptr<block_sink> sink_;
+    block_map blocks_;
+    ordered_map<expiry_index::due_key, no_payload> due_; // those with a moment
+    std::vector<file_usage> files_;                      // those with a listed block
+    std::string compacted_upto_;
+    std::uint64_t listing_bytes_ = 0;
+    std::uint64_t unsaved_bytes_ = 0; // of the blocks in memory
 };
 
 } // namespace weft

@@ -12,6 +12,11 @@ namespace {
 
 constexpr std::uint64_t written_key_bytes = 48; // in `written_`
 
+// In the units of cold_keys::work. A moved block counts, because only a checkpoint frees its old file.
+constexpr std::uint64_t operation_work = 2;
+constexpr std::uint64_t thaw_work = 64;
+constexpr std::uint64_t moved_block_work = 16;
+
 key_window entries_of(const map_store& root, std::string_view key) {
     key_window out{nullptr, root.children().lower_bound(child_ref{key, before_all_types})};
     for (out.end = out.at; out.end != root.children().end() && out.end->key.name() == key;)
@@ -92,6 +97,7 @@ void cold_keys::set_staying(usage& used, std::uint64_t size) {
 }
 
 void cold_keys::end_growth(const keyspace& of) {
+    sweep_.last_written.clear();
     if (sweep_.growing_key.empty()) return;
     usage& used = *written_.find(child_ref{sweep_.growing_key, {}});
     const std::uint64_t sum = used.staying_bytes + of.state_bytes();
@@ -100,12 +106,15 @@ void cold_keys::end_growth(const keyspace& of) {
     sweep_.growing_key.clear();
 }
 
-// Lets the hand judge some staying keys again, because time alone can end their reason.
+// Lets the hand judge some staying keys again, because time alone can end their reason. Also goes on with a
+// compaction that writes have begun.
 void cold_keys::review(std::int64_t now_ms) {
     constexpr std::int64_t review_ms = 1'000;
+    constexpr std::size_t compacted_at_once = 500;
     constexpr std::size_t reviewed_at_once = 10'000;
     if (now_ms < sweep_.next_review_ms) return;
     sweep_.next_review_ms = now_ms + review_ms;
+    work_ += moved_block_work * table_.compact(compacted_at_once);
     std::vector<child_key> due;
     auto at = written_.lower_bound(child_ref{sweep_.review_hand, {}});
     for (std::size_t left = reviewed_at_once; left > 0 && at != written_.end(); --left, ++at) {
@@ -140,11 +149,16 @@ void cold_keys::drop_removed(const keyspace& of) {
 
 void cold_keys::thaw_for(keyspace& of, const operation& op) {
     constexpr std::size_t dropped_at_once = 32;
+    if (table_.sink() != nullptr) table_.sink()->throw_if_failed();
+    work_ += operation_work;
     if (op.what == action::remove && op.path.size() == 1) {
         if (removed_.size() >= dropped_at_once) drop_removed(of);
         removed_.emplace(op.path[0]);
     }
+    pins_.is_whole_stale = true;
+    if (op.path[0] == sweep_.last_written) return;
     thaw(of, op.path[0], true);
+    sweep_.last_written = op.path[0];
 }
 
 void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
@@ -161,13 +175,21 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     }
     const key_block* block = written_.size() == before ? nullptr : table_.block_of(key);
     if (block == nullptr) return;
-    block_reader in(*block);
+    work_ += thaw_work;
+    block_reader in = read_for_thaw(*block, key);
     const auto packed = in.find(key);
     if (!packed) return;
     if (const auto known = cache_->find(*block, key, true)) return adopt(of, *packed, *known);
     keyspace one;
     decode(*packed, one);
     adopt(of, *packed, one);
+}
+
+block_reader cold_keys::read_for_thaw(const key_block& block, std::string_view key) try {
+    return block_reader(block);
+} catch (...) {
+    written_.erase(child_ref{key, {}}); // or it would count as removed
+    throw;
 }
 
 // The indexes stay as they are, because they have cold keys, too.
@@ -283,6 +305,7 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
 
 void cold_keys::flush(keyspace& of, batch& packed) {
     table_.update(packed.keys, of.expiries_.hidden_upto_ms());
+    work_ += moved_block_work * table_.compact(2 * packed.keys.size());
     of.expiries_.count_cold(expiring_, table_.next_ms());
     packed.keys.clear();
     packed.contents.clear();

@@ -22,13 +22,14 @@
 //   3  Readers change no keyspace. Nothing is evicted while a change is open, or a reader is inside.
 //   4  Blocks never change, so copies of a keyspace share them.
 //   5  The keys that keyspace::resident names are never cold.
+//   6  An unreadable key is never taken for an absent one: unreadable_block is thrown, and the replica stops.
 namespace weft {
 
 // The cold part of one keyspace, which each function takes as `of`. Const functions: from any thread.
 class cold_keys {
 public:
-    explicit cold_keys(std::shared_ptr<key_cache> cache)
-        : cache_(std::move(cache)), table_(cache_->block_bytes()) {}
+    cold_keys(std::shared_ptr<key_cache> cache, std::shared_ptr<block_sink> sink)
+        : cache_(std::move(cache)), table_(cache_->block_bytes(), std::move(sink)) {}
 
     // ---- cold_reads.cpp
 
@@ -56,10 +57,15 @@ public:
         return hot_bytes(of) + table_.memory_bytes();
     }
     [[nodiscard]] const object_weight& weight() const { return weight_; }
+    [[nodiscard]] const block_table& table() const { return table_; }
+    // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
+    [[nodiscard]] std::uint64_t work() const { return work_; }
     bool release(std::size_t& left) { return table_.release(left); }
     void check_invariants(const keyspace& of) const;
 
 private:
+    friend class checkpoint_codec;
+
     struct usage {
         bool is_recent = false;
         std::uint64_t staying_bytes = 0; // not 0 while the hand passes it as resident or large
@@ -73,6 +79,7 @@ private:
         // Weighing a large key takes long. So what the state grows by during its writes is added to it.
         std::string growing_key;
         std::uint64_t grows_from_bytes = 0;
+        std::string last_written; // until end_growth. Most operations follow one on the same key
     };
     // What readers without a read_scope point into. A copy of the keyspace shares only `whole`.
     struct pins {
@@ -99,6 +106,7 @@ private:
     void end_growth(const keyspace& of);
     void review(std::int64_t now_ms);
     void drop_removed(const keyspace& of);
+    [[nodiscard]] block_reader read_for_thaw(const key_block& block, std::string_view key);
     void adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);
     [[nodiscard]] std::optional<std::string> next_hot(const keyspace& of) const;
     [[nodiscard]] std::uint64_t visit(keyspace& of, const std::string& key, std::int64_t now_ms,
@@ -114,6 +122,7 @@ private:
     std::size_t expiring_ = 0;      // how many of them have a moment
     std::set<std::string> removed_; // a few keys that lost something, and whose stale form is to go
     sweep sweep_;
+    std::uint64_t work_ = 0;
     mutable pins pins_;
 };
 

@@ -21,6 +21,7 @@ class key_cache {
 public:
     explicit key_cache(std::uint64_t budget_bytes) : budget_bytes_(budget_bytes) {}
 
+    [[nodiscard]] std::uint64_t budget_bytes() const { return budget_bytes_; }
     // Tiny budgets get tiny blocks, so that tests meet many.
     [[nodiscard]] std::size_t block_bytes() const {
         return static_cast<std::size_t>(

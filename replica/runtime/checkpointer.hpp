@@ -1,0 +1,64 @@
+#pragma once
+#include "replica/storage/checkpoint.hpp"
+
+namespace weft {
+
+class core;
+class driver;
+
+// Decides when an area writes a checkpoint, and writes it a record at a time. It needs no timer, because a
+// paged core steps each second. Loop thread only.
+//
+// A checkpoint replaces the old one once its blocks, and the log and the audit trail before it, are durable.
+// Nothing waits for it, and a failure is only a warning.
+class checkpointer {
+public:
+    // The start has ended, and nobody else uses the core yet.
+    checkpointer(driver& of, const core& started);
+
+    void before_step(core& locked);
+    void after_step();
+    // At a clean close, when the log is whole. Blocks.
+    void write_last(bool member_closes);
+    // Gives up the checkpoint under way. Nothing else may be called afterwards, except `write_last`.
+    void stop() { attempt_.reset(); }
+
+private:
+    // How far a state has come.
+    struct progress {
+        std::uint64_t work = 0;
+        log_index at{};
+        std::uint64_t replacements = 0;
+    };
+    struct attempt;
+    using attempt_step = void (checkpointer::*)(const result<void>&);
+
+    [[nodiscard]] static progress progress_of(const core& of);
+    [[nodiscard]] bool is_due(const core& of, bool is_idle) const;
+    [[nodiscard]] checkpoint freeze(const core& of) const;
+    void poll(core& locked);
+    // Calls `next`, unless the present attempt was given up by then.
+    [[nodiscard]] std::function<void(const result<void>&)> then(attempt_step next);
+    void write_some(const result<void>& before);
+    void sync_next(const result<void>& before);
+    void finish(const result<void>& before);
+    void give_up(const error& why);
+    void warn(const error& why);
+
+    driver& driver_;
+    block_store& store_;
+    std::shared_ptr<attempt> attempt_;
+    std::optional<progress> saved_;  // of the checkpoint on the disk
+    std::uint64_t replacements_ = 0; // of the state, at the last step
+    hlc oldest_change_;
+    std::uint64_t polled_work_ = 0;
+    instant next_poll_;
+    instant not_before_;
+    instant verifies_at_ = instant::never(); // the snapshot that the start has not read
+    bool is_idle_ = false;
+    bool has_polled_ = false;
+    bool has_warned_ = false;
+    bool knows_damage_ = false;
+};
+
+} // namespace weft

@@ -1,0 +1,45 @@
+#pragma once
+#include "base/bytes.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+// Where the blocks of a table lie. This is the only I/O of a core; replica/storage/block_store implements it.
+// All functions: from any thread.
+namespace weft {
+
+class block_source;
+
+struct block_place {
+    std::shared_ptr<const block_source> source;
+    std::uint64_t offset = 0;
+    std::uint32_t size = 0;
+    std::uint32_t crc = 0;
+};
+
+// A file of blocks, or the memory of one block.
+class block_source {
+public:
+    virtual ~block_source() = default;
+    // The bytes that were put there. Throws unreadable_block.
+    [[nodiscard]] virtual bytes read(const block_place& at) const = 0;
+    // Names the file; 0 for memory.
+    [[nodiscard]] virtual std::uint64_t number() const { return 0; }
+    // Whether a table that needs only so many of its bytes should move them. If so, it gets no more blocks.
+    [[nodiscard]] virtual bool retire_if_sparse(std::uint64_t /*live_bytes*/) const {
+        return false;
+    }
+};
+
+class block_sink {
+public:
+    virtual ~block_sink() = default;
+    // Nothing if the block has to stay in memory.
+    [[nodiscard]] virtual std::optional<block_place> put(byte_view block) = 0;
+    [[nodiscard]] virtual bool takes_blocks() const = 0;
+    // Throws unreadable_block if a read has failed. A change may be half applied then, so none may follow.
+    virtual void throw_if_failed() const = 0;
+};
+
+} // namespace weft

@@ -1,0 +1,163 @@
+#include "replica/storage/block_folder.hpp"
+
+#include "base/limits.hpp"
+
+namespace weft {
+namespace {
+
+constexpr std::size_t area_prefix_digits = 24;
+
+// An application may have had a folder of that name before weft had.
+bool is_block_file(const std::string& name) {
+    return name.find('-') == area_prefix_digits && name.find(".weft") != std::string::npos;
+}
+
+} // namespace
+
+result<void> erase_blocks(disk& directory) {
+    auto folder = directory.folder(blocks_folder, false);
+    if (!folder && folder.error().code == errc::not_found) return {};
+    auto names = folder ? (*folder)->list() : fail(folder.error());
+    if (!names) return fail(names.error());
+    std::erase_if(*names, std::not_fn(is_block_file));
+    for (const std::string& name : *names) {
+        if (auto removed = (*folder)->remove(name); !removed) return removed;
+    }
+    return names->empty() ? result<void>() : (*folder)->sync_directory();
+}
+
+void warn_of_kept_blocks(const result<void>& erased, event_sink& events) {
+    if (!erased) events.on({severity::warning, "blocks.not_removed", to_string(erased.error())});
+}
+
+block_folder::block_folder(const env& member)
+    : place_(member.files.place() + "/" + std::string(blocks_folder) + "/"),
+      files_(member.files.folder(blocks_folder, false)), numbers_(member.random.draw()) {
+    if (!files_) files_ = member.files.folder(blocks_folder, true);
+    if (!files_) return;
+    if (const auto names = (*files_)->list()) {
+        std::ranges::copy_if(*names, std::inserter(names_, names_.end()), is_block_file);
+    } else {
+        files_ = fail(names.error());
+    }
+}
+
+void block_folder::close() {
+    const std::lock_guard hold(mutex_);
+    files_ = fail(errc::closed, "the replica is closed");
+    names_.clear();
+    stoppers_.clear();
+}
+
+std::string block_folder::prefix_of(const std::string& area) const {
+    const std::lock_guard hold(mutex_);
+    return (files_ ? (*files_)->hidden_name("blocks of " + area).substr(0, area_prefix_digits)
+                   : area) +
+           "-";
+}
+
+std::uint64_t block_folder::draw_number() {
+    const std::lock_guard hold(mutex_);
+    return numbers_.next() | 1U;
+}
+
+result<std::unique_ptr<file>> block_folder::create(const std::string& name) {
+    const std::lock_guard hold(mutex_);
+    auto made = files_ ? (*files_)->create(name) : fail(files_.error());
+    if (made) names_.insert(name);
+    return made;
+}
+
+result<std::unique_ptr<file>> block_folder::open(const std::string& name) {
+    const std::lock_guard hold(mutex_);
+    if (!names_.contains(name)) return fail(errc::not_found, path_of(name) + " is missing");
+    return (*files_)->open(name);
+}
+
+result<void> block_folder::rename(const std::string& from, const std::string& to) {
+    const std::lock_guard hold(mutex_);
+    if (has_failed_) return fail(failure_);
+    auto done = files_ ? (*files_)->rename(from, to) : fail(files_.error());
+    if (!done) return done;
+    names_.erase(from);
+    names_.insert(to);
+    return {};
+}
+
+result<void> block_folder::remove(const std::string& prefix, const std::set<std::string>& kept) {
+    const std::lock_guard hold(mutex_);
+    for (auto at = names_.lower_bound(prefix); at != names_.end() && at->starts_with(prefix);) {
+        if (kept.contains(*at)) {
+            ++at;
+            continue;
+        }
+        if (auto gone = (*files_)->remove(*at); !gone && gone.error().code != errc::not_found)
+            return gone;
+        at = names_.erase(at);
+    }
+    return {};
+}
+
+result<void> block_folder::erase_area(const std::string& area) {
+    if (auto gone = remove(prefix_of(area)); !gone) return gone;
+    const std::lock_guard hold(mutex_);
+    return files_ ? (*files_)->sync_directory() : result<void>();
+}
+
+result<void> block_folder::keep_only(const std::vector<std::string>& areas) {
+    std::set<std::string> unknown;
+    {
+        const std::lock_guard hold(mutex_);
+        for (const std::string& name : names_)
+            unknown.insert(name.substr(0, area_prefix_digits + 1));
+    }
+    unknown.erase(prefix_of(""));
+    for (auto area = areas.begin(); area != areas.end() && !unknown.empty(); ++area)
+        unknown.erase(prefix_of(*area));
+    for (const std::string& prefix : unknown) {
+        if (auto gone = remove(prefix); !gone) return gone;
+    }
+    return {};
+}
+
+void block_folder::sync_later(std::function<void(result<void>)> done) {
+    const std::lock_guard hold(mutex_);
+    if (files_) (*files_)->sync_directory_later(std::move(done));
+}
+
+result<void> block_folder::check_room(std::uint64_t size) {
+    const std::lock_guard hold(mutex_);
+    if (!files_) return fail(files_.error());
+    const disk_space space = (*files_)->space();
+    const std::uint64_t reserve =
+        std::min<std::uint64_t>(space.size / 8, 2 * limits::disk_reserve_bytes);
+    if (space.size == 0 || space.free >= reserve + size) return {};
+    return fail(errc::disk_full, place_ + ": the last " + std::to_string(space.free) +
+                                     " bytes of the disk are left to the log");
+}
+
+void block_folder::on_failure(const std::string& prefix, std::function<void()> stop) {
+    const std::lock_guard hold(mutex_);
+    if (!stop) {
+        stoppers_.erase(prefix);
+    } else if (has_failed_) {
+        stop();
+    } else {
+        stoppers_[prefix] = std::move(stop);
+    }
+}
+
+void block_folder::note_failure(const std::string& prefix, const error& why) {
+    if (home_.left()) return; // a forked child has no files, and the parent's are fine
+    const std::lock_guard hold(mutex_);
+    if (!files_) return;
+    // If this fails, the next start meets the same block, and tries again.
+    if (names_.erase(checkpoint_name(prefix)) > 0 && (*files_)->remove(checkpoint_name(prefix)))
+        (void)(*files_)->sync_directory();
+    if (has_failed_) return;
+    failure_ = why;
+    for (const auto& [area, stop] : stoppers_) stop();
+    has_failed_ = true; // last, because whoever sees it leaves a change half done
+}
+
+} // namespace weft

@@ -1,0 +1,71 @@
+#pragma once
+#include "base/descriptors.hpp"
+#include "base/env.hpp"
+#include "base/random.hpp"
+
+#include <atomic>
+#include <map>
+#include <mutex>
+#include <set>
+
+namespace weft {
+
+inline constexpr std::string_view blocks_folder = "blocks";
+
+// Removes the blocks and checkpoints of a replica's directory, durably.
+[[nodiscard]] result<void> erase_blocks(disk& directory);
+// Reports it if an erasure has failed. The next start tries again.
+void warn_of_kept_blocks(const result<void>& erased, event_sink& events);
+
+// The folder with the blocks and checkpoints of all areas of a member. The names of an area's files have one
+// prefix. It also knows whether a read has failed, which stops all areas. From any thread, unless noted.
+class block_folder {
+public:
+    // On the loop. If the folder cannot be made, all calls fail with that reason.
+    explicit block_folder(const env& member);
+    // On the loop, before the member's disk is destroyed. Readers of files go on working.
+    void close();
+
+    [[nodiscard]] std::string prefix_of(const std::string& area) const;
+    [[nodiscard]] static std::string checkpoint_name(const std::string& prefix) {
+        return prefix + "checkpoint.weft";
+    }
+    [[nodiscard]] std::string path_of(const std::string& name) const { return place_ + name; }
+    // Random, so that no file of another directory has the name. Never 0.
+    [[nodiscard]] std::uint64_t draw_number();
+
+    [[nodiscard]] result<std::unique_ptr<file>> create(const std::string& name);
+    [[nodiscard]] result<std::unique_ptr<file>> open(const std::string& name);
+    // Refused after a failed read, so that no checkpoint names the bad block.
+    [[nodiscard]] result<void> rename(const std::string& from, const std::string& to);
+    // Removes the files with that prefix, except those that are `kept`.
+    [[nodiscard]] result<void> remove(const std::string& prefix,
+                                      const std::set<std::string>& kept = {});
+    [[nodiscard]] result<void> erase_area(const std::string& area); // durably
+    [[nodiscard]] result<void> keep_only(const std::vector<std::string>& areas);
+    void sync_later(std::function<void(result<void>)> done); // on the loop
+    // disk_full if so many more bytes would take the space that the log needs.
+    [[nodiscard]] result<void> check_room(std::uint64_t size);
+
+    // `stop` is called when a read has failed, in the reader's thread. It must not call this object. An empty
+    // function ends that.
+    void on_failure(const std::string& prefix, std::function<void()> stop);
+    // Removes that area's checkpoint, and stops all areas.
+    void note_failure(const std::string& prefix, const error& why);
+    [[nodiscard]] bool has_failed() const { return has_failed_; }
+    // Valid once it has failed, or has called a `stop`.
+    [[nodiscard]] const error& failure() const { return failure_; }
+
+private:
+    home_process home_;
+    std::string place_;
+    mutable std::mutex mutex_;
+    result<std::unique_ptr<disk>> files_;
+    std::set<std::string> names_; // of all files, so that opening an area lists no directory
+    random_generator numbers_;
+    std::map<std::string, std::function<void()>> stoppers_;
+    error failure_{};
+    std::atomic<bool> has_failed_{false};
+};
+
+} // namespace weft

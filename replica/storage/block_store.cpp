@@ -1,0 +1,213 @@
+#include "replica/storage/block_store.hpp"
+
+#include "base/check.hpp"
+#include "base/frame.hpp"
+#include "base/unreadable_block.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace weft {
+
+struct block_store::area_facts {
+    std::shared_ptr<block_folder> folder;
+    std::string prefix;
+    std::uint64_t file_bytes_min = 0;
+    std::atomic<bool> is_starting{true};
+
+    [[nodiscard]] std::string name_of(std::uint64_t number) const {
+        return fmt::format("{}{:016x}.weft", prefix, number);
+    }
+};
+
+class block_store::block_file final : public block_source {
+public:
+    block_file(std::shared_ptr<area_facts> area, std::uint64_t number, file::shared_reader reader)
+        : area_(std::move(area)), number_(number), reader_(std::move(reader)) {}
+
+    [[nodiscard]] bytes read(const block_place& at) const override {
+        result<bytes> got;
+        for (int attempts = 0; attempts < 2; ++attempts) {
+            got = reader_(at.offset, at.size);
+            if (got && got->size() == at.size && crc32c(*got) == at.crc) return std::move(*got);
+        }
+        error why{errc::io_failed,
+                  fmt::format("{}: the block at byte {} {}",
+                              area_->folder->path_of(area_->name_of(number_)), at.offset,
+                              got ? "is damaged" : "cannot be read: " + got.error().detail)};
+        if (!area_->is_starting) {
+            why.detail += unreadable_block::remedy;
+            area_->folder->note_failure(area_->prefix, why);
+        }
+        throw unreadable_block(std::move(why));
+    }
+    [[nodiscard]] std::uint64_t number() const override { return number_; }
+    [[nodiscard]] bool retire_if_sparse(std::uint64_t live_bytes) const override {
+        const bool is_sparse =
+            is_doubtful || (3 * live_bytes < size && size >= area_->file_bytes_min);
+        if (is_sparse) is_full = true;
+        return is_sparse;
+    }
+
+    std::atomic<std::uint64_t> size{0};
+    std::atomic<bool> is_doubtful{false};
+    mutable std::atomic<bool> is_full{false};
+
+private:
+    std::shared_ptr<area_facts> area_;
+    std::uint64_t number_;
+    file::shared_reader reader_;
+};
+
+block_store::block_store(std::shared_ptr<block_folder> folder, const std::string& area,
+                         std::uint64_t cache_bytes)
+    : area_(std::make_shared<area_facts>()) {
+    area_->prefix = folder->prefix_of(area);
+    area_->folder = std::move(folder);
+    // Tiny budgets get tiny files, so that tests meet many.
+    area_->file_bytes_min = std::clamp<std::uint64_t>(cache_bytes / 4, 8U << 10U, 4U << 20U);
+}
+
+const std::shared_ptr<block_folder>& block_store::folder() const { return area_->folder; }
+
+const std::string& block_store::prefix() const { return area_->prefix; }
+
+void block_store::throw_if_failed() const {
+    if (folder()->has_failed()) throw unreadable_block(folder()->failure());
+}
+
+std::optional<block_place> block_store::put(byte_view block) {
+    if (on_rebuild) on_rebuild(block.size());
+    const std::lock_guard hold(mutex_);
+    if (refusal_) return std::nullopt;
+    auto place = append(block);
+    if (place) return std::move(*place);
+    refusal_ = place.error();
+    room_bytes_ = 0;
+    return std::nullopt;
+}
+
+result<block_place> block_store::append(byte_view block) {
+    if (room_bytes_ < block.size()) {
+        room_bytes_ = block.size() + area_->file_bytes_min / 8;
+        if (auto room = folder()->check_room(room_bytes_); !room) return fail(room.error());
+    }
+    room_bytes_ -= block.size();
+    if (files_.empty() || files_.back().content->is_full) {
+        remove_unused_locked();
+        if (auto added = add_file(folder()->draw_number(), true); !added)
+            return fail(added.error());
+    }
+    open_block_file& last = files_.back();
+    last.is_synced = false;
+    if (auto written = last.handle->append(block); !written) {
+        last.content->is_full = true; // its end is unknown
+        return fail(written.error());
+    }
+    const std::uint64_t offset = last.content->size.fetch_add(block.size());
+    // Files grow with the store, so that even a large one needs only some dozens of descriptors.
+    std::uint64_t all_bytes = 0;
+    for (const open_block_file& one : files_) all_bytes += one.content->size;
+    if (offset >= std::max(area_->file_bytes_min, all_bytes / 5)) last.content->is_full = true;
+    return block_place{last.content, offset, static_cast<std::uint32_t>(block.size()),
+                       crc32c(block)};
+}
+
+result<void> block_store::add_file(std::uint64_t number, bool is_new) {
+    const std::string name = area_->name_of(number);
+    auto handle = is_new ? folder()->create(name) : folder()->open(name);
+    const auto size = handle ? (*handle)->size() : fail(handle.error());
+    if (!size) return fail(size.error());
+    auto reader = (*handle)->reader();
+    if (!reader) {
+        handle->reset();
+        (void)folder()->remove(name);
+        return fail(errc::invalid_argument,
+                    folder()->path_of(name) + ": this disk does not implement file::reader");
+    }
+    files_.push_back(
+        {std::make_shared<block_file>(area_, number, std::move(reader)), std::move(*handle)});
+    files_.back().content->size = *size;
+    return {};
+}
+
+bool block_store::takes_blocks() const {
+    const std::lock_guard hold(mutex_);
+    return !refusal_;
+}
+
+std::optional<error> block_store::refusal() const {
+    const std::lock_guard hold(mutex_);
+    return refusal_;
+}
+
+void block_store::retry() {
+    const std::lock_guard hold(mutex_);
+    if (refusal_ && refusal_->code != errc::closed) refusal_.reset();
+}
+
+void block_store::end_start() {
+    WEFT_CHECK(area_->is_starting.exchange(false));
+    on_rebuild = nullptr;
+}
+
+void block_store::close() {
+    const std::lock_guard hold(mutex_);
+    refusal_ = error{errc::closed, "the area is closed"};
+    files_.clear();
+    checkpoint_.reset();
+}
+
+result<std::shared_ptr<const block_source>> block_store::open_file(std::uint64_t number) {
+    const std::lock_guard hold(mutex_);
+    WEFT_CHECK(area_->is_starting);
+    if (auto added = add_file(number, false); !added) return fail(added.error());
+    return files_.back().content;
+}
+
+void block_store::set_checkpoint(std::optional<file_list> named) {
+    const std::lock_guard hold(mutex_);
+    checkpoint_ = std::move(named);
+    remove_unused_locked();
+    std::set<std::string> kept;
+    if (checkpoint_) kept.insert(block_folder::checkpoint_name(prefix()));
+    for (const open_block_file& one : files_) kept.insert(area_->name_of(one.content->number()));
+    (void)folder()->remove(prefix(), kept); // or the next call does it
+}
+
+void block_store::remove_unused() {
+    const std::lock_guard hold(mutex_);
+    remove_unused_locked();
+}
+
+void block_store::remove_unused_locked() {
+    for (auto at = files_.begin(); at != files_.end();) {
+        if (at->content.use_count() > 1) {
+            ++at;
+            continue;
+        }
+        const std::string name = area_->name_of(at->content->number());
+        at = files_.erase(at);
+        (void)folder()->remove(name); // or set_checkpoint does it
+    }
+}
+
+std::shared_ptr<file> block_store::take_unsynced(const block_source& which) {
+    const std::lock_guard hold(mutex_);
+    const auto at =
+        std::ranges::find_if(files_, [&](const auto& one) { return one.content.get() == &which; });
+    WEFT_CHECK(at != files_.end());
+    return std::exchange(at->is_synced, true) ? nullptr : at->handle;
+}
+
+void block_store::distrust(const file_list& which, bool has_failed) {
+    const std::lock_guard hold(mutex_);
+    for (open_block_file& one : files_) {
+        if (std::ranges::count(which, one.content->number(), &block_source::number) == 0) continue;
+        one.is_synced = false;
+        if (has_failed) one.content->is_doubtful = one.content->is_full = true;
+    }
+}
+
+} // namespace weft

@@ -1,0 +1,69 @@
+#pragma once
+#include "replica/state/paging/block_source.hpp"
+#include "replica/storage/block_folder.hpp"
+
+namespace weft {
+
+// The block files of one open area. New blocks are appended to one of them. From any thread, unless noted.
+//
+//   bytes     that were written never change, and no name is used twice
+//   a file    is removed once no table has it, and the checkpoint on the disk does not name it
+//   failures  after a failed write it takes no blocks until `retry`, and then begins a new file
+class block_store final : public block_sink {
+public:
+    using file_list = std::vector<std::shared_ptr<const block_source>>;
+
+    block_store(std::shared_ptr<block_folder> folder, const std::string& area,
+                std::uint64_t cache_bytes);
+
+    [[nodiscard]] std::optional<block_place> put(byte_view block) override;
+    [[nodiscard]] bool takes_blocks() const override;
+    void throw_if_failed() const override;
+
+    [[nodiscard]] const std::shared_ptr<block_folder>& folder() const;
+    [[nodiscard]] const std::string& prefix() const;
+    // Why it takes no blocks.
+    [[nodiscard]] std::optional<error> refusal() const;
+    void retry();
+
+    // ---- on the loop
+
+    // Called with the size of each new block until the start ends.
+    std::function<void(std::size_t)> on_rebuild;
+    // Until then a failed read stops nobody, because the start can do without the checkpoint.
+    void end_start();
+    void close();
+
+    [[nodiscard]] result<std::shared_ptr<const block_source>> open_file(std::uint64_t number);
+    // These files are named by the checkpoint on the disk; nothing if there is to be none. Removes all other
+    // files that no table has.
+    void set_checkpoint(std::optional<file_list> named);
+    [[nodiscard]] bool has_checkpoint() const { return checkpoint_.has_value(); }
+    void remove_unused();
+    // The handle by which that file has to be synced; null if it got no block since the last call.
+    [[nodiscard]] std::shared_ptr<file> take_unsynced(const block_source& which);
+    // The syncs were given up. `has_failed`: so the blocks of these files move to a new one.
+    void distrust(const file_list& which, bool has_failed);
+
+private:
+    struct area_facts; // what files share with the store, which they may outlive
+    class block_file;
+    struct open_block_file {
+        std::shared_ptr<block_file> content;
+        std::shared_ptr<file> handle;
+        bool is_synced = true;
+    };
+
+    [[nodiscard]] result<block_place> append(byte_view block);
+    [[nodiscard]] result<void> add_file(std::uint64_t number, bool is_new);
+    void remove_unused_locked();
+
+    std::shared_ptr<area_facts> area_;
+    mutable std::mutex mutex_;           // taken before the folder's
+    std::vector<open_block_file> files_; // the last one gets the new blocks
+    std::optional<file_list> checkpoint_;
+    std::optional<error> refusal_;
+    std::uint64_t room_bytes_ = 0; // that may be written before the disk is asked again
+};
+
+} // namespace weft

@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""Nodes with --cache-bytes: quick starts, damaged blocks, and what erases blocks.
+
+usage: tests/node/blocks_test.py PATH_TO_WEFT [unittest arguments]"""
+import shutil
+
+from program import Case, Node, eventually, main, run
+from redis_wire import Door
+
+BUDGET = ("--cache-bytes", "0")
+MARK = "Qx7-only-here"
+
+
+class Blocks(Case):
+    def fill(self, node, query=""):
+        for number in [*range(9)] * 2:  # twice, so that a checkpoint is worth its time
+            text = (MARK if number == 4 else "") + "." * 100
+            self.assertEqual(node.ops({"op": "set", "key": f"k:{number}", "value": text}, query=query)[0], 200)
+
+    def marked(self, node):
+        return [one for one in node.dir.glob("blocks/*.weft*")
+                if ".new" not in one.name and MARK.encode() in one.read_bytes()]
+
+    def test_a_damaged_block_is_an_error_at_each_door_and_the_next_start_rebuilds_it(self):
+        config = self.place / "weft.toml"
+        config.write_text("cache_bytes = 0\n")
+        node = Door(self, "a", "--config", config, "--redis-area", "shop")
+        self.fill(node, "?area=shop")
+        doors = [lambda: node.http("GET", "/v1/objects/k:4?area=shop"),
+                 lambda: node.weft("get", "k:4", "--area", "shop").err,
+                 lambda: node.weft("sql", "select count(*) from k", "--area", "shop").err,
+                 lambda: node("GET", "k:4")]
+        for rebuilt, door in enumerate(doors):
+            node.stop()
+            for file in self.marked(node):
+                file.write_bytes(file.read_bytes().replace(MARK.encode(), MARK.upper().encode()))
+            node.start().value("k:8", "--area", "shop")
+            self.assertEqual(node.events().count("blocks.rebuilding"), rebuilt)
+            self.assertRegex(str(door()), r"io_failed.*blocks/.* at byte \d+ is damaged")
+            self.assertGreater(node.reap(), 0)
+            self.assertIn(MARK, node.start().value("k:4", "--area", "shop"))
+
+    def test_no_plain_block_stays_in_an_encrypted_directory(self):
+        node = Node(self, "a", *BUDGET)
+        self.fill(node)
+        node.stop()
+        self.assertTrue(self.marked(node))
+        shutil.copytree(node.dir / "blocks", self.place / "plain")
+        run("key", "new", self.place / "key")
+        node.do("rekey", "--to", self.place / "key")
+        self.assertEqual(self.marked(node), [])
+        shutil.copytree(self.place / "plain", node.dir / "blocks", dirs_exist_ok=True)  # as 0.4.0 leaves them
+        for _ in range(2):
+            self.assertIn(MARK, node.start("--dir-key", self.place / "key").value("k:4"))
+            node.stop()
+        self.assertEqual((self.marked(node), node.events().count("blocks.rebuilding")), ([], 1))
+
+    def test_a_release_erases_the_blocks_of_its_area(self):
+        hub = Node(self, "hub")
+        gateway = Node(self, "gw", "--join", hub.url, "--hold", "", *BUDGET)
+        self.fill(hub, "?area=shop")
+        gateway.do("hold", "shop")
+        eventually("it is packed", lambda: self.marked(gateway))
+        left = {one: one.read_bytes() for one in self.marked(gateway)}
+        gateway.do("release", "shop")
+        gateway.stop()
+        self.assertEqual(self.marked(gateway), [])
+        for file, content in left.items():  # as 0.4.0 leaves them
+            file.write_bytes(content)
+        gateway.start().stop()
+        self.assertEqual(self.marked(gateway), [])
+
+    def test_a_start_without_a_budget_erases_the_blocks(self):
+        node = Node(self, "a")
+        self.fill(node)
+        node.stop()
+        node.start(*BUDGET).stop()
+        self.assertTrue(self.marked(node))
+        (node.dir / "blocks/notes.txt").touch()
+        self.assertIn(MARK, node.start().value("k:4"))
+        self.assertEqual([one.name for one in node.dir.glob("blocks/*")], ["notes.txt"])
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,21 @@
+"""cache_bytes through the C library."""
+import pytest
+import weft
+
+
+def test_a_damaged_block_raises_and_the_next_open_rebuilds_it(tmp_path):
+    def opened():
+        return weft.open(tmp_path / "d", name="a", cache_bytes=0)
+
+    with opened() as replica:
+        for number in [*range(9)] * 30:  # so that a checkpoint is worth its time
+            replica.map(f"k{number}")["text"] = ("Qx7-mark" if number == 4 else "") + "." * 100
+    for file in tmp_path.glob("d/blocks/*"):
+        file.write_bytes(file.read_bytes().replace(b"Qx7-mark", b"Qx7-dark"))
+    replica = opened()
+    for key in ("k4", "k5"):
+        with pytest.raises(weft.Error, match="is damaged"):
+            replica.map(key).get("text")
+    replica.close()
+    with opened() as replica:
+        assert replica.map("k4")["text"].startswith("Qx7-mark")

@@ -1,0 +1,328 @@
+#include "base/unreadable_block.hpp"
+#include "simulator/simulation.hpp"
+#include "tests/replica/place.hpp"
+#include "tests/sanitized.hpp"
+#include "tests/sim/crash_images.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include <thread>
+
+using namespace weft;
+
+namespace {
+
+using texts = std::map<std::string, std::string>; // by area and key
+
+constexpr std::array both_areas{"", "shop"};
+
+std::vector<std::string> block_files(const sim_directory& in, std::string_view with = {}) {
+    auto out = in.names();
+    std::erase_if(out, [&](const auto& name) {
+        return !name.starts_with("blocks/") || name.find(with) == name.npos;
+    });
+    return out;
+}
+
+// A member whose two areas have no hot keys, and what they should hold.
+struct paged_member {
+    sim::simulation world{{}};
+    sim::host& a = world.add({.name = "a", .cache_bytes = 0});
+    random_generator dice{1};
+    texts wanted;
+
+    explicit paged_member(bool is_encrypted = false) {
+        if (is_encrypted) a.options().dir_key = encryption_key::of_bytes(bytes(32, std::byte{7}));
+    }
+    void write(int count, std::size_t text_bytes = 20) {
+        for (; count > 0; --count) {
+            const std::string area = both_areas.at(dice.below(2));
+            const std::string key = "key" + std::to_string(dice.below(8));
+            std::string text(text_bytes, ' ');
+            for (char& one : text) one = static_cast<char>('a' + dice.below(26));
+            a->area(area).map(key).put("text", text).value();
+            wanted[area + key] = text;
+            if (count % 4 == 0) world.run_ms(20);
+        }
+        world.run_ms(200);
+    }
+    void live(int writes) {
+        a.start().value();
+        write(writes);
+        a.stop().value();
+    }
+    [[nodiscard]] texts read() const {
+        texts out;
+        for (const std::string area : both_areas) {
+            for (const frozen_object one : a->area(area).freeze()->objects())
+                out[area + std::string(one.key())] = one.field<std::string>("text").value();
+        }
+        return out;
+    }
+    [[nodiscard]] auto copy() const { return a.directory().copy(a.directory().facts()); }
+    // Whether the start had to build blocks.
+    bool start_is_slow() {
+        const std::size_t before = a.count("blocks.rebuilding");
+        a.start().value();
+        (void)a->area("shop").position();
+        return a.count("blocks.rebuilding") > before;
+    }
+    [[nodiscard]] std::uint64_t block_bytes() const {
+        std::uint64_t out = 0;
+        for (const auto& name : block_files(a.directory()))
+            out += a.directory().contents(name).size();
+        return out;
+    }
+};
+
+// Reads and writes by several calls. Each is right, or fails with io_failed, and so do all after it.
+bool uses_all_keys(paged_member& one) {
+    bool has_failed = false;
+    auto is_good = [&](const auto& got) {
+        BOOST_REQUIRE_MESSAGE(got ? !has_failed : got.error().code == errc::io_failed,
+                              (got ? "a call went on" : got.error().detail));
+        has_failed = !got;
+        return got.has_value();
+    };
+    for (const std::string name : both_areas) {
+        replica area = one.a->area(name);
+        if (auto got = area.map("key1").get<std::string>("text"); is_good(got))
+            BOOST_TEST((*got == one.wanted[name + "key1"]));
+        if (auto got = area.keys("key"); is_good(got)) BOOST_TEST(got->size() == 8U);
+        (void)is_good(area.transact([&](transaction& t) {
+            t.map("key2").put("more", 1).value();
+            (void)t.map("key5").get<std::string>("text");
+            t.map("key7").put("more", 1).value();
+        }));
+        area.snapshot([](const auto&) {});
+        one.world.run_ms(50);
+        if (!one.a.active()) return false;
+    }
+    return !has_failed;
+}
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(checkpoints)
+
+BOOST_AUTO_TEST_CASE(each_crash_image_opens_to_the_same_state_without_its_checkpoint) {
+    for (const bool is_encrypted : {false, true}) {
+        paged_member one(is_encrypted);
+        one.live(20);
+        one.a.start().value();
+        crash_images images{random_generator(1), 2};
+        std::size_t quick = 0;
+        std::size_t slow = 0;
+        auto compare = [&](std::unique_ptr<sim_directory> image) {
+            if (tests::in_parts && images.given() % 32 != 0) return;
+            paged_member with(is_encrypted);
+            paged_member without(is_encrypted);
+            with.a.replace_directory(std::move(image));
+            without.a.replace_directory(with.copy());
+            for (const auto& name : block_files(without.a.directory(), "checkpoint"))
+                without.a.directory().erase(name);
+            ++(with.start_is_slow() ? slow : quick);
+            BOOST_REQUIRE(without.start_is_slow());
+            BOOST_REQUIRE((with.read() == without.read() && with.a.digest() == without.a.digest()));
+            with.a.check_invariants();
+        };
+        random_generator moments(tests::this_turn());
+        one.a.directory().on_change = [&] {
+            if (moments.chance(tests::in_parts ? 0.02 : 1))
+                images.each(one.a.directory(), 0, compare);
+        };
+        one.write(40, 400);
+        one.a->snapshot([](const auto&) {});
+        one.write(40, 400);
+        one.a.stop().value();
+        one.a.directory().on_change = nullptr;
+        BOOST_TEST_MESSAGE(quick << " quick starts, " << slow << " slow ones");
+        BOOST_TEST(quick > slow);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(each_failed_read_stops_the_member_and_the_next_start_is_whole,
+                        paged_member) {
+    live(100);
+    const auto before = copy();
+    std::uint64_t at = 0;
+    for (bool is_over = false; !is_over; ++at) {
+        BOOST_TEST_INFO_SCOPE("read " << at);
+        a.directory().restore_in_place(*before);
+        BOOST_REQUIRE(!start_is_slow());
+        a.set_disk_fault(sim_fault{at, errc::io_failed, true, sim_operations::shared_reads});
+        is_over = uses_all_keys(*this);
+        a.set_disk_fault({});
+        if (a.up()) a.kill(false);
+        BOOST_REQUIRE(start_is_slow() == !is_over);
+        BOOST_REQUIRE(read() == wanted);
+        for (const char* area : both_areas)
+            BOOST_TEST((a->area(area).map("key2").get<int>("more").value() ==
+                        a->area(area).map("key7").get<int>("more").value()));
+        a.stop().value();
+    }
+    BOOST_TEST(at > 20U);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_read_is_tried_twice, paged_member) {
+    live(100);
+    BOOST_REQUIRE(!start_is_slow());
+    a.set_disk_fault(sim_fault{0, errc::io_failed, false, sim_operations::shared_reads});
+    BOOST_TEST(uses_all_keys(*this));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_flipped_byte_costs_one_slow_start, paged_member) {
+    live(16);
+    const auto before = copy();
+    std::size_t stops = 0;
+    const std::size_t step = tests::in_parts ? 17 : 1;
+    for (const auto& name : block_files(*before)) {
+        for (std::size_t at = tests::this_turn() % step; at < before->contents(name).size();
+             at += step) {
+            BOOST_TEST_INFO_SCOPE(name << ", byte " << at);
+            a.directory().restore_in_place(*before);
+            bytes content = before->contents(name);
+            content[at] ^= std::byte{0x10};
+            a.directory().alter(name, content);
+            BOOST_REQUIRE(start_is_slow() || name.find("checkpoint") == name.npos);
+            texts got;
+            if (!run_replica_task([&] { got = read(); })) {
+                ++stops;
+                BOOST_REQUIRE(a.stop().error().code == errc::io_failed);
+                BOOST_REQUIRE(start_is_slow());
+                got = read();
+            }
+            BOOST_REQUIRE(got == wanted);
+            a.stop().value();
+        }
+    }
+    BOOST_TEST(stops > 0U);
+}
+
+// Two directories go on from one. Each age of each gets the blocks of all others.
+BOOST_FIXTURE_TEST_CASE(older_newer_and_foreign_blocks_give_no_wrong_answer, paged_member) {
+    std::vector<std::pair<std::unique_ptr<sim_directory>, texts>> ages;
+    for (int age = 0; age < 6; ++age) {
+        if (age == 3) {
+            a.directory().restore_in_place(*ages[0].first);
+            wanted = ages[0].second;
+        }
+        a.start().value();
+        if (age == 5) a->snapshot([](const auto&) {});
+        for (int turn = 0; turn < 16; ++turn) { // the branches differ in nothing but their texts
+            const std::string area = both_areas.at(static_cast<std::size_t>(turn % 2));
+            const std::string key = "key" + std::to_string(turn / 2);
+            a->area(area).map(key).put("text", wanted[area + key] = std::to_string(age)).value();
+            world.run_ms(20);
+        }
+        a.stop().value();
+        ages.emplace_back(copy(), wanted);
+    }
+    for (std::size_t log = 0; log < ages.size(); ++log) {
+        for (std::size_t blocks = 0; blocks < ages.size(); ++blocks) {
+            BOOST_TEST_INFO_SCOPE("log " << log << ", blocks " << blocks);
+            a.directory().restore_in_place(*ages[log].first);
+            for (const auto& name : block_files(*ages[blocks].first))
+                a.directory().overwrite(name, ages[blocks].first->contents(name));
+            const bool is_ancestor = blocks == 0 || (blocks <= log && blocks / 3 == log / 3);
+            BOOST_TEST(start_is_slow() == !is_ancestor);
+            BOOST_TEST((read() == ages[log].second));
+            a.stop().value();
+        }
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(files_of_dead_blocks_go_unless_a_frozen_state_needs_them, paged_member) {
+    a.start().value();
+    a->map("rare").put("text", wanted["rare"] = "once").value();
+    write(50, 400);
+    const frozen_state early = a->freeze().value();
+    const std::string text = wanted["key1"];
+    for (int round = 0; round < 12; ++round) { // each would keep one file
+        const std::string key = "rare" + std::to_string(round);
+        a->map(key).put("text", wanted[key] = std::string(100, 'x')).value();
+        write(50, 400);
+    }
+    world.run_ms(12'000);
+    BOOST_TEST(block_bytes() < 70'000U);
+    a.kill(true);
+    BOOST_TEST(!start_is_slow());
+    BOOST_TEST((read() == wanted && early.find_map("key1")->field<std::string>("text") == text));
+}
+
+BOOST_FIXTURE_TEST_CASE(blocks_wait_in_memory_while_the_disk_is_nearly_full, paged_member) {
+    a.directory().overwrite("other", bytes(9'000'000));
+    a.directory().limit_to(10'000'000);
+    live(50);
+    BOOST_TEST(start_is_slow());
+    write(50);
+    world.run_ms(7'000);
+    BOOST_TEST((block_bytes() == 0 && a.count("blocks.not_written") > 0 && read() == wanted));
+    a.directory().erase("other");
+    world.run_ms(15'000);
+    a.kill(true);
+    BOOST_TEST((!start_is_slow() && read() == wanted));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_damaged_snapshot_is_replaced_from_the_blocks, paged_member) {
+    a.start().value();
+    write(50);
+    a->snapshot([](const auto&) {});
+    write(50);
+    a.stop().value();
+    for (const auto& name : a.directory().names()) {
+        if (!name.starts_with("snapshot")) continue;
+        bytes content = a.directory().contents(name);
+        content.back() ^= std::byte{1};
+        a.directory().alter(name, content);
+    }
+    BOOST_TEST(!start_is_slow());
+    BOOST_TEST(a->status()->log_bytes_since_snapshot > 1'000U);
+    world.run_ms(20'000);
+    BOOST_TEST((a.count("snapshot.damaged") == 1 && a.count("snapshot.written") == 2));
+}
+
+BOOST_FIXTURE_TEST_CASE(small_areas_make_no_block_file, paged_member) {
+    a.options().cache_bytes = 1U << 20U;
+    a.start().value();
+    for (int number = 0; number < (tests::in_parts ? 200 : 10'000); ++number) {
+        a->area("a" + std::to_string(number)).map("k").put("text", std::string(5'000, 'x')).value();
+        if (number % 100 == 0) world.run_ms(3'000);
+    }
+    a.stop().value();
+    BOOST_TEST(block_files(a.directory()).empty());
+}
+
+// For the thread sanitizer.
+BOOST_AUTO_TEST_CASE(threads_read_during_checkpoints_compactions_and_the_close) {
+    tests::place here;
+    const durable_replica member = here.open(
+        "a", {}, {},
+        {.dir_key = encryption_key::of_bytes(bytes(32, std::byte{7})), .cache_bytes = 4'096});
+    constexpr int keys = 40;
+    auto key_of = [](int turn) { return "key" + std::to_string(turn % keys); };
+    for (int turn = 0; turn < keys; ++turn)
+        member->map(key_of(turn)).put("name", key_of(turn)).value();
+    std::atomic<int> wrong{0};
+    auto read_on = [&, kept = member->freeze().value()](const std::stop_token& stop) mutable {
+        for (int turn = 0; turn < keys || !stop.stop_requested(); ++turn) {
+            const auto got = member->map(key_of(turn)).get<std::string>("name");
+            if (got ? *got != key_of(turn) : got.error().code != errc::closed) ++wrong;
+            if (turn % keys == 0) kept = member->freeze().value_or(kept);
+            if (kept.find_map(key_of(turn))->field<std::string>("name") != key_of(turn)) ++wrong;
+            std::this_thread::yield();
+        }
+    };
+    {
+        const std::jthread first(read_on);
+        const std::jthread second(read_on);
+        for (int turn = 0; turn < 1'000; ++turn) {
+            member->map(key_of(turn * turn)).put("turn", turn).value();
+            if (turn % 50 == 0) member->last_commit()->wait(ack_level::disk()).value();
+        }
+        member->close().value();
+    }
+    BOOST_TEST(wrong == 0);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
