@@ -21,7 +21,7 @@ std::vector<audit_entry> audited_at(sim::story& world, replica& member, audit_qu
 std::string two_members::shown_at(sim::host& member, std::string_view key) {
     json::value out;
     must(member->read([&](const state_view& now) {
-        const map_store& root = now.objects.root();
+        const map_store& root = now.objects.root_of(key);
         if (const child_entry* one = first_live(root, key))
             out =
                 json_of(root, one->value, one->key.type(), {key}, now.conflicts).value_or(nullptr);
