@@ -413,9 +413,9 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
         home.device_transports = &*p.device_transports;
         if (*device_keys) home.device_pin = [keys = *device_keys] { return keys->pin(); };
         p.events.is_opening = true;
-        auto made = open_replica(std::move(home), options);
+        auto outcome = open_replica(std::move(home), options);
         p.events.is_opening = false;
-        return made;
+        return outcome;
     });
     p.wait_for_events();
     if (!opened) return fail(opened.error());
