@@ -1,5 +1,6 @@
 #include "recovery/open_replica.hpp"
 
+#include "base/unreadable_block.hpp"
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
 #include "recovery/archive/contacts.hpp"
@@ -284,7 +285,7 @@ identity identify(env& environment, const replica_options& options,
 // is kept for other members, then everything before `state_at`, the snapshot that was read. False if there is
 // still no space: the replica reads and sends, and its log begins later.
 result<bool> begin_log(env& environment, snapshot_store& snapshots, wal& log, log_index state_at,
-                       identity& who) {
+                       bool is_unread, identity& who) {
     auto begin = [&]() -> result<void> {
         if (auto kept = store_identity(environment.files, who); !kept) return kept;
         return log.start();
@@ -296,6 +297,10 @@ result<bool> begin_log(env& environment, snapshot_store& snapshots, wal& log, lo
     log_index oldest = snapshots.kept().empty() ? state_at : snapshots.kept().front().at;
     for (log_index before : {oldest, state_at}) {
         if (!is_full()) break;
+        // A start from a checkpoint has not read that snapshot, and this takes its fallback.
+        if (is_unread && before == state_at &&
+            !read_snapshot(environment.files, state_at, who.cluster, {}))
+            break;
         auto went = log.make_room(before);
         if (!went) return went;
         if (!*went) continue;
@@ -402,7 +407,7 @@ private:
 } // namespace
 
 result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options options,
-                                            engine_place place) {
+                                            engine_place place) try {
     env& environment = home.doors;
     auto lock = environment.files.lock();
     if (!lock) return fail(lock.error());
@@ -451,7 +456,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     // Without `formats`, the core assumes that a release without format levels wrote the directory.
     bool knew_levels = !*known || (*known)->spent_durably;
     if (who.formats.empty() && knew_levels) who.formats.push_back({who.member, format_level, 1});
-    auto begun = begin_log(environment, **snapshots, *log, start.at, who);
+    auto begun = begin_log(environment, **snapshots, *log, start.at,
+                           options.blocks && options.blocks->has_checkpoint(), who);
     if (!begun) return fail(begun.error());
     auto transfers = open_transfers(environment.files, environment.run,
                                     options.is_device() ? "" : options.cluster);
@@ -495,16 +501,26 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      std::move(votes->store), std::move(votes->on_disk), !*begun, home.on_fatal,
                      std::make_shared<const archive_environment>(home.archive)},
         options);
-    auto started = mender::begin(*engine, std::move(afresh));
-    if (started) started = engine->start();
+    if (options.blocks) engine->start_blocks();
+    result<void> started;
+    const bool is_read = run_replica_task([&] {
+        started = mender::begin(*engine, std::move(afresh));
+        if (started) started = engine->start();
+    });
+    if (!is_read || (engine->has_failed() && options.is_common()))
+        started = fail(engine->why_closed());
     if (!started) {
         (void)engine->close(); // a clean stop: the next attempt goes on under the same id
         return fail(started.error());
     }
     return engine;
+} catch (const unreadable_block& why) {
+    options.blocks->set_checkpoint(std::nullopt);
+    return fail(errc::io_failed, why.error().detail + std::string(unreadable_block::remedy));
 }
 
-result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_options& requested) {
+result<std::unique_ptr<replica>> open_replica(replica_home home,
+                                              const replica_options& requested) try {
     env& environment = home.doors;
     replica_options options = requested;
     options.private_schemes = home.transports.private_schemes();
@@ -542,7 +558,10 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     auto opened = open_engine(home, options, {});
     if (!opened) return fail(opened.error());
     std::shared_ptr<driver> engine = std::move(*opened);
-    if (auto started = engine->ties().all->start(engine); !started) {
+    result<void> started;
+    run_replica_task([&] { started = engine->ties().all->start(engine); });
+    if (engine->has_failed()) started = fail(engine->why_closed());
+    if (!started) {
         (void)engine->close();
         return fail(started.error());
     }
@@ -558,6 +577,8 @@ result<std::unique_ptr<replica>> open_replica(replica_home home, const replica_o
     }
     back_up_regularly(port);
     return std::make_unique<replica>(std::move(engine));
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 } // namespace weft

@@ -221,8 +221,7 @@ instant core::deadline() const {
                      of_members});
 }
 
-void core::cancel_waits() {
-    const error closed{errc::closed, "the replica was closed"};
+void core::cancel_waits(const error& closed) {
     data.durability.cancel({closed.code, closed.detail + "; outcome unknown, not rolled back"});
     data.snapshots.cancel(closed);
     links.digests.cancel(closed);
@@ -230,8 +229,8 @@ void core::cancel_waits() {
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
 }
 
-std::vector<effect> core::abandon() {
-    cancel_waits();
+std::vector<effect> core::abandon(const error& why) {
+    cancel_waits(why);
     if (basics.step.wants_identity()) basics.step.give_identity({}); // only answers are performed
     return basics.step.end({});
 }
@@ -239,7 +238,7 @@ std::vector<effect> core::abandon() {
 std::vector<effect> core::close() {
     WEFT_CHECK(!data.history.own().is_open());
     data.history.seal();
-    cancel_waits();
+    cancel_waits({errc::closed, "the replica was closed"});
     links.presence_channel.leave();
     data.arbiter.documents().report(basics.step, basics.options.area, true);
     data.arbiter.losses().report(basics.options.area, true);

@@ -54,7 +54,7 @@ public:
     // Ends every wait: the replica closes.
     [[nodiscard]] std::vector<effect> close();
     // The same without touching the state, of which a block could not be read.
-    [[nodiscard]] std::vector<effect> abandon();
+    [[nodiscard]] std::vector<effect> abandon(const error& why);
 
     // A local transaction, as in local_changes and history.
     using committed = open_change::made;
@@ -133,7 +133,7 @@ private:
     template <class What>
     [[nodiscard]] bool is_for_devices(const What& what);
     [[nodiscard]] bool is_of_device(session_id id) const;
-    void cancel_waits();
+    void cancel_waits(const error& closed);
     void on_disk_state(bool full);
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;

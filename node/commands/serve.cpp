@@ -14,6 +14,7 @@
 #include "server/http/server.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -22,6 +23,7 @@
 #include <mutex>
 #include <optional>
 #include <sys/resource.h>
+#include <thread>
 #include <unistd.h>
 
 namespace weft {
@@ -194,6 +196,7 @@ int run(const serve_command& args) {
     });
     service.notify("STOPPING=1");
     if (needs_rebuild) { // a failure, so that the service manager starts the node again
+        std::this_thread::sleep_for(std::chrono::seconds(2)); // clients still get the reason
         server->finish();
         return complain(node.position().error());
     }

@@ -104,7 +104,8 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         if (open_.size() > limits::areas_open_max) close_idle(now()); // as after a restore
         held_area& area = *find(name);
         if (!area.summary.closed || area.summary.state_bytes > limits::area_stays_bytes) {
-            (void)open_area(area); // a damaged area stops alone
+            auto opened = open_area(area); // a damaged area stops alone
+            if (member_ == nullptr) return opened;
         } else if (area.summary.archived_at != archive_.hash && archive_.hash != 0) {
             archive_.lacks.push_back(name);
         }
@@ -219,6 +220,7 @@ result<void> area_set::open_area(held_area& area) {
     how.member = &view_;
     auto engine = open_area_(std::move(how));
     if (!engine) {
+        if (member_ == nullptr) return fail(engine.error());
         std::unique_lock hold(mutex_);
         area.stopped =
             error{engine.error().code, "area '" + area.name + "': " + engine.error().detail};

@@ -19,6 +19,7 @@ void retention::start(log_index log_first, std::vector<snapshot_info> there) {
 void retention::add(const snapshot_info& written) {
     remove(written.at);
     snapshots_.push_back(written);
+    trust(written.at);
     verify_older_ = true;
     cut_wanted_ = true;
 }
@@ -68,7 +69,8 @@ std::vector<held_snapshot> retention::held_snapshots(const fetchers& of) const {
 }
 
 void retention::want_verified(step_context& step) {
-    if (!verifying_ && std::exchange(verify_newest_, false) && !snapshots_.empty()) {
+    if (!verifying_ && std::exchange(verify_newest_, false) && is_newest_unread_ &&
+        !snapshots_.empty()) {
         verifying_ = true;
         step.ask(verify_snapshot{snapshots_.back().at});
     }
@@ -85,7 +87,7 @@ std::size_t retention::kept() const {
 // ---- the log
 
 void retention::disk_full() {
-    full_ = cut_wanted_ = true;
+    full_ = cut_wanted_ = verify_newest_ = true;
     next_cut_ = {};
 }
 
@@ -110,7 +112,8 @@ std::optional<log_index> retention::search_cut(instant now) {
     if (searches_cut_ || now < next_cut_) return std::nullopt;
     next_cut_ = now.after_ms(limits::log_cut_ms);
     cut_wanted_ = false;
-    if (full_ && snapshots_.size() < limits::snapshots_kept) only_newest_ = true;
+    if (full_ && !is_newest_unread_ && snapshots_.size() < limits::snapshots_kept)
+        only_newest_ = true;
     if (snapshots_.size() < kept()) return std::nullopt;
     searches_cut_ = true;
     log_index before = snapshots_.front().at;
@@ -123,7 +126,8 @@ bool retention::cut(const run_log::droppable& found) {
     bool held_since = std::any_of(holds_.begin(), holds_.end(),
                                   [&](const auto& e) { return e.second.from < found.first; });
     cut_wanted_ = found.going_bytes > 0 || held_since; // so that status knows when that is gone
-    if (full_ && found.going_bytes == 0 && !std::exchange(only_newest_, true)) {
+    if (full_ && !is_newest_unread_ && found.going_bytes == 0 &&
+        !std::exchange(only_newest_, true)) {
         cut_wanted_ = true;
         next_cut_ = {};
     }

@@ -50,9 +50,13 @@ public:
     // another snapshot becomes the fallback. The newest snapshot needs none: the start read it, or it was
     // just written.
     void want_verified(step_context& step);
-    // Has the newest one verified, too, because the start has not read it.
+    // The start has not read the newest one. Until that is verified, a full disk costs no fallback.
+    void doubt_newest() { is_newest_unread_ = !snapshots_.empty(); }
     void verify_newest() { verify_newest_ = true; }
     void verified() { verifying_ = false; }
+    void trust(log_index at) {
+        is_newest_unread_ = is_newest_unread_ && !snapshots_.empty() && snapshots_.back().at != at;
+    }
 
     [[nodiscard]] log_index log_first() const { return log_first_; } // the oldest run that is kept
     // Keeps the log from that run on, however large it grows, and a snapshot at that index if there is one.
@@ -88,6 +92,7 @@ private:
 
     std::vector<snapshot_info> snapshots_;
     bool verify_older_ = false; // the one to fall back on
+    bool is_newest_unread_ = false;
     bool verify_newest_ = false;
     bool verifying_ = false;
     bool joins_ = false;

@@ -231,6 +231,7 @@ void snapshots::lose(log_index at, const error& why) {
 
 void snapshots::on_verified(const snapshot_verified& verified) {
     retention_.verified();
+    if (!verified.failed) retention_.trust(verified.at);
     if (!verified.failed || verified.failed->code == errc::not_found) return; // it has gone since
     if (verified.failed->code == errc::log_damaged) return lose(verified.at, *verified.failed);
     step_.report(severity::warning, "snapshot.unreadable", to_string(*verified.failed));

@@ -79,6 +79,7 @@ public:
     [[nodiscard]] result<log_hold> hold(log_index from, std::string why) {
         return retention_.hold(from, std::move(why));
     }
+    void doubt_newest() { retention_.doubt_newest(); }
     void verify_newest() { retention_.verify_newest(); }
     void want_cut() { retention_.want_cut(); }
     void release(log_hold which) { retention_.release(which); }

@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::int64_t checkpoint_poll_ms = 5'000;
 constexpr std::int64_t snapshot_check_begins_ms = 10'000;
+constexpr std::uint64_t checked_at_start_bytes = 16U << 20U; // a program may run only briefly
 
 // Up to this, a replay is short enough. A checkpoint has the hot keys and the table, so a larger one waits
 // for more work. Tiny budgets get frequent ones, so that tests meet many.
@@ -31,7 +32,7 @@ struct checkpointer::attempt {
     block_store::file_list named;
 };
 
-checkpointer::checkpointer(driver& of, const core& started)
+checkpointer::checkpointer(driver& of, core& started)
     : driver_(of), store_(*of.options().blocks),
       oldest_change_(started.data.history.oldest_replayed().value_or(
           hlc::at_ms(of.environment().time.wall_ms()))),
@@ -39,6 +40,10 @@ checkpointer::checkpointer(driver& of, const core& started)
     if (!store_.has_checkpoint()) return;
     saved_ = progress{.at = started.data.history.loaded_at()};
     verifies_at_ = of.now().after_ms(snapshot_check_begins_ms);
+    snapshots& taken = started.data.snapshots;
+    taken.doubt_newest();
+    const auto& all = taken.kept().snapshots();
+    if (!all.empty() && all.back().size_bytes <= checked_at_start_bytes) taken.verify_newest();
 }
 
 checkpointer::progress checkpointer::progress_of(const core& of) {
@@ -52,6 +57,7 @@ bool checkpointer::is_due(const core& of, bool is_idle) const {
     const auto& snapshots = of.data.snapshots.kept().snapshots();
     // The log before a snapshot goes with the next one.
     if (!saved_ || (!snapshots.empty() && snapshots.back().at > saved_->at)) return true;
+    if (is_idle && store_.keeps_dead_file()) return true;
     const std::uint64_t enough =
         work_between_checkpoints(state, driver_.options().cache->budget_bytes());
     return state.cold()->work() - saved_->work >= (is_idle ? enough / 8 : enough);
@@ -105,7 +111,11 @@ void checkpointer::after_step() {
     if (!attempt_ && !saved_ && store_.has_checkpoint()) store_.set_checkpoint(std::nullopt);
     if (std::exchange(has_polled_, false)) {
         store_.remove_unused();
-        if (const auto why = store_.refusal()) warn(*why);
+        if (const auto why = store_.refusal()) {
+            warn(*why);
+            if (store_.keeps_dead_file())
+                saved_.reset(); // space counts for more than a quick start
+        }
         store_.retry();
     }
     if (!attempt_) return;
@@ -174,16 +184,22 @@ void checkpointer::warn(const error& why) {
 // area that closes alone packs only few.
 void checkpointer::write_last(bool member_closes) try {
     constexpr std::uint64_t quickly_loaded_bytes = 2U << 20U;
+    bool has_shrunk = false;
     auto last = driver_.on_loop([&]() -> std::optional<checkpoint> {
         const core& closed = driver_.unlocked_core();
         const keyspace& state = closed.data.history.objects();
         if (saved_ && saved_->replacements != closed.data.history.replacements()) saved_.reset();
-        if (!state.is_paged() ||
+        has_shrunk = state.is_paged() && closed.is_area() &&
+                     state.state_bytes() < driver_.options().cache->area_bytes_min();
+        if (!state.is_paged() || has_shrunk ||
             (!is_due(closed, true) &&
              (!member_closes || state.evictable_bytes() < 2 * quickly_loaded_bytes)))
             return std::nullopt;
         return freeze(closed);
     });
+    if (has_shrunk)
+        warn_of_kept_blocks(store_.folder()->erase_area(driver_.area()),
+                            driver_.environment().events);
     if (!last) return;
     keyspace& state = last->image.objects;
     state.evict(driver_.options().cache, quickly_loaded_bytes,
@@ -194,7 +210,8 @@ void checkpointer::write_last(bool member_closes) try {
     while (done && !out.is_written()) done = out.write_some();
     while (file* next = done ? out.next_to_sync() : nullptr) done = next->sync();
     auto named = done ? out.commit() : fail(done.error());
-    if (!named) warn(named.error());
+    if (!named) return warn(named.error());
+    store_.set_checkpoint(std::move(*named));
 } catch (const unreadable_block& why) {
     warn(why.error());
 }

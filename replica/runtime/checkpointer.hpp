@@ -14,7 +14,7 @@ class driver;
 class checkpointer {
 public:
     // The start has ended, and nobody else uses the core yet.
-    checkpointer(driver& of, const core& started);
+    checkpointer(driver& of, core& started);
 
     void before_step(core& locked);
     void after_step();

@@ -67,7 +67,6 @@ result<void> driver::start() {
     } in_this_call{is_starting_, !is_common()};
     std::weak_ptr<driver> weak = weak_from_this();
     pacer_.start(run(), weak);
-    if (options_.blocks) start_blocks();
     auto event_happened = [this](decltype(event::what) what) { happened(std::move(what)); };
     auto drained = [this](session_id id) {
         if (on_loop([&] { return core_->waits_for_room(id); }))
@@ -111,7 +110,6 @@ result<void> driver::start() {
     if (common_) common_->contacts().start();
     if (common_) common_->election().start();
     happened(woken{});
-    if (has_failed()) return fail(why_closed());
     bundles_.start();
     return {};
 }
@@ -124,7 +122,9 @@ void driver::start_blocks() {
     store.folder()->on_failure(store.prefix(), [this] {
         core_->basics.readers.shut();
         shutdown_.mark_failed();
-        post(woken{});
+        run().post([weak = weak_from_this()] {
+            if (auto self = weak.lock()) self->fatal(self->why_closed());
+        });
     });
 }
 
@@ -215,7 +215,8 @@ void driver::post(decltype(event::what) what) {
 
 void driver::happened(decltype(event::what) what) {
     if (!shutdown_.refuses_calls()) run_replica_task([&] { step(what); });
-    if (has_failed()) fatal(why_closed());
+    // The areas' next record may lack a part of a change. A later task closes, because callers go on.
+    if (has_failed() && !shutdown_.closed()) ties().all->store().abandon();
 }
 
 void driver::step(decltype(event::what)& what) {
@@ -246,10 +247,8 @@ void driver::step(decltype(event::what)& what) {
         }
         return std::pair(std::move(asked), core_->deadline());
     });
-    if (has_failed()) { // a function of the application may have caught the exception
-        fatal(why_closed());
-        return refuse_waiters(effects, why_closed());
-    }
+    // A function of the application may have caught the exception.
+    if (has_failed()) return refuse_waiters(effects, why_closed());
     ties().all->stepped(*this, glance);
     pacer_.set_deadline(deadline);
     perform(std::move(effects));
@@ -306,10 +305,12 @@ void driver::perform(persist_identity& what) { writes_.store(what); }
 
 void driver::perform(append_log& what) {
     if (common_) common_->areas().joints().before_record();
-    writes_.append(what);
+    if (!has_failed()) writes_.append(what);
 }
 
-void driver::perform(sync_log&) { writes_.sync(); }
+void driver::perform(sync_log&) {
+    if (!has_failed()) writes_.sync();
+}
 
 void driver::on_writes_tried(bool runs) {
     if (runs) {
@@ -368,7 +369,7 @@ void driver::perform(send_message& what) {
     if (const auto* runs = std::get_if<runs_message>(&what.what);
         runs && !connections_.is_of_device(what.session))
         ties().all->links().sends(*this, what.session, *runs);
-    if (writes_.may_send(what)) connections_.send(what.session, what.what);
+    if (!has_failed() && writes_.may_send(what)) connections_.send(what.session, what.what);
 }
 
 void driver::perform(close_link& what) { connections_.close(what.session, what.instead); }

@@ -58,6 +58,8 @@ public:
     driver(driver& member, replica_options options,
            std::unique_ptr<area_ties> ties); // for `refusing`
 
+    // With replica_options::blocks, before anything else: from now on a failed read stops the member.
+    void start_blocks();
     // Listens and dials. On the loop.
     [[nodiscard]] result<void> start();
     // A clean stop, on the loop: what is open is sealed and logged, the log gets its end mark.
@@ -305,7 +307,6 @@ private:
         if (!is_done) throw_unreadable();
     }
     [[noreturn]] void throw_unreadable() const;
-    void start_blocks();
     void close_blocks();
     void step(decltype(event::what)& what);
     // Gives the lock back, and wakes the loop if the core has something to do.

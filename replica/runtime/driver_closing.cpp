@@ -109,9 +109,10 @@ result<void> driver::end() {
     }
     const replica_identity who = on_loop([this] { return core_->identity(); });
     perform(std::move(last));
-    auto written = writes_.write_all_now();
+    auto written = has_failed() ? fail(why_closed()) : writes_.write_all_now();
     stop();
     if (!written) return written; // also where no space was left for the identity
+    if (checkpoints_) parts_.log->end_segment_at(parts_.log->end());
     if (auto done = parts_.log->close_clean(); !done) return done;
     return parts_.identities->store(who);
 }
@@ -120,7 +121,7 @@ std::vector<effect> driver::close_core() {
     return on_loop([this] {
         std::vector<effect> out;
         if (has_failed() || !run_replica_task([&] { out = core_->close(); }))
-            out = core_->abandon();
+            out = core_->abandon(why_closed());
         return out;
     });
 }

@@ -125,13 +125,13 @@ void block_folder::sync_later(std::function<void(result<void>)> done) {
     if (files_) (*files_)->sync_directory_later(std::move(done));
 }
 
-result<void> block_folder::check_room(std::uint64_t size) {
+result<void> block_folder::check_room(std::uint64_t size, bool frees_space) {
     const std::lock_guard hold(mutex_);
     if (!files_) return fail(files_.error());
     const disk_space space = (*files_)->space();
     const std::uint64_t reserve =
         std::min<std::uint64_t>(space.size / 8, 2 * limits::disk_reserve_bytes);
-    if (space.size == 0 || space.free >= reserve + size) return {};
+    if (space.size == 0 || space.free >= (frees_space ? reserve / 8 : reserve) + size) return {};
     return fail(errc::disk_full, place_ + ": the last " + std::to_string(space.free) +
                                      " bytes of the disk are left to the log");
 }

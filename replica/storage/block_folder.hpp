@@ -44,8 +44,9 @@ public:
     [[nodiscard]] result<void> erase_area(const std::string& area); // durably
     [[nodiscard]] result<void> keep_only(const std::vector<std::string>& areas);
     void sync_later(std::function<void(result<void>)> done); // on the loop
-    // disk_full if so many more bytes would take the space that the log needs.
-    [[nodiscard]] result<void> check_room(std::uint64_t size);
+    // disk_full if so many more bytes would take the space that the log needs. Writes that lead to more free
+    // space may take most of it.
+    [[nodiscard]] result<void> check_room(std::uint64_t size, bool frees_space);
 
     // `stop` is called when a read has failed, in the reader's thread. It must not call this object. An empty
     // function ends that.

@@ -44,8 +44,10 @@ public:
     }
     [[nodiscard]] std::uint64_t number() const override { return number_; }
     [[nodiscard]] bool retire_if_sparse(std::uint64_t live_bytes) const override {
+        constexpr std::uint64_t dead_bytes_max = 64U << 10U;
         const bool is_sparse =
-            is_doubtful || (3 * live_bytes < size && size >= area_->file_bytes_min);
+            is_doubtful ||
+            (3 * live_bytes < size && size >= std::min(area_->file_bytes_min, dead_bytes_max));
         if (is_sparse) is_full = true;
         return is_sparse;
     }
@@ -81,17 +83,26 @@ std::optional<block_place> block_store::put(byte_view block) {
     if (on_rebuild) on_rebuild(block.size());
     const std::lock_guard hold(mutex_);
     if (refusal_) return std::nullopt;
-    auto place = append(block);
+    auto place = append(block, false);
     if (place) return std::move(*place);
     refusal_ = place.error();
-    room_bytes_ = 0;
     return std::nullopt;
 }
 
-result<block_place> block_store::append(byte_view block) {
+std::optional<block_place> block_store::put_moved(byte_view block) {
+    const std::lock_guard hold(mutex_);
+    if (refusal_ && refusal_->code != errc::disk_full) return std::nullopt;
+    auto place = append(block, true);
+    if (place) return std::move(*place);
+    refusal_ = place.error();
+    return std::nullopt;
+}
+
+result<block_place> block_store::append(byte_view block, bool frees_space) {
     if (room_bytes_ < block.size()) {
-        room_bytes_ = block.size() + area_->file_bytes_min / 8;
-        if (auto room = folder()->check_room(room_bytes_); !room) return fail(room.error());
+        const std::uint64_t asked = block.size() + (frees_space ? 0 : area_->file_bytes_min / 8);
+        if (auto room = folder()->check_room(asked, frees_space); !room) return fail(room.error());
+        room_bytes_ = asked;
     }
     room_bytes_ -= block.size();
     if (files_.empty() || files_.back().content->is_full) {
@@ -103,6 +114,7 @@ result<block_place> block_store::append(byte_view block) {
     last.is_synced = false;
     if (auto written = last.handle->append(block); !written) {
         last.content->is_full = true; // its end is unknown
+        room_bytes_ = 0;
         return fail(written.error());
     }
     const std::uint64_t offset = last.content->size.fetch_add(block.size());
@@ -174,6 +186,13 @@ void block_store::set_checkpoint(std::optional<file_list> named) {
     if (checkpoint_) kept.insert(block_folder::checkpoint_name(prefix()));
     for (const open_block_file& one : files_) kept.insert(area_->name_of(one.content->number()));
     (void)folder()->remove(prefix(), kept); // or the next call does it
+}
+
+bool block_store::keeps_dead_file() const {
+    constexpr long own_uses = 2; // `files_` and `checkpoint_`
+    return checkpoint_ && std::ranges::any_of(*checkpoint_, [](const auto& one) {
+               return one.use_count() == own_uses;
+           });
 }
 
 void block_store::remove_unused() {

@@ -17,6 +17,7 @@ public:
                 std::uint64_t cache_bytes);
 
     [[nodiscard]] std::optional<block_place> put(byte_view block) override;
+    [[nodiscard]] std::optional<block_place> put_moved(byte_view block) override;
     [[nodiscard]] bool takes_blocks() const override;
     void throw_if_failed() const override;
 
@@ -39,6 +40,8 @@ public:
     // files that no table has.
     void set_checkpoint(std::optional<file_list> named);
     [[nodiscard]] bool has_checkpoint() const { return checkpoint_.has_value(); }
+    // Whether the checkpoint names a file that no table has any more.
+    [[nodiscard]] bool keeps_dead_file() const;
     void remove_unused();
     // The handle by which that file has to be synced; null if it got no block since the last call.
     [[nodiscard]] std::shared_ptr<file> take_unsynced(const block_source& which);
@@ -54,7 +57,7 @@ private:
         bool is_synced = true;
     };
 
-    [[nodiscard]] result<block_place> append(byte_view block);
+    [[nodiscard]] result<block_place> append(byte_view block, bool frees_space);
     [[nodiscard]] result<void> add_file(std::uint64_t number, bool is_new);
     void remove_unused_locked();
 

@@ -137,7 +137,7 @@ result<void> checkpoint_writer::append(byte_view record) {
     out.raw(stored);
     crc_ = crc32c(out.view(), crc_);
     out.u32(crc_);
-    auto room = store_.folder()->check_room(out.size());
+    auto room = store_.folder()->check_room(out.size(), true);
     return room ? out_->append(out.view()) : room;
 }
 

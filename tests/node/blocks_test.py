@@ -18,8 +18,7 @@ class Blocks(Case):
             self.assertEqual(node.ops({"op": "set", "key": f"k:{number}", "value": text}, query=query)[0], 200)
 
     def marked(self, node):
-        return [one for one in node.dir.glob("blocks/*.weft*")
-                if ".new" not in one.name and MARK.encode() in one.read_bytes()]
+        return [one for one in node.dir.glob("blocks/*") if MARK.encode() in one.read_bytes()]
 
     def test_a_damaged_block_is_an_error_at_each_door_and_the_next_start_rebuilds_it(self):
         config = self.place / "weft.toml"
@@ -60,15 +59,27 @@ class Blocks(Case):
         gateway = Node(self, "gw", "--join", hub.url, "--hold", "", *BUDGET)
         self.fill(hub, "?area=shop")
         gateway.do("hold", "shop")
-        eventually("it is packed", lambda: self.marked(gateway))
+        eventually("it has come", lambda: MARK in gateway.weft("get", "k:4", "--area", "shop").out)
+        gateway.stop()
         left = {one: one.read_bytes() for one in self.marked(gateway)}
-        gateway.do("release", "shop")
+        self.assertTrue(left)
+        gateway.start().do("release", "shop")
         gateway.stop()
         self.assertEqual(self.marked(gateway), [])
         for file, content in left.items():  # as 0.4.0 leaves them
             file.write_bytes(content)
         gateway.start().stop()
         self.assertEqual(self.marked(gateway), [])
+
+    def test_a_removed_area_leaves_no_block(self):
+        node = Node(self, "a", "--cache-bytes", "64KB")
+        for number in range(50):
+            node.ops({"op": "set", "key": f"k:{number}", "value": MARK + "." * 5000}, query="?area=shop")
+        node.stop()
+        self.assertTrue(self.marked(node))
+        node.start().do("area remove", "shop", "--yes")
+        node.stop()
+        self.assertEqual(self.marked(node), [])
 
     def test_a_start_without_a_budget_erases_the_blocks(self):
         node = Node(self, "a")

@@ -37,6 +37,8 @@ public:
     virtual ~block_sink() = default;
     // Nothing if the block has to stay in memory.
     [[nodiscard]] virtual std::optional<block_place> put(byte_view block) = 0;
+    // The same for a block of a sparse file. That frees space, so it also works on a nearly full disk.
+    [[nodiscard]] virtual std::optional<block_place> put_moved(byte_view block) = 0;
     [[nodiscard]] virtual bool takes_blocks() const = 0;
     // Throws unreadable_block if a read has failed. A change may be half applied then, so none may follow.
     virtual void throw_if_failed() const = 0;

@@ -67,6 +67,13 @@ struct paged_member {
         (void)a->area("shop").position();
         return a.count("blocks.rebuilding") > before;
     }
+    void damage_newest_snapshot() {
+        auto names = a.directory().names();
+        std::erase_if(names, [](const auto& name) { return !name.starts_with("snapshot"); });
+        bytes content = a.directory().contents(names.back());
+        content.back() ^= std::byte{1};
+        a.directory().alter(names.back(), content);
+    }
     [[nodiscard]] std::uint64_t block_bytes() const {
         std::uint64_t out = 0;
         for (const auto& name : block_files(a.directory()))
@@ -270,16 +277,68 @@ BOOST_FIXTURE_TEST_CASE(a_damaged_snapshot_is_replaced_from_the_blocks, paged_me
     a->snapshot([](const auto&) {});
     write(50);
     a.stop().value();
-    for (const auto& name : a.directory().names()) {
-        if (!name.starts_with("snapshot")) continue;
-        bytes content = a.directory().contents(name);
-        content.back() ^= std::byte{1};
-        a.directory().alter(name, content);
-    }
+    damage_newest_snapshot();
     BOOST_TEST(!start_is_slow());
     BOOST_TEST(a->status()->log_bytes_since_snapshot > 1'000U);
     world.run_ms(20'000);
     BOOST_TEST((a.count("snapshot.damaged") == 1 && a.count("snapshot.written") == 2));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_full_disk_keeps_the_fallback_of_a_damaged_snapshot, paged_member) {
+    a.options().log_segment_bytes = 1'024;
+    a.start().value();
+    for (int turn = 0; turn < 2; ++turn) {
+        write(50, 400);
+        a->snapshot([](const auto&) {});
+        world.run_ms(2'000);
+    }
+    a.stop().value();
+    damage_newest_snapshot();
+    a.set_disk_fault(sim_fault{0, errc::disk_full, true, sim_operations::growth});
+    a.start().value();
+    world.run_ms(20'000);
+    a.kill(false);
+    a.set_disk_fault({});
+    for (const auto& name : block_files(a.directory())) a.directory().erase(name);
+    BOOST_TEST((start_is_slow() && read() == wanted));
+}
+
+BOOST_FIXTURE_TEST_CASE(deleting_frees_blocks_on_a_nearly_full_disk, paged_member) {
+    a.start().value();
+    for (int number = 0; number < 2'000; ++number)
+        a->map(std::to_string(number))
+            .put("text", std::to_string(dice.next()) + std::string(60, 'x'))
+            .value();
+    world.run_ms(12'000);
+    const std::uint64_t before = block_bytes();
+    a.directory().overwrite("other", bytes(9'000'000));
+    a.directory().limit_to(10'000'000);
+    for (int number = 0; number < 2'000; ++number) {
+        if (number % 10 != 0) a->remove(std::to_string(number)).value();
+    }
+    world.run_ms(20'000);
+    BOOST_TEST(block_bytes() < before / 3);
+}
+
+// The first step of each area reads blocks, for its index.
+BOOST_FIXTURE_TEST_CASE(each_read_of_a_start_may_fail, paged_member) {
+    a.start().value();
+    for (const char* area : both_areas) a->area(area).add_index("key", "text").value();
+    write(100);
+    a.kill(false);
+    const auto before = copy();
+    for (std::uint64_t at = 0; at < 80; ++at) {
+        a.directory().restore_in_place(*before);
+        a.set_disk_fault(sim_fault{at, errc::io_failed, true, sim_operations::shared_reads});
+        const auto started = a.start();
+        BOOST_REQUIRE(started || started.error().code == errc::io_failed);
+        world.run_ms(100);
+        a.set_disk_fault({});
+        if (a.up()) a.kill(false);
+        a.start().value();
+        BOOST_REQUIRE(read() == wanted);
+        a.stop().value();
+    }
 }
 
 BOOST_FIXTURE_TEST_CASE(small_areas_make_no_block_file, paged_member) {
