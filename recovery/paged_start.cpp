@@ -66,6 +66,10 @@ result<replayed_state> replay_from_checkpoint(env& environment, std::span<const 
     history& past = state->data.history;
     state->data.arbiter.had_rules_since(rules_since(known, options));
     state->basics.clocks.had_slow_clock(known->clock_behind ? known->id : replica_id{});
+    byte_reader removals(saved->removals);
+    state->data.arbiter.documents().load(removals);
+    state->data.arbiter.losses().load(removals);
+    if (!removals.good()) return fail(errc::log_damaged, "the checkpoint: " + removals.problem());
     saved->image.header.floor = snapshot->floor;
     if (auto loaded = past.load(std::move(saved->image), environment.time.wall_ms()); !loaded)
         return fail(loaded.error());

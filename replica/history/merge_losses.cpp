@@ -3,14 +3,14 @@
 #include "base/check.hpp"
 #include "base/file_owner.hpp"
 #include "base/reserved_key.hpp"
+#include "crdt/sequence/list_content.hpp"
 #include "replica/state/attachment_table.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/object_path.hpp"
-#include "replica/state/shown_objects.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
 
 #include <algorithm>
 #include <set>
@@ -272,6 +272,26 @@ void merge_losses::report(const std::string& area, bool is_last) {
         step_.report(severity::warning, one.event, one.text);
     }
     unreported_.clear();
+}
+
+void merge_losses::save(byte_writer& out) const {
+    for (const auto& all : removals_) {
+        out.varint(all.size());
+        for (const auto& [hash, at] : all) {
+            out.u64(hash);
+            out.u64(static_cast<std::uint64_t>(at.replica));
+            out.varint(at.counter);
+        }
+    }
+}
+
+void merge_losses::load(byte_reader& in) {
+    for (auto& all : removals_) {
+        for (std::size_t left = std::min(in.count(1), removals_kept_min); left > 0; --left) {
+            dot& at = all[in.u64()];
+            at = {replica_id{in.u64()}, in.varint()};
+        }
+    }
 }
 
 void merge_losses::check_invariants() const {

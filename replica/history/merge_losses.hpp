@@ -46,6 +46,10 @@ public:
     void report(const std::string& area, bool is_last = false);
     [[nodiscard]] instant due() const { return unreported_.empty() ? instant::never() : next_; }
 
+    // A checkpoint keeps what a replay of the log before it would have noted.
+    void save(byte_writer& out) const;
+    void load(byte_reader& in);
+
 private:
     using place = std::vector<std::string>;
     enum class cause : std::uint8_t { removed, written, written_after_removal };

@@ -1,10 +1,11 @@
 #include "replica/history/removed_documents.hpp"
 
 #include "base/file_owner.hpp"
+#include "replica/state/vector_codec.hpp"
 #include "resolve/audit_trail.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
+#include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
 
 namespace weft {
 namespace {
@@ -41,6 +42,31 @@ void removed_documents::note_write(std::string_view key, const std::string& writ
     if (moment != one.fragment) one.moment.join(moment);
     if (!writer.empty()) one.writers.insert(writer);
     if (!one.writers.empty()) unreported_.emplace(key);
+}
+
+void removed_documents::save(byte_writer& out) const {
+    out.varint(uses_);
+    out.varint(all_.size());
+    for (const auto& [key, one] : all_) {
+        out.text(key);
+        out.varint(one.used);
+        encode_vector(out, one.moment);
+        for (const bool flag : {one.has_remove, one.is_moved, one.fragment.has_value()})
+            out.u8(flag ? 1 : 0);
+        if (one.fragment) encode_vector(out, *one.fragment);
+    }
+}
+
+void removed_documents::load(byte_reader& in) {
+    uses_ = in.varint();
+    for (std::size_t left = in.count(1); left > 0; --left) {
+        document& one = all_[std::string(as_text(in.raw(in.varint())))];
+        one.used = in.varint();
+        one.moment = decode_vector(in);
+        one.has_remove = in.u8() != 0;
+        one.is_moved = in.u8() != 0;
+        if (in.u8() != 0) one.fragment = decode_vector(in);
+    }
 }
 
 void removed_documents::report(step_context& step, const std::string& area, bool is_last) {

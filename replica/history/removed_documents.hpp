@@ -1,4 +1,5 @@
 #pragma once
+#include "base/codec.hpp"
 #include "clock/version_vector.hpp"
 #include "replica/step/step_context.hpp"
 
@@ -24,6 +25,10 @@ public:
     // Reports what is new, but not more often than every few seconds, unless it is the last chance.
     void report(step_context& step, const std::string& area, bool is_last = false);
     [[nodiscard]] instant due() const { return unreported_.empty() ? instant::never() : next_; }
+
+    // A checkpoint keeps what a replay of the log before it would have noted.
+    void save(byte_writer& out) const;
+    void load(byte_reader& in);
 
 private:
     struct document {

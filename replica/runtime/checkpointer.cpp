@@ -63,8 +63,11 @@ bool checkpointer::is_due(const core& of, bool is_idle) const {
     return state.cold()->work() - saved_->work >= (is_idle ? enough / 8 : enough);
 }
 
-checkpoint checkpointer::freeze(const core& of) const {
-    return {of.data.history.image(), of.data.history.base(), oldest_change_};
+checkpoint checkpointer::freeze(core& of) const {
+    byte_writer removals;
+    of.data.arbiter.documents().save(removals);
+    of.data.arbiter.losses().save(removals);
+    return {of.data.history.image(), of.data.history.base(), oldest_change_, removals.take()};
 }
 
 void checkpointer::before_step(core& locked) {
@@ -186,7 +189,7 @@ void checkpointer::write_last(bool member_closes) try {
     constexpr std::uint64_t quickly_loaded_bytes = 2U << 20U;
     bool has_shrunk = false;
     auto last = driver_.on_loop([&]() -> std::optional<checkpoint> {
-        const core& closed = driver_.unlocked_core();
+        core& closed = driver_.unlocked_core();
         const keyspace& state = closed.data.history.objects();
         if (saved_ && saved_->replacements != closed.data.history.replacements()) saved_.reset();
         has_shrunk = state.is_paged() && closed.is_area() &&

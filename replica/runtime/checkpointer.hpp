@@ -35,7 +35,7 @@ private:
 
     [[nodiscard]] static progress progress_of(const core& of);
     [[nodiscard]] bool is_due(const core& of, bool is_idle) const;
-    [[nodiscard]] checkpoint freeze(const core& of) const;
+    [[nodiscard]] checkpoint freeze(core& of) const;
     void poll(core& locked);
     // Calls `next`, unless the present attempt was given up by then.
     [[nodiscard]] std::function<void(const result<void>&)> then(attempt_step next);

@@ -26,6 +26,7 @@ bytes first_record_of(const checkpoint& content, const block_store::file_list& f
     out.u32(format_level);
     out.varint(content.base ? static_cast<std::uint64_t>(*content.base) + 1 : 0);
     out.u64(content.oldest_change.raw);
+    out.text(as_text(content.removals));
     out.varint(files.size());
     for (const auto& one : files) out.u64(one->number());
     out.raw(encode(content.image.header, newest_image_format));
@@ -39,6 +40,8 @@ result<block_store::file_list> read_first_record(byte_view record, block_store& 
         return fail(errc::outdated, "the checkpoint is of another release");
     if (const std::uint64_t base = in.varint()) into.base = log_index{base - 1};
     into.oldest_change = hlc{in.u64()};
+    const byte_view removals = in.raw(in.varint());
+    into.removals.assign(removals.begin(), removals.end());
     block_store::file_list files;
     for (std::size_t left = in.count(sizeof(std::uint64_t)); left > 0; --left) {
         auto opened = store.open_file(in.u64());

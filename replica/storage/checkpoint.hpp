@@ -10,6 +10,7 @@ struct checkpoint {
     state_image image;
     std::optional<log_index> base; // as in replica_identity
     hlc oldest_change;             // no change that the newest snapshot lacks is older
+    bytes removals;                // of removed_documents and merge_losses
 };
 
 // Checks the file, and the end of each block file. The caller checks that it fits the log. On the loop.

@@ -265,6 +265,8 @@ BOOST_FIXTURE_TEST_CASE(a_large_key_is_packed_only_after_a_minute_without_writes
 }
 
 BOOST_FIXTURE_TEST_CASE(removed_keys_free_their_memory_and_their_budget, packing_member) {
+    a.directory().overwrite("other", bytes(36'000'000)); // so the blocks stay in memory
+    a.directory().limit_to(40'000'000);
     a->map("large").put("text", std::string(2 * large_key_bytes, 'x')).value();
     world.run_ms(100);
     a->remove("large").value();
