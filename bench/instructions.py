@@ -14,12 +14,12 @@ import sys
 BUILD = pathlib.Path("build/release")
 RECORD = pathlib.Path("bench/instructions.json")
 OPERATIONS = ["write", "read", "remote change", "INCR", "SADD", "HSET", "SET", "put record", "update record",
-              "frozen read", "state transfer"]
+              "frozen read", "state transfer", "get order", "update order", "packed get order", "packed update order"]
 MORE_MAX = 0.03
 
 
 def count(name: str) -> int:
-    profile = BUILD / f"bench/callgrind.{name.split()[0]}"
+    profile = BUILD / f"bench/callgrind.{name.replace(' ', '_')}"
     done = subprocess.run(["valgrind", "--tool=callgrind", f"--callgrind-out-file={profile}",
                            "--toggle-collect=*::counted(*", str(BUILD / "bench/counted_work"), name],
                           capture_output=True, text=True)
@@ -44,7 +44,7 @@ def main() -> int:
         return 0
     more = {name: counts[name] / records[compiler][name] - 1 for name in OPERATIONS}
     for name in OPERATIONS:
-        print(f"{name:14} {counts[name]:6}, recorded {records[compiler][name]:6}: {more[name]:+.1%}")
+        print(f"{name:20} {counts[name]:6}, recorded {records[compiler][name]:6}: {more[name]:+.1%}")
     if max(more.values()) < MORE_MAX:
         return 0
     print(f"{MORE_MAX:.0%} more is too much: see callgrind_annotate {BUILD}/bench/callgrind.NAME")

@@ -77,6 +77,30 @@ void records(sim::simulation& world, replica& member, bool updates) {
         count);
 }
 
+// A get or an update among 1,000 orders, beside 10 MB of other keys. With a budget, these have pushed the
+// orders into blocks before their first use.
+void orders_in_use(sim::simulation& world, replica& member, bool updates) {
+    constexpr std::size_t count = 1'000;
+    replica area = member.area("site");
+    auto orders = area.documents<bench::order>("order:");
+    for (std::size_t at = 0; at < count; ++at)
+        WEFT_CHECK(orders.put(bench::order_key(at), bench::order_of(at)));
+    for (std::size_t at = 0; at < keys; ++at)
+        WEFT_CHECK(area.lww_register(fmt::format("text:{:06}", at)).set(std::string(1'000, 'x')));
+    auto use = [&] {
+        for (std::size_t at = 0; at < count; ++at) {
+            const std::string key = bench::order_key(at);
+            WEFT_CHECK(updates
+                           ? orders.update(key, [](bench::order& one) { ++one.placed; }).has_value()
+                           : orders.get(key).value().has_value());
+        }
+    };
+    world.run_ms(5'000);
+    use();
+    world.run_ms(5'000);
+    counted(use, count);
+}
+
 // For each map with one field: a read from a frozen state, or its way to a member that takes the area.
 void whole_state(sim::simulation& world, replica& member, bool transfers) {
     replica area = member.area("site");
@@ -132,11 +156,17 @@ int main(int argc, char** argv) try {
     std::string_view what = argv[1];
     sim::simulation world({.seed = 1});
     sim::host& a = world.add({.name = "a"});
+    if (constexpr std::string_view packed = "packed "; what.starts_with(packed)) {
+        what.remove_prefix(packed.size());
+        a.options().cache_bytes = 16U << 20U;
+    }
     WEFT_CHECK(a.start());
     if (what == "write" || what == "read" || what == "remote change") {
         registers(world, *a, what);
     } else if (what == "put record" || what == "update record") {
         records(world, *a, what == "update record");
+    } else if (what == "get order" || what == "update order") {
+        orders_in_use(world, *a, what == "update order");
     } else if (what == "frozen read" || what == "state transfer") {
         whole_state(world, *a, what == "state transfer");
     } else {
