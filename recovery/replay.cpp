@@ -2,6 +2,7 @@
 
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "replica/storage/block_store.hpp"
 
 #include <algorithm>
 
@@ -19,7 +20,7 @@ result<std::unique_ptr<core>> load_one(env& environment, log_index at,
                                        std::uint64_t seed, version_vector& floor) {
     state_image image;
     auto header = read_snapshot(environment.files, at, options.cluster,
-                                paging_loader(image.objects, options));
+                                part_loader(image.objects, paging_of(options)));
     if (!header) return fail(header.error());
     floor = header->floor;
     image.header = std::move(*header);

@@ -27,7 +27,7 @@ history_parts::history_parts(basic_parts& basics, std::function<std::string()> u
       resolutions(basics.options, ids, arbiter, history, changes),
       transfer(basics.step, basics.readers, basics.clocks, basics.subscribers, ids, durability,
                arbiter, history, snapshots),
-      pager(basics.options, basics.step, history) {}
+      pager(basics.options, basics.step, history, snapshots) {}
 
 link_parts::link_parts(basic_parts& basics, history_parts& data)
     : membership(basics.options, basics.step, data.ids, data.history, data.initial_sync),

@@ -514,6 +514,8 @@ void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int6
     state_.evict(options_.cache, bytes_max, work_bytes, now_ms, options_.blocks);
 }
 
+paging history::pages() const { return paging_of(options_); }
+
 state_image history::image() const {
     WEFT_CHECK(own_.is_sealed() && !own_.is_open());
     state_image out;

@@ -205,6 +205,8 @@ public:
     // As in keyspace; `pager` decides when.
     void unpin() { state_.unpin(); }
     void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);
+    // For the jobs that build another state.
+    [[nodiscard]] paging pages() const;
     // Of own operations, `applied` covers the sealed ones, and `seen` covers all.
     [[nodiscard]] const version_vector& applied() const { return applied_; }
     // Of the snapshot that the start read.

@@ -1,12 +1,10 @@
 #include "replica/history/pager.hpp"
 
 #include "replica/state/paging/key_cache.hpp"
-#include "replica/storage/block_store.hpp"
 
 namespace weft {
 namespace {
 
-constexpr std::uint64_t evicted_at_once_bytes = 256U << 10U; // about a millisecond of work
 constexpr std::int64_t pager_poll_ms = 1'000; // other areas may need this one's share
 
 // Somewhat less than is allowed, so that neighbours share the rewrite of their block.
@@ -45,7 +43,9 @@ void pager::keep_budget() {
         if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
     due_ = next_poll_;
-    const std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
+    std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
+    // A long snapshot keeps the keys that were hot when it began, while writers replace all of them here.
+    if (history_.objects().is_paged() && snapshots_.in_progress()) allowed /= 2;
     if (counted_bytes_ <= allowed) return;
     // A state that came whole is packed in slices.
     const std::uint64_t grown =
@@ -53,22 +53,6 @@ void pager::keep_budget() {
     history_.evict(eviction_goal(allowed), evicted_at_once_bytes + 3 * grown, now_ms);
     count();
     if (counted_bytes_ > allowed) due_ = step_.now.after_ms(1);
-}
-
-std::function<result<void>(image_part&&)> paging_loader(keyspace& into,
-                                                        const replica_options& options) {
-    return [&into, cache = options.cache, blocks = options.blocks,
-            key = std::string()](image_part&& part) mutable {
-        if (cache && key != part.path.front()) {
-            key = part.path.front();
-            const std::uint64_t allowed =
-                std::max(cache->allowed_bytes(0), cache->area_bytes_min());
-            if (into.evictable_bytes() > allowed)
-                into.evict(cache, eviction_goal(allowed), into.memory_bytes(), 0, blocks);
-        }
-        into.load(part.path, part.type, std::move(part.fragment));
-        return result<void>();
-    };
 }
 
 } // namespace weft

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/history/history.hpp"
+#include "replica/history/snapshots.hpp"
 
 namespace weft {
 
@@ -8,8 +9,9 @@ namespace weft {
 // it.
 class pager {
 public:
-    pager(const replica_options& options, const step_context& step, history& history)
-        : cache_(options.cache), step_(step), history_(history) {}
+    pager(const replica_options& options, const step_context& step, history& history,
+          const snapshots& snapshots)
+        : cache_(options.cache), step_(step), history_(history), snapshots_(snapshots) {}
     pager(const pager&) = delete;
     pager& operator=(const pager&) = delete;
     ~pager();
@@ -30,13 +32,10 @@ private:
     std::shared_ptr<key_cache> cache_;
     const step_context& step_;
     history& history_;
+    const snapshots& snapshots_;
     std::uint64_t counted_bytes_ = 0;
     instant next_poll_;
     instant due_ = instant::never();
 };
-
-// Loads the parts of an image, and packs the finished keys that do not fit the cache.
-[[nodiscard]] std::function<result<void>(image_part&&)>
-paging_loader(keyspace& into, const replica_options& options);
 
 } // namespace weft

@@ -214,7 +214,7 @@ void checkpointer::write_last(bool member_closes) try {
     while (file* next = done ? out.next_to_sync() : nullptr) done = next->sync();
     auto named = done ? out.commit() : fail(done.error());
     if (!named) return warn(named.error());
-    store_.set_checkpoint(std::move(*named));
+    store_.set_last_checkpoint(std::move(*named));
 } catch (const unreadable_block& why) {
     warn(why.error());
 }

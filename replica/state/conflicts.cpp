@@ -375,12 +375,9 @@ void conflict_index::walk(const map_store& parent, std::vector<std::string_view>
 void conflict_index::walk_all(const keyspace& state, std::vector<std::string_view>& path,
                               const std::function<void(type_id)>& visit) const {
     if (!state.is_paged() || !rules_.has_bounds()) return walk(state.resident(), path, visit);
-    std::string last;
-    for (key_cursor at(state); at; ++at) {
-        if (last == at->key.name()) continue;
-        last = at->key.name();
+    for (key_cursor at(state); at; at.next_key()) {
         const read_scope pins(state);
-        walk(at.root(), path, visit, last);
+        walk(at.around(), path, visit, at->key.name());
     }
 }
 

@@ -66,16 +66,14 @@ void field_index::update(const map_store& root, std::string_view key) {
 
 void field_index::build(const keyspace& state, std::size_t count) {
     if (!next_) return;
-    std::string last;
-    for (key_cursor at(state, *next_); at && at->key.name().starts_with(prefix_); ++at) {
+    for (key_cursor at(state, *next_); at && at->key.name().starts_with(prefix_); at.next_key()) {
         std::string_view key = at->key.name();
-        if (last == key || is_reserved(key)) continue;
-        last = key;
+        if (is_reserved(key)) continue;
         if (count-- == 0) {
             next_ = key;
             return;
         }
-        if (auto found = entry_of(at.root(), key))
+        if (auto found = entry_of(at.around(), key))
             (void)keys_.find_or_insert(*found, [] { return no_payload{}; });
     }
     next_.reset();

@@ -123,7 +123,7 @@ public:
     [[nodiscard]] const std::vector<dropped_write>& dropped() const { return dropped_; }
 
     // All top-level objects, as the children of one map. A state with packed keys makes a whole copy for
-    // that, so prefer root_of and key_cursor.
+    // that. So weft itself never calls it, and uses root_of and key_cursor.
     [[nodiscard]] const map_store& root() const { return whole().root_; }
     // A map with at least the top-level objects of that key. It is valid until the next write.
     [[nodiscard]] const map_store& root_of(std::string_view key) const {
@@ -203,12 +203,20 @@ public:
     using packed_taker = std::function<bool(byte_view parts)>;
     // The first window from that key on.
     [[nodiscard]] key_window window(std::string_view first, const packed_taker& takes = {}) const;
+    // These three decode nothing, and also give keys that readers do not see. At most `count` keys from
+    // `first` on, in order.
+    [[nodiscard]] std::vector<std::string> keys_from(std::string_view first,
+                                                     std::size_t count) const;
+    // The last key before `end`; empty if there is none.
+    [[nodiscard]] std::string key_before(std::string_view end) const;
+    // Some key, by 64 random bits; empty if there is none.
+    [[nodiscard]] std::string any_key(std::uint64_t chance) const;
     // A copy of the name of a packed key, which lives as long as this object.
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
     // Frees the keys that were decoded for readers without a read_scope.
     void unpin();
-    // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited. The `sink` of
-    // the first call gets all blocks.
+    // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited. A `sink`
+    // gets the new blocks from now on.
     void evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
                std::uint64_t work_bytes, std::int64_t now_ms,
                std::shared_ptr<block_sink> sink = {});
@@ -330,10 +338,32 @@ public:
             window_ = of_->window(window_.next);
         return *this;
     }
-    // As keyspace::root_of, for the key of this entry.
-    [[nodiscard]] const map_store& root() const {
-        return (window_.decoded ? *window_.decoded : *of_).resident();
+    // Steps to the first entry of the next key.
+    void next_key() {
+        const std::string_view key = window_.at->key.name();
+        while (++window_.at != window_.end && window_.at->key.name() == key) {
+        }
+        if (window_.at == window_.end && !window_.next.empty()) window_ = of_->window(window_.next);
     }
+    // Whether it stands at an entry of that key.
+    [[nodiscard]] bool is_at(std::string_view key) const {
+        return *this && window_.at->key.name() == key;
+    }
+
+    // Where this entry lies in `around`. Behind the last one, it is the end of any map.
+    [[nodiscard]] const key_window::place& place() const { return window_.at; }
+    // A keyspace that answers for the key of this entry, and decodes nothing for that.
+    [[nodiscard]] const keyspace& holder() const {
+        return window_.decoded ? *window_.decoded : *of_;
+    }
+    // As keyspace::root_of and keyspace::moments_of, for the key of this entry.
+    [[nodiscard]] const map_store& around() const { return holder().resident(); }
+    // See `around`.
+    [[nodiscard]] expiry_store moments() const {
+        return holder().expiries().moments_of(around(), window_.at->key.name());
+    }
+    // Whoever keeps this may use the entry after the next step. Null if the key is not packed.
+    [[nodiscard]] const std::shared_ptr<const keyspace>& decoded() const { return window_.decoded; }
 
 private:
     const keyspace* of_;

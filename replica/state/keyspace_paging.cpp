@@ -19,6 +19,33 @@ key_window keyspace::window(std::string_view first, const packed_taker& takes) c
     return {nullptr, root_.children().lower_bound(child_ref{first, before_all_types})};
 }
 
+std::vector<std::string> keyspace::keys_from(std::string_view first, std::size_t count) const {
+    std::vector<std::string> out = cold_ ? cold_->keys_from(first, count) : decltype(out)();
+    const std::size_t cold = out.size();
+    for (auto at = root_.children().lower_bound(child_ref{first, before_all_types});
+         at != root_.children().end() && out.size() - cold < count; ++at) {
+        if (out.size() == cold || out.back() != at->key.name()) out.emplace_back(at->key.name());
+    }
+    std::ranges::inplace_merge(out, out.begin() + static_cast<std::ptrdiff_t>(cold));
+    out.resize(std::min(out.size(), count));
+    return out;
+}
+
+std::string keyspace::key_before(std::string_view end) const {
+    const child_entry* hot = root_.children().last_below(child_ref{end, before_all_types});
+    const std::string_view floor = hot == nullptr ? "" : hot->key.name();
+    return cold_ ? cold_->last_key_between(floor, end) : std::string(floor);
+}
+
+std::string keyspace::any_key(std::uint64_t chance) const {
+    const std::size_t hot = root_.children().size();
+    if (cold_objects_ > 0) {
+        const std::size_t all = hot + cold_objects_;
+        if (std::exchange(chance, chance / all) % all >= hot) return cold_->table().any_key(chance);
+    }
+    return hot == 0 ? std::string() : std::string(root_.children().any(chance)->key.name());
+}
+
 const keyspace& keyspace::whole() const { return cold_ ? cold_->whole(*this) : *this; }
 
 std::string_view keyspace::keep_name(std::string_view key) const { return cold_->keep_name(key); }
@@ -30,7 +57,8 @@ void keyspace::unpin() {
 void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
                      std::uint64_t work_bytes, std::int64_t now_ms,
                      std::shared_ptr<block_sink> sink) {
-    if (!cold_) cold_.reset(new cold_keys(cache, std::move(sink)));
+    if (!cold_) cold_.reset(new cold_keys(cache, nullptr));
+    if (sink) cold_->set_sink(std::move(sink));
     cold_->evict(*this, bytes_max, work_bytes, now_ms);
 }
 

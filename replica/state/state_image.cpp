@@ -428,6 +428,17 @@ result<void> read_image_chunk(byte_view chunk,
     return {};
 }
 
+std::function<result<void>(image_part&&)> part_loader(keyspace& into, paging pages,
+                                                      key_filter wanted) {
+    return [&into, pager = std::make_shared<job_pager>(std::move(pages)),
+            wanted = std::move(wanted)](image_part&& part) -> result<void> {
+        if (wanted && !wanted(part.path.front())) return {};
+        pager->before_part(into, part.path.front());
+        into.load(part.path, part.type, std::move(part.fragment));
+        return {};
+    };
+}
+
 result<void> load_received(keyspace& into, const version_vector& seen, image_part&& part) {
     bool unseen = false;
     part.fragment.for_each_dot([&](dot d) { unseen = unseen || !seen.covers(d); });

@@ -2,6 +2,7 @@
 #include "clock/vector_chain.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/keyspace.hpp"
+#include "replica/state/paging/job_pager.hpp"
 
 #include <functional>
 #include <string>
@@ -145,6 +146,10 @@ struct image_part {
 // Stops at the first error of `part`, and returns it.
 [[nodiscard]] result<void> read_image_chunk(byte_view chunk,
                                             const std::function<result<void>(image_part&&)>& part);
+
+// Loads the parts of `wanted` keys, and packs the finished keys that do not fit the budget.
+[[nodiscard]] std::function<result<void>(image_part&&)> part_loader(keyspace& into, paging pages,
+                                                                    key_filter wanted = {});
 
 // Writes what a part begins with. `content` may be null for a set.
 void encode_part_type(byte_writer& out, type_id type, const object* content);

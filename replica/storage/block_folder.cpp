@@ -12,6 +12,11 @@ bool is_block_file(const std::string& name) {
     return name.find('-') == area_prefix_digits && name.find(".weft") != std::string::npos;
 }
 
+result<std::unique_ptr<disk>> open_blocks_folder(disk& directory) {
+    auto there = directory.folder(blocks_folder, false);
+    return there ? std::move(there) : directory.folder(blocks_folder, true);
+}
+
 } // namespace
 
 result<void> erase_blocks(disk& directory) {
@@ -31,9 +36,12 @@ void warn_of_kept_blocks(const result<void>& erased, event_sink& events) {
 }
 
 block_folder::block_folder(const env& member)
-    : place_(member.files.place() + "/" + std::string(blocks_folder) + "/"),
-      files_(member.files.folder(blocks_folder, false)), numbers_(member.random.draw()) {
-    if (!files_) files_ = member.files.folder(blocks_folder, true);
+    : block_folder(open_blocks_folder(member.files),
+                   member.files.place() + "/" + std::string(blocks_folder), member.random.draw()) {}
+
+block_folder::block_folder(result<std::unique_ptr<disk>> files, const std::string& place,
+                           std::uint64_t seed)
+    : place_(place + "/"), files_(std::move(files)), numbers_(seed) {
     if (!files_) return;
     if (const auto names = (*files_)->list()) {
         std::ranges::copy_if(*names, std::inserter(names_, names_.end()), is_block_file);

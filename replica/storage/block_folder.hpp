@@ -23,6 +23,8 @@ class block_folder {
 public:
     // On the loop. If the folder cannot be made, all calls fail with that reason.
     explicit block_folder(const env& member);
+    // `place` names `files` in messages.
+    block_folder(result<std::unique_ptr<disk>> files, const std::string& place, std::uint64_t seed);
     // On the loop, before the member's disk is destroyed. Readers of files go on working.
     void close();
 

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/frame.hpp"
 #include "base/unreadable_block.hpp"
+#include "replica/types/options.hpp"
 
 #include <fmt/format.h>
 
@@ -62,6 +63,25 @@ private:
     file::shared_reader reader_;
 };
 
+class block_store::branch_sink final : public block_sink {
+public:
+    explicit branch_sink(std::shared_ptr<block_store> store) : store_(std::move(store)) {}
+
+    [[nodiscard]] std::optional<block_place> put(byte_view block) override {
+        return store_->put(block, false, appended_);
+    }
+    [[nodiscard]] std::optional<block_place> put_moved(byte_view block) override {
+        return store_->put(block, true, appended_);
+    }
+    [[nodiscard]] bool takes_blocks() const override { return store_->takes_blocks(); }
+    void throw_if_failed() const override { store_->throw_if_failed(); }
+    [[nodiscard]] std::shared_ptr<block_sink> branch() override { return store_->branch(); }
+
+private:
+    std::shared_ptr<block_store> store_;
+    std::uint64_t appended_ = 0; // guarded by the store's mutex
+};
+
 block_store::block_store(std::shared_ptr<block_folder> folder, const std::string& area,
                          std::uint64_t cache_bytes)
     : area_(std::make_shared<area_facts>()) {
@@ -79,38 +99,46 @@ void block_store::throw_if_failed() const {
     if (folder()->has_failed()) throw unreadable_block(folder()->failure());
 }
 
+std::shared_ptr<block_sink> block_store::branch() {
+    return std::make_shared<branch_sink>(shared_from_this());
+}
+
 std::optional<block_place> block_store::put(byte_view block) {
-    if (on_rebuild) on_rebuild(block.size());
-    const std::lock_guard hold(mutex_);
-    if (refusal_) return std::nullopt;
-    auto place = append(block, false);
-    if (place) return std::move(*place);
-    refusal_ = place.error();
-    return std::nullopt;
+    return put(block, false, appended_);
 }
 
 std::optional<block_place> block_store::put_moved(byte_view block) {
+    return put(block, true, appended_);
+}
+
+std::optional<block_place> block_store::put(byte_view block, bool is_moved,
+                                            std::uint64_t& appended) {
+    if (!is_moved && on_rebuild) on_rebuild(block.size());
     const std::lock_guard hold(mutex_);
-    if (refusal_ && refusal_->code != errc::disk_full) return std::nullopt;
-    auto place = append(block, true);
+    if (refusal_ && !(is_moved && refusal_->code == errc::disk_full)) return std::nullopt;
+    auto place = append(block, is_moved, appended);
     if (place) return std::move(*place);
     refusal_ = place.error();
     return std::nullopt;
 }
 
-result<block_place> block_store::append(byte_view block, bool frees_space) {
+result<block_place> block_store::append(byte_view block, bool frees_space,
+                                        std::uint64_t& appended) {
     if (room_bytes_ < block.size()) {
         const std::uint64_t asked = block.size() + (frees_space ? 0 : area_->file_bytes_min / 8);
         if (auto room = folder()->check_room(asked, frees_space); !room) return fail(room.error());
         room_bytes_ = asked;
     }
     room_bytes_ -= block.size();
-    if (files_.empty() || files_.back().content->is_full) {
+    auto current =
+        std::ranges::find(files_, appended, [](const auto& one) { return one.content->number(); });
+    if (current == files_.end() || current->content->is_full) {
         remove_unused_locked();
-        if (auto added = add_file(folder()->draw_number(), true); !added)
-            return fail(added.error());
+        appended = folder()->draw_number();
+        if (auto added = add_file(appended, true); !added) return fail(added.error());
+        current = std::prev(files_.end());
     }
-    open_block_file& last = files_.back();
+    open_block_file& last = *current;
     last.is_synced = false;
     if (auto written = last.handle->append(block); !written) {
         last.content->is_full = true; // its end is unknown
@@ -175,6 +203,7 @@ result<std::shared_ptr<const block_source>> block_store::open_file(std::uint64_t
     const std::lock_guard hold(mutex_);
     WEFT_CHECK(area_->is_starting);
     if (auto added = add_file(number, false); !added) return fail(added.error());
+    appended_ = number;
     return files_.back().content;
 }
 
@@ -186,6 +215,16 @@ void block_store::set_checkpoint(std::optional<file_list> named) {
     if (checkpoint_) kept.insert(block_folder::checkpoint_name(prefix()));
     for (const open_block_file& one : files_) kept.insert(area_->name_of(one.content->number()));
     (void)folder()->remove(prefix(), kept); // or the next call does it
+}
+
+void block_store::set_last_checkpoint(file_list named) {
+    {
+        const std::lock_guard hold(mutex_);
+        std::erase_if(files_, [&](const open_block_file& one) {
+            return std::ranges::count(named, one.content->number(), &block_source::number) == 0;
+        });
+    }
+    set_checkpoint(std::move(named));
 }
 
 bool block_store::keeps_dead_file() const {
@@ -228,5 +267,7 @@ void block_store::distrust(const file_list& which, bool has_failed) {
         if (has_failed) one.content->is_doubtful = one.content->is_full = true;
     }
 }
+
+paging paging_of(const replica_options& options) { return {options.cache, options.blocks}; }
 
 } // namespace weft

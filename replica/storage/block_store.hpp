@@ -1,15 +1,19 @@
 #pragma once
 #include "replica/state/paging/block_source.hpp"
+#include "replica/state/paging/job_pager.hpp"
 #include "replica/storage/block_folder.hpp"
 
 namespace weft {
 
-// The block files of one open area. New blocks are appended to one of them. From any thread, unless noted.
+struct replica_options;
+
+// The block files of one open area. New blocks are appended to one of them, and those of each branch to
+// another. From any thread, unless noted.
 //
 //   bytes     that were written never change, and no name is used twice
 //   a file    is removed once no table has it, and the checkpoint on the disk does not name it
 //   failures  after a failed write it takes no blocks until `retry`, and then begins a new file
-class block_store final : public block_sink {
+class block_store final : public block_sink, public std::enable_shared_from_this<block_store> {
 public:
     using file_list = std::vector<std::shared_ptr<const block_source>>;
 
@@ -20,6 +24,7 @@ public:
     [[nodiscard]] std::optional<block_place> put_moved(byte_view block) override;
     [[nodiscard]] bool takes_blocks() const override;
     void throw_if_failed() const override;
+    [[nodiscard]] std::shared_ptr<block_sink> branch() override;
 
     [[nodiscard]] const std::shared_ptr<block_folder>& folder() const;
     [[nodiscard]] const std::string& prefix() const;
@@ -39,6 +44,8 @@ public:
     // These files are named by the checkpoint on the disk; nothing if there is to be none. Removes all other
     // files that no table has.
     void set_checkpoint(std::optional<file_list> named);
+    // The same for the checkpoint of a close. It removes all other files, which the next start would have to.
+    void set_last_checkpoint(file_list named);
     [[nodiscard]] bool has_checkpoint() const { return checkpoint_.has_value(); }
     // Whether the checkpoint names a file that no table has any more.
     [[nodiscard]] bool keeps_dead_file() const;
@@ -51,22 +58,31 @@ public:
 private:
     struct area_facts; // what files share with the store, which they may outlive
     class block_file;
+    class branch_sink;
     struct open_block_file {
         std::shared_ptr<block_file> content;
         std::shared_ptr<file> handle;
         bool is_synced = true;
     };
 
-    [[nodiscard]] result<block_place> append(byte_view block, bool frees_space);
+    // `appended` is the number of the file that gets the caller's blocks, until that is full or gone.
+    [[nodiscard]] std::optional<block_place> put(byte_view block, bool is_moved,
+                                                 std::uint64_t& appended);
+    [[nodiscard]] result<block_place> append(byte_view block, bool frees_space,
+                                             std::uint64_t& appended);
     [[nodiscard]] result<void> add_file(std::uint64_t number, bool is_new);
     void remove_unused_locked();
 
     std::shared_ptr<area_facts> area_;
-    mutable std::mutex mutex_;           // taken before the folder's
-    std::vector<open_block_file> files_; // the last one gets the new blocks
+    mutable std::mutex mutex_; // taken before the folder's
+    std::vector<open_block_file> files_;
+    std::uint64_t appended_ = 0;
     std::optional<file_list> checkpoint_;
     std::optional<error> refusal_;
     std::uint64_t room_bytes_ = 0; // that may be written before the disk is asked again
 };
+
+// The cache and the block files of the open area that has these options.
+[[nodiscard]] paging paging_of(const replica_options& options);
 
 } // namespace weft

@@ -40,8 +40,8 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
 }
 
 bool holds_bounded_counter(const keyspace& state, std::string_view key) {
-    return std::ranges::any_of(state.types_at({&key, 1}),
-                               [](type_id one) { return one.kind == type_kind::bounded_counter; });
+    const object* there = state.resident().find({key, {type_kind::bounded_counter}});
+    return there != nullptr && there->live();
 }
 
 error too_large(std::string_view key, type_id type, const object& there) {
@@ -79,7 +79,7 @@ object_page list_objects(const state_view& state, std::string_view prefix, std::
         type_id type = at->key.type();
         if (auto one = list_object(state, key, type, at->value, how))
             out.objects.push_back(std::move(*one));
-        size += key.size() + text_bytes(at.root(), {key, type}, limits::http_page_bytes);
+        size += key.size() + text_bytes(at.around(), {key, type}, limits::http_page_bytes);
     }
     return out;
 }

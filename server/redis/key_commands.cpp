@@ -244,7 +244,8 @@ bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& 
         if (at->key.name() == after) continue;
         after = at->key.name();
         --most;
-        if (!is_reserved(after) && at.root().find({after, {type_kind::bounded_counter}}) == nullptr)
+        if (!is_reserved(after) &&
+            at.around().find({after, {type_kind::bounded_counter}}) == nullptr)
             keys.push_back(after);
     }
     for (const std::string& key : keys) (void)in.remove(key);

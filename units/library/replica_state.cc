@@ -45,4 +45,5 @@
 #include "replica/storage/block_folder.cpp"
 #include "replica/storage/block_store.cpp"
 #include "replica/storage/checkpoint.cpp"
+#include "replica/state/paging/job_pager.cpp"
 #include "replica/state/paging/key_cache.cpp"

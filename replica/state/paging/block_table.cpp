@@ -2,6 +2,7 @@
 
 #include "base/compress.hpp"
 #include "base/limits.hpp"
+#include "base/random.hpp"
 #include "base/reserved_key.hpp"
 
 #include <atomic>
@@ -92,6 +93,13 @@ void block_table::for_each(std::string_view first, const visitor& visit) const {
             if (one->key >= first && !visit(*one)) return;
         }
     }
+}
+
+std::string block_table::any_key(std::uint64_t chance) const {
+    std::vector<std::string_view> keys;
+    block_reader in(blocks_.any(chance)->value);
+    while (const auto one = in.next()) keys.push_back(one->key);
+    return std::string(keys[random_generator(chance).below(keys.size())]);
 }
 
 void block_table::update(std::span<const packed_key> changes, std::int64_t now_ms) {

@@ -60,6 +60,8 @@ public:
     [[nodiscard]] const key_block* block_of(std::string_view key) const;
     // Visits the keys from `first` on, until `visit` returns false.
     void for_each(std::string_view first, const visitor& visit) const;
+    // Some key, by 64 random bits. There must be one.
+    [[nodiscard]] std::string any_key(std::uint64_t chance) const;
     // Replaces, adds or removes these keys, which are in order. Moments up to `now_ms` are not due again.
     void update(std::span<const packed_key> changes, std::int64_t now_ms);
     // The keys whose moments have come since the last call, and perhaps some of earlier calls.
@@ -77,6 +79,7 @@ public:
     [[nodiscard]] const block_map& blocks() const { return blocks_; }
     [[nodiscard]] const std::vector<file_usage>& files() const { return files_; }
     [[nodiscard]] const block_sink* sink() const { return sink_.get(); }
+    void set_sink(std::shared_ptr<block_sink> sink) { sink_ = std::move(sink); }
     [[nodiscard]] bool is_on_disk() const { return unsaved_bytes_ == 0; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return listing_bytes_ + unsaved_bytes_; }
     bool release(std::size_t& left); // see ordered_map

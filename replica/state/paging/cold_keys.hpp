@@ -14,6 +14,7 @@
 //   read     of a cold key decodes it into a keyspace of its own. That is cached, and *pinned* for the reader
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
 //   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass
+//   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
 //
 // What must stay true:
 //
@@ -40,6 +41,10 @@ public:
     [[nodiscard]] key_window window(const keyspace& of, std::string_view first,
                                     const keyspace::packed_taker& takes) const;
     [[nodiscard]] const keyspace& whole(const keyspace& of) const;
+    [[nodiscard]] std::vector<std::string> keys_from(std::string_view first,
+                                                     std::size_t count) const;
+    // The last cold key above `floor` and below `end`, or else `floor`.
+    [[nodiscard]] std::string last_key_between(std::string_view floor, std::string_view end) const;
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
     void unpin();
 
@@ -52,6 +57,7 @@ public:
     // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited.
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
+    void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
         return hot_bytes(of) + table_.memory_bytes();
@@ -98,6 +104,8 @@ private:
 
     // Adds the key to a keyspace that is only read. Nothing is hashed, so its weight means nothing.
     static void decode(const packed_key& packed, keyspace& into);
+    // This thread's innermost scope of that keyspace, or null.
+    [[nodiscard]] static read_scope* scope_of(const keyspace& of);
     [[nodiscard]] bool is_written(std::string_view key) const {
         return written_.find(child_ref{key, {}}) != nullptr;
     }

@@ -111,8 +111,14 @@ std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key) const {
     return out;
 }
 
+read_scope* cold_keys::scope_of(const keyspace& of) {
+    read_scope* scope = innermost_scope();
+    while (scope != nullptr && scope->of_ != &of) scope = scope->outer_;
+    return scope;
+}
+
 const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) const {
-    if (read_scope* scope = innermost_scope(); scope != nullptr && scope->of_ == &of) {
+    if (read_scope* scope = scope_of(of)) {
         const read_scope::pinned* last = scope->newest_;
         if (last == nullptr || last->key != key) return scope->pin(key, decoded(key));
         return last->decoded ? *last->decoded : of;
@@ -174,8 +180,31 @@ const keyspace& cold_keys::whole(const keyspace& of) const {
         if (std::exchange(pins_.is_whole_stale, false) || !pins_.whole)
             pins_.whole = std::move(all);
     }
-    read_scope* scope = innermost_scope();
-    return scope != nullptr && scope->of_ == &of ? scope->pin({}, pins_.whole) : *pins_.whole;
+    read_scope* scope = scope_of(of);
+    return scope != nullptr ? scope->pin({}, pins_.whole) : *pins_.whole;
+}
+
+std::vector<std::string> cold_keys::keys_from(std::string_view first, std::size_t count) const {
+    std::vector<std::string> out;
+    table_.for_each(first, [&](const packed_key& one) {
+        if (out.size() < count && !is_written(one.key)) out.emplace_back(one.key);
+        return out.size() < count;
+    });
+    return out;
+}
+
+std::string cold_keys::last_key_between(std::string_view floor, std::string_view end) const {
+    const block_table::block_map& blocks = table_.blocks();
+    const auto around = blocks.lower_bound(child_ref{end, {}});
+    std::string out(floor);
+    for (const auto* block = around == blocks.end() ? blocks.last() : &*around;
+         block != nullptr && block->key.name() > out; block = blocks.last_below(block->key)) {
+        block_reader in(block->value);
+        for (auto one = in.next(); one && one->key < end; one = in.next()) {
+            if (one->key > out && !is_written(one->key)) out = one->key;
+        }
+    }
+    return out;
 }
 
 std::string_view cold_keys::keep_name(std::string_view key) const {

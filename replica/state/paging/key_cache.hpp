@@ -13,6 +13,8 @@ namespace weft {
 // budget is.
 inline constexpr std::uint64_t large_key_bytes = 256U << 10U;
 inline constexpr std::int64_t large_key_stays_ms = 60'000;
+// About a millisecond of work.
+inline constexpr std::uint64_t evicted_at_once_bytes = 256U << 10U;
 
 // replica_options::cache_bytes, which all areas of a member share. Half is for hot keys, and a quarter for
 // the cold keys that were decoded last. The rest is left for running changes and frozen copies. From any

@@ -257,6 +257,19 @@ BOOST_FIXTURE_TEST_CASE(files_of_dead_blocks_go_unless_a_frozen_state_needs_them
     BOOST_TEST((read() == wanted && early.find_map("key1")->field<std::string>("text") == text));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_close_leaves_no_file_that_the_next_start_must_remove, paged_member) {
+    a.start().value();
+    write(50, 400);
+    const frozen_state early = a->freeze().value();
+    const std::string text = wanted["key1"];
+    write(200, 400);
+    a.stop().value();
+    const auto left = block_files(a.directory());
+    BOOST_TEST(!start_is_slow());
+    BOOST_TEST(std::ranges::includes(block_files(a.directory()), left));
+    BOOST_TEST((early.find_map("key1")->field<std::string>("text") == text));
+}
+
 BOOST_FIXTURE_TEST_CASE(blocks_wait_in_memory_while_the_disk_is_nearly_full, paged_member) {
     a.directory().overwrite("other", bytes(9'000'000));
     a.directory().limit_to(10'000'000);
