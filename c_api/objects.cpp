@@ -1,6 +1,5 @@
 #include "c_api/objects.hpp"
 
-#include "base/reserved_key.hpp"
 #include "c_api/calls.hpp"
 #include "replica/state/shown_objects.hpp"
 
@@ -14,7 +13,7 @@ void for_each_name(const state_view& now, const map_store& in,
     for (auto at = in.children().lower_bound(child_ref{prefix, before_all_types});
          at != in.children().end() && at->key.name().starts_with(prefix); ++at) {
         std::string_view name = at->key.name();
-        if (name == last || (path.empty() && is_reserved(name))) continue;
+        if (name == last) continue;
         if (!is_shown(*at, path, is_member_name(name) ? nullptr : &now.conflicts)) continue;
         last = name;
         visit(value::lent(value_kind::text, as_bytes(member_in(name))));
@@ -58,7 +57,11 @@ finding visit_object(const untyped_handle& at,
 }
 
 void for_each_key(const state_view& now, std::string_view prefix, const member_visitor& visit) {
-    for_each_name(now, now.objects.root(), {}, prefix, visit);
+    for (key_cursor at(now.objects, prefix); at && at->key.name().starts_with(prefix);
+         at.next_key()) {
+        if (first_shown(at, &now.conflicts) != nullptr)
+            visit(value::lent(value_kind::text, as_bytes(at->key.name())));
+    }
 }
 
 void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit) {

@@ -104,9 +104,8 @@ std::vector<std::string> table_names(const frozen_state& of, std::string_view pr
                                      std::size_t steps_max) {
     std::vector<std::string> out;
     const state_view state = of.view();
-    const auto& all = state.objects.root().children();
-    auto at = all.lower_bound(child_ref{prefix, before_all_types});
-    for (; steps_max > 0 && at != all.end() && at->key.name().starts_with(prefix); --steps_max) {
+    for (key_cursor at(state.objects, prefix);
+         steps_max > 0 && at && at->key.name().starts_with(prefix); --steps_max) {
         std::string_view key = at->key.name();
         std::size_t colon = key.find(':');
         if (!is_shown(*at, {}, &state.conflicts) || colon == key.npos || colon == 0 ||
@@ -115,7 +114,7 @@ std::vector<std::string> table_names(const frozen_state& of, std::string_view pr
             continue;
         }
         const std::string& name = out.emplace_back(key.substr(0, colon));
-        at = all.lower_bound(child_ref{name + ';', before_all_types}); // ';' follows ':'
+        at = key_cursor(state.objects, name + ';'); // ';' follows ':'
     }
     std::ranges::sort(out);
     return out;

@@ -41,10 +41,10 @@ private:
         auto same_field = [](const child_entry& a, const child_entry& b) {
             return a.key == b.key && a.value.live();
         };
-        if (row.children().size() <= limits::sql_columns_max && before_ != nullptr &&
+        if (row.children().size() <= limits::sql_columns_max && before_ &&
             std::ranges::equal(before_->children(), row.children(), same_field))
             return;
-        before_ = &row;
+        before_ = row;
         std::size_t visited = 0;
         for (const auto& field : row.children()) {
             if (seen_.size() == limits::sql_columns_max || ++visited > limits::sql_columns_max) {
@@ -52,7 +52,7 @@ private:
                 return;
             }
             std::string_view name = field.key.name();
-            if (!field.value.live() || name.find('\0') != name.npos || !seen_.insert(name).second)
+            if (!field.value.live() || name.find('\0') != name.npos || !seen_.emplace(name).second)
                 continue;
             bool is_new = taken_.insert(lower_case(name)).second;
             (is_new ? table_.fields : table_.shadowed).emplace_back(name);
@@ -60,9 +60,9 @@ private:
     }
 
     sql_table& table_;
-    std::set<std::string_view> seen_;
+    std::set<std::string> seen_;
     std::set<std::string> taken_{"key", "json"};
-    const map_store* before_ = nullptr;
+    std::optional<map_store> before_;
 };
 
 void find_fields(sql_table& table, const query_context& in) {

@@ -288,11 +288,12 @@ const value* field_content(table_cursor& at, const child_entry& row, int column,
 
 int give_cell(table_cursor& at, sqlite3_context* to, int column) {
     const child_entry& row = *at.rows.row();
+    const bool stays = !at.rows.whole_row().decoded;
     value made;
     const value* content = &made;
     if (column == sql_table::key_column || column == at.table.area_column) {
         give_text(to, column == sql_table::key_column ? row.key.name() : at.parts.front().area,
-                  true);
+                  stays);
         return SQLITE_OK;
     }
     if (!at.table.is_function() && column >= sql_table::first_field) {
@@ -303,11 +304,11 @@ int give_cell(table_cursor& at, sqlite3_context* to, int column) {
         made = at.argument;
     } else {
         if (at.context.shows_all_columns && at.table.has_more_rows) note_left_out(at, row);
-        content = cell_reader{at.parts.front().state}.json(row, made);
+        content = cell_reader{at.parts.front().state}.json(at.rows.whole_row(), made);
         if (!at.context.bounds.may_go_on()) return SQLITE_INTERRUPT;
     }
     if (content != nullptr) {
-        give(to, *content, content != &made);
+        give(to, *content, stays && content != &made);
         return SQLITE_OK;
     }
     std::string why = "'" + std::string(row.key.name()) + "' has more than " +
@@ -365,8 +366,10 @@ sqlite3_module table_module() {
     };
     // The tables have no row ids. But SQLite asks for one to tell rows apart in a right join.
     out.xRowid = [](sqlite3_vtab_cursor* at, sqlite3_int64* id) {
-        *id = reinterpret_cast<std::intptr_t>(cursor_of(at).rows.row());
-        return SQLITE_OK;
+        return guarded([&] {
+            *id = static_cast<sqlite3_int64>(cursor_of(at).rows.row_id());
+            return SQLITE_OK;
+        });
     };
     return out;
 }

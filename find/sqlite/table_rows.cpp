@@ -10,10 +10,17 @@
 namespace weft {
 namespace {
 
-const child_entry* row_at(const map_store& root, std::string_view key,
-                          const conflict_index* rules) {
+const map_store& map_around(const keyspace& state, const table_row& row) {
+    return (row.decoded ? *row.decoded : state).resident();
+}
+
+table_row row_at(const keyspace& state, std::string_view key, const conflict_index* rules) {
+    table_row out{nullptr, state.decoded(key)};
+    const map_store& root = map_around(state, out);
     const child_entry* map = root.children().find_entry(child_ref{key, {type_kind::map}});
-    return map != nullptr && is_shown(*map, {}, rules) ? map : first_shown(root, {}, key, rules);
+    out.entry =
+        map != nullptr && is_shown(*map, {}, rules) ? map : first_shown(root, {}, key, rules);
+    return out;
 }
 
 const value* json_text(const map_store& around, const child_entry& one,
@@ -51,44 +58,54 @@ void rank_range::only_below(end bound) {
 // ---- rows
 
 void row_reader::begin(const state_view& state, key_range keys, bool backwards, bool each_object) {
-    root_ = &state.objects.root();
+    objects_ = &state.objects;
     rules_ = &state.conflicts;
     keys_ = std::move(keys);
     backwards_ = backwards;
     each_object_ = each_object;
     index_ = nullptr;
     if (backwards) return key_before(keys_.end);
-    at_ = root_->children().lower_bound(child_ref{keys_.first, before_all_types});
+    at_.emplace(state.objects, keys_.first);
     next_key();
 }
 
 void row_reader::next_key() {
-    const auto end = root_->children().end();
-    for (row_ = nullptr; at_ != end; ++at_) {
-        std::string_view key = at_->key.name();
-        if (row_ != nullptr) {
-            if (each_object_ || !same_name(key, row_->key.name())) return;
-            if (is_shown(*at_, {}, rules_) && at_->key.type().kind == type_kind::map) row_ = &*at_;
+    key_cursor& at = at_.value();
+    for (row_.entry = nullptr; at; ++at) {
+        std::string_view key = at->key.name();
+        if (row_.entry != nullptr) {
+            if (each_object_ || !same_name(key, row_.entry->key.name())) return;
+            if (is_shown(*at, {}, rules_) && at->key.type().kind == type_kind::map)
+                row_.entry = &*at;
         } else if (key >= keys_.end) {
             return;
-        } else if (is_shown(*at_, {}, rules_) && !is_reserved(key)) {
-            row_ = &*at_;
+        } else if (is_shown(*at, {}, rules_) && !is_reserved(key)) {
+            row_.entry = &*at;
+            row_.decoded = at.decoded();
         }
     }
 }
 
-void row_reader::key_before(std::string_view key) {
-    for (row_ = nullptr; row_ == nullptr;) {
-        const child_entry* last = root_->children().last_below(child_ref{key, before_all_types});
-        if (last == nullptr || last->key.name() < keys_.first) return;
-        key = last->key.name();
-        if (!is_reserved(key)) row_ = row_at(*root_, key, rules_);
+void row_reader::key_before(std::string key) {
+    for (row_ = {}; row_.entry == nullptr;) {
+        key = objects_->key_before(key);
+        if (key.empty() || key < keys_.first) return;
+        if (!is_reserved(key)) row_ = row_at(*objects_, key, rules_);
     }
+}
+
+// A packed key is decoded to another address each time, but its kept name stays where it is.
+std::uint64_t row_reader::row_id() const {
+    const void* place = row();
+    if (row_.decoded) place = objects_->keep_name(row()->key.name()).data();
+    const type_id type = row()->key.type();
+    return reinterpret_cast<std::uintptr_t>(place) << 16U | static_cast<unsigned>(type.kind) << 8U |
+           static_cast<unsigned>(type.element);
 }
 
 void row_reader::begin(const state_view& state, key_range keys, bool backwards,
                        const ranked_keys& index, rank_range ranks) {
-    root_ = &state.objects.root();
+    objects_ = &state.objects;
     rules_ = &state.conflicts;
     keys_ = std::move(keys);
     backwards_ = backwards;
@@ -124,12 +141,13 @@ const ranked_key* row_reader::next_ranked() {
 }
 
 void row_reader::next() {
-    if (index_ == nullptr) return backwards_ ? key_before(row_->key.name()) : next_key();
-    for (row_ = nullptr; row_ == nullptr;) {
+    if (index_ == nullptr)
+        return backwards_ ? key_before(std::string(row()->key.name())) : next_key();
+    for (row_ = {}; row_.entry == nullptr;) {
         const ranked_key* found = next_ranked();
         if (found == nullptr) return;
         if (keys_.holds(found->key.name())) {
-            row_ = row_at(*root_, found->key.name(), rules_);
+            row_ = row_at(*objects_, found->key.name(), rules_);
         } else if (has_one_rank_) {
             return;
         }
@@ -145,8 +163,9 @@ const child_entry* field_in(const child_entry& row, std::string_view field,
     return fields == nullptr ? nullptr : first_shown(*fields, {&key, 1}, field, &rules);
 }
 
-const value* cell_reader::json(const child_entry& row, value& made) const {
-    return json_text(state.objects.root(), row, {row.key.name()}, state.conflicts, made);
+const value* cell_reader::json(const table_row& row, value& made) const {
+    return json_text(map_around(state.objects, row), *row.entry, {row.entry->key.name()},
+                     state.conflicts, made);
 }
 
 const value* cell_reader::content(const child_entry& row, const child_entry& field,
@@ -187,8 +206,8 @@ ranked_keys cell_reader::complete(const field_index& index, const growth& may_gr
     ranked_keys out = index.keys();
     for (const auto& unknown : index.keys()) {
         if (!unknown.key.rank.is_absent()) break;
-        const child_entry* row =
-            row_at(state.objects.root(), unknown.key.key.name(), &state.conflicts);
+        const table_row found = row_at(state.objects, unknown.key.key.name(), &state.conflicts);
+        const child_entry* row = found.entry;
         if (row == nullptr) continue;
         value rank = rank_of(*row, index.field());
         if (!may_grow(rank)) break;

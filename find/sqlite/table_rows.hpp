@@ -3,6 +3,7 @@
 #include "replica/state/shown_objects.hpp"
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,7 +36,13 @@ struct rank_range {
     void only_below(end bound);
 };
 
-// Goes through the rows of a table. A row is the map of a key, or else the key's first object.
+// A row is the map of a key, or else the key's first object.
+struct table_row {
+    const child_entry* entry = nullptr;           // null if there is no row
+    std::shared_ptr<const keyspace> decoded = {}; // has the entry; null if the state has it itself
+};
+
+// Goes through the rows of a table. Each is valid until the next step.
 class row_reader {
 public:
     // In the order of the keys. With `each_object` each object of a key is a row; not backwards.
@@ -44,20 +51,23 @@ public:
     void begin(const state_view& state, key_range keys, bool backwards, const ranked_keys& index,
                rank_range ranks);
     void next();
-    [[nodiscard]] const child_entry* row() const { return row_; } // null behind the last one
+    [[nodiscard]] const child_entry* row() const { return row_.entry; } // null behind the last one
+    [[nodiscard]] const table_row& whole_row() const { return row_; }
+    // The same in each loop over this state, and another one for each row.
+    [[nodiscard]] std::uint64_t row_id() const;
 
 private:
     void next_key();
-    void key_before(std::string_view key);
+    void key_before(std::string key);
     [[nodiscard]] const ranked_key* next_ranked();
 
-    const map_store* root_ = nullptr;
+    const keyspace* objects_ = nullptr;
     const conflict_index* rules_ = nullptr;
     key_range keys_;
     bool backwards_ = false;
     bool each_object_ = false;
-    const child_entry* row_ = nullptr;
-    map_store::children_type::const_iterator at_;
+    table_row row_;
+    std::optional<key_cursor> at_;
 
     const ranked_keys* index_ = nullptr;
     rank_range ranks_;
@@ -66,12 +76,12 @@ private:
     const ranked_key* ranked_ = nullptr; // the newest one, when it goes backwards
 };
 
-// Reads the cells of rows. A result points into the state, or to `made`. A null pointer means JSON that is
+// Reads the cells of rows. A result points into the row, or to `made`. A null pointer means JSON that is
 // longer than limits::sql_value_bytes_max.
 struct cell_reader {
     const state_view& state;
 
-    [[nodiscard]] const value* json(const child_entry& row, value& made) const;
+    [[nodiscard]] const value* json(const table_row& row, value& made) const;
     // `field` is a child of the row's map.
     [[nodiscard]] const value* content(const child_entry& row, const child_entry& field,
                                        value& made) const;

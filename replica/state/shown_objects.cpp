@@ -61,6 +61,11 @@ const child_entry* first_shown(const map_store& in, std::span<const std::string_
     return nullptr;
 }
 
+const child_entry* first_shown(const key_cursor& at, const conflict_index* rules) {
+    if (is_reserved(at->key.name())) return nullptr;
+    return is_shown(*at, {}, rules) ? &*at : first_shown(at.around(), {}, at->key.name(), rules);
+}
+
 std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
                         const conflict_index* rules) {
     if (rules == nullptr || !rules->rules().any_keeps_removes()) return in.live_children();
@@ -70,13 +75,12 @@ std::size_t count_shown(const map_store& in, std::span<const std::string_view> a
 }
 
 // Rules hide only objects with concurrent writes, and those are resident.
-std::size_t count_users_objects(const state_view& now) {
-    const map_store& resident = now.objects.resident();
-    std::size_t out = now.objects.objects() - resident.live_children() +
-                      count_shown(resident, {}, &now.conflicts);
+std::size_t count_users_objects(const keyspace& state, const conflict_index* rules) {
+    const map_store& resident = state.resident();
+    std::size_t out = state.objects() - resident.live_children() + count_shown(resident, {}, rules);
     for (auto at = resident.children().lower_bound(child_ref{reserved_prefix, before_all_types});
          at != resident.children().end() && is_reserved(at->key.name()); ++at)
-        out -= is_shown(*at, {}, &now.conflicts) ? 1 : 0;
+        out -= is_shown(*at, {}, rules) ? 1 : 0;
     return out;
 }
 

@@ -31,6 +31,8 @@ namespace weft {
 [[nodiscard]] const child_entry* first_shown(const map_store& in,
                                              std::span<const std::string_view> above,
                                              std::string_view name, const conflict_index* rules);
+// The same for the key at whose first entry a cursor stands. Null for a reserved key.
+[[nodiscard]] const child_entry* first_shown(const key_cursor& at, const conflict_index* rules);
 // How many children readers see. O(1) unless a rule keeps removes.
 [[nodiscard]] std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
                                       const conflict_index* rules);
@@ -71,6 +73,10 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
                                         std::span<const std::string_view> path);
 
 // The top-level objects that readers see, without those of reserved keys.
-[[nodiscard]] std::size_t count_users_objects(const state_view& now);
+[[nodiscard]] std::size_t count_users_objects(const keyspace& state, const conflict_index* rules);
+// The same for a replica's state and rules.
+[[nodiscard]] inline std::size_t count_users_objects(const state_view& now) {
+    return count_users_objects(now.objects, &now.conflicts);
+}
 
 } // namespace weft

@@ -374,14 +374,12 @@ result<std::uint64_t> api::count_keys(const replica& area, std::string_view pref
         std::size_t visited = 0;
         auto read = area.read([&](const state_view& state) {
             more = false;
-            std::string_view newest;
             each_key(state, prefix, last, [&](std::string_view key) {
-                newest = key;
                 ++count;
                 more = ++visited == limits::keys_counted_at_once;
+                if (more) last = key;
                 return !more;
             });
-            last = newest;
         });
         if (!read) return fail(read.error());
         // A thread that waits for the lock is asleep. The pause lets it get the lock first.

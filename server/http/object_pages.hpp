@@ -1,5 +1,4 @@
 #pragma once
-#include "base/reserved_key.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <boost/json.hpp>
@@ -34,20 +33,14 @@ struct object_page {
 [[nodiscard]] object_page list_objects(const state_view& state, std::string_view prefix,
                                        std::string_view after, std::size_t most, listed_as how);
 
-// Calls `take` once for each key with that prefix behind `after`, until it returns false.
+// Calls `take` once for each key with that prefix behind `after`, until it returns false. The key is valid
+// only during that call.
 template <class Take>
 void each_key(const state_view& state, std::string_view prefix, std::string_view after, Take take) {
-    const auto& children = state.objects.root().children();
-    std::string_view last;
-    for (auto at = children.lower_bound(child_ref{std::max(prefix, after), before_all_types});
-         at != children.end(); ++at) {
+    for (key_cursor at(state.objects, std::max(prefix, after)); at; at.next_key()) {
         std::string_view key = at->key.name();
         if (!key.starts_with(prefix)) return;
-        if (!is_shown(*at, {}, &state.conflicts) || is_reserved(key) || key == last ||
-            (!after.empty() && key <= after))
-            continue;
-        last = key;
-        if (!take(key)) return;
+        if (key != after && first_shown(at, &state.conflicts) != nullptr && !take(key)) return;
     }
 }
 

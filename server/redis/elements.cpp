@@ -1,6 +1,5 @@
 #include "server/redis/elements.hpp"
 
-#include "base/reserved_key.hpp"
 #include "crdt/score_order.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "server/redis/hub.hpp"
@@ -26,10 +25,10 @@ redis_elements::redis_elements(const child_entry* of, const conflict_index* rule
 }
 
 redis_elements::redis_elements(const state_view& state, std::string prefix)
-    : map_(&state.objects.root()), rules_(&state.conflicts), is_root_(true),
-      prefix_(std::move(prefix)) {}
+    : rules_(&state.conflicts), keys_(&state.objects), prefix_(std::move(prefix)) {}
 
 std::size_t redis_elements::size() const {
+    if (keys_ != nullptr) return count_users_objects(*keys_, rules_);
     return map_ != nullptr   ? count_shown(*map_, path(), rules_)
            : set_ != nullptr ? set_->size()
                              : 0;
@@ -44,21 +43,35 @@ void redis_elements::for_each(const std::optional<value>& after,
             if (at->key != after && !visit({at->key, nullptr})) return;
         }
     }
-    if (map_ == nullptr) return;
     std::string_view last = after ? after->as_text().value_or("") : "";
+    if (keys_ != nullptr) return for_each_key(last, visit, pass);
+    if (map_ == nullptr) return;
     std::string_view passed; // its key may still have a live object of a later type
     const auto& children = map_->children();
-    for (auto at = children.lower_bound(
-             child_ref{std::max<std::string_view>(last, prefix_), before_all_types});
-         at != children.end() && at->key.name().starts_with(prefix_); ++at) {
+    for (auto at = children.lower_bound(child_ref{last, before_all_types}); at != children.end();
+         ++at) {
         std::string_view name = at->key.name();
         if (pass && !passed.empty() && passed != name && !pass(std::exchange(passed, {}))) return;
         if (name == last) continue;
-        bool is_listed = is_shown(*at, path(), rules_) && !(is_root_ && is_reserved(name));
+        bool is_listed = is_shown(*at, path(), rules_);
         passed = is_listed ? std::string_view() : name;
         if (!is_listed) continue;
         last = name;
         if (!visit({value::lent(value_kind::text, as_bytes(name)), &*at})) return;
+    }
+}
+
+void redis_elements::for_each_key(std::string_view after,
+                                  const std::function<bool(const redis_element&)>& visit,
+                                  const std::function<bool(std::string_view)>& pass) const {
+    for (key_cursor at(*keys_, std::max<std::string_view>(after, prefix_));
+         at && at->key.name().starts_with(prefix_); at.next_key()) {
+        const std::string_view key = at->key.name();
+        if (key == after) continue;
+        const child_entry* shown = first_shown(at, rules_);
+        if (shown == nullptr ? pass && !pass(key)
+                             : !visit({value::lent(value_kind::text, as_bytes(key)), shown}))
+            return;
     }
 }
 
@@ -74,7 +87,7 @@ std::vector<redis_element> redis_elements::all(redis_call& c) const {
 }
 
 void redis_elements::order_as_redis(std::vector<redis_element>& some) const {
-    if (size() > scanned_whole || is_root_) return;
+    if (keys_ != nullptr || size() > scanned_whole) return;
     std::string store;
     auto number = [&](const redis_element& one) {
         return integer_in(bytes_of_name(one.name, store));
@@ -109,7 +122,9 @@ std::optional<redis_element> redis_elements::any(redis_call& c, std::uint64_t ch
         c.reads(++passed);
         return true;
     };
-    for_each(value(map_->children().any(chance)->key.name()), take, pass);
+    for_each(keys_ != nullptr ? value(keys_->any_key(chance))
+                              : value(map_->children().any(chance)->key.name()),
+             take, pass);
     if (!out) for_each({}, take, pass);
     return out;
 }

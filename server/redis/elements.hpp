@@ -11,7 +11,7 @@ namespace weft {
 // A key, a field or a member.
 struct redis_element {
     value name;               // as weft has it: escaped, or the element of a set
-    const child_entry* entry; // null in a set
+    const child_entry* entry; // null in a set. That of a key is valid only while it is visited
 };
 
 // The elements of a hash, a set or a sorted set, or the keys of a database, in the order of their names.
@@ -38,15 +38,16 @@ public:
     [[nodiscard]] std::vector<redis_element> draw(redis_call& c, std::int64_t count) const;
 
 private:
-    [[nodiscard]] std::span<const std::string_view> path() const {
-        return {&key_, is_root_ ? 0U : 1U};
-    }
+    [[nodiscard]] std::span<const std::string_view> path() const { return {&key_, 1}; }
+    void for_each_key(std::string_view after,
+                      const std::function<bool(const redis_element&)>& visit,
+                      const std::function<bool(std::string_view)>& pass) const;
 
     const map_store* map_ = nullptr;
     const conflict_index* rules_ = nullptr;
     std::string_view key_; // of a hash
     const add_wins_store<value>* set_ = nullptr;
-    bool is_root_ = false;
+    const keyspace* keys_ = nullptr;
     std::string prefix_;
 };
 
