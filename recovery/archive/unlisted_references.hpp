@@ -1,5 +1,4 @@
 #pragma once
-#include "base/reserved_key.hpp"
 #include "replica/state/attachment_table.hpp"
 
 #include <set>
@@ -16,14 +15,12 @@ namespace weft {
         return find_attachment_entry(state, sha256).has_value();
     });
     std::vector<attachment_entry> out;
-    for (const child_entry& one : state.root().children()) {
-        if (unlisted.empty()) break;
-        std::string_view key = one.key.name();
+    for (key_cursor at(state); at && !unlisted.empty(); at.next_key()) {
         std::set<std::string> named;
-        if (!is_reserved(key)) add_referenced_hashes(state, key, named);
+        add_referenced_hashes(at, named);
         for (const std::string& sha256 : named) {
             if (unlisted.erase(sha256) > 0)
-                out.push_back({.sha256 = sha256, .keys = {std::string(key)}});
+                out.push_back({.sha256 = sha256, .keys = {std::string(at->key.name())}});
         }
     }
     return out;

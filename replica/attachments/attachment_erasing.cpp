@@ -32,6 +32,26 @@ bool attachment_keeper::awaits_archive(const std::string& area,
     return false;
 }
 
+// Begins a search unless one is under way. After a reset, void changes may have been written again.
+std::optional<reference_search>
+attachment_keeper::finished_search(core& locked, const std::vector<attachment_entry>& collected) {
+    auto& search = erasing_[locked.basics.options.area].search;
+    if (!search || search->base() != locked.data.history.base())
+        search.emplace(locked.state(), locked.data.history.base(), collected);
+    if (search->is_done()) return std::exchange(search, std::nullopt);
+    tick_soon();
+    return std::nullopt;
+}
+
+void attachment_keeper::search_references() {
+    for (auto& [area, its] : erasing_) {
+        if (!its.search || its.search->is_done()) continue;
+        its.search->step();
+        if (its.search->is_done()) its.not_before = next_note_ = member_.now();
+        return tick_soon();
+    }
+}
+
 // A value here may name what the collector has found unused, because it was written concurrently. Such an
 // entry is revived. False if this has to be tried again later: a void change may name it, too, or the archive
 // lacks it. An entry that was collected at once has no `unused_ms`, and does not wait for the archive.
@@ -41,10 +61,10 @@ bool attachment_keeper::erase_collected(core& locked,
     if (collected.empty()) return true;
     if (pins_.use_count() > 1 || locked.links.forks.void_changes() > 0) return false;
     const std::string& area = locked.basics.options.area;
-    if (member_.now() < next_erasing_[area]) return false;
+    if (member_.now() < erasing_[area].not_before) return false;
     std::set<part_id> listed = listed_parts(locked.state(), area);
     // This reads the whole area, so the many changes of one large collection share a few turns.
-    next_erasing_[area] = member_.now().after_ms(std::ssize(listed) / 2'000 * 200);
+    erasing_[area].not_before = member_.now().after_ms(std::ssize(listed) / 2'000 * 200);
     bool is_done = true;
     for (const attachment_entry& one : collected) {
         if (!one.unused_ms || !awaits_archive(area, one)) continue;
@@ -60,9 +80,16 @@ bool attachment_keeper::erase_collected(core& locked,
         }
     }
     if (unused.empty() && !are_new) return is_done;
-    const std::set<std::string> named = all_referenced_hashes(locked.state());
+    const std::optional<reference_search> search = finished_search(locked, collected);
+    if (!search) return false;
     for (const attachment_entry& one : collected) {
-        if (!named.contains(one.sha256)) continue;
+        const std::optional<bool> is_named = search->finds(one);
+        if (is_named == false) continue;
+        for (std::size_t i = 0; i < one.parts.size(); ++i) unused.erase(one.part(area, i));
+        if (!is_named) {
+            is_done = false;
+            continue;
+        }
         // Members ask a device only for the files that it has attached.
         if (member_.options().is_device() && is_here(area, one) && !one.keys.empty()) {
             std::ranges::move(writes_of_attaching(one, member_.options().name, one.keys.front()),
@@ -70,7 +97,6 @@ bool attachment_keeper::erase_collected(core& locked,
         } else {
             revivals.push_back(write_of_parts(one));
         }
-        for (std::size_t i = 0; i < one.parts.size(); ++i) unused.erase(one.part(area, i));
     }
     if (!unused.empty())
         store_.erase_these(unused, [this, area](const result<void>&) { read_again(area); });

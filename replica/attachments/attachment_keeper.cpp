@@ -522,6 +522,7 @@ void attachment_keeper::tick() {
     auto keep = shared_from_this();
     if (is_stopped_) return;
     follow_member();
+    search_references();
     const instant now = member_.now();
     instant due = look_at_changed_areas(now);
     if (now >= next_note_) {

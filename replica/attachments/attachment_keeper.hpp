@@ -5,6 +5,7 @@
 #include "replica/attachments/part_giver.hpp"
 #include "replica/attachments/part_roll_call.hpp"
 #include "replica/attachments/part_store.hpp"
+#include "replica/attachments/reference_search.hpp"
 #include "replica/types/attachment.hpp"
 
 #include <functional>
@@ -164,6 +165,13 @@ private:
     void take(part_link_id from, const part_frame& frame);
     void on_stored(const part_id& part);
     void on_lost(const part_id& part, const error& why);
+    struct erasing_state {
+        instant not_before;
+        std::optional<reference_search> search;
+    };
+    [[nodiscard]] std::optional<reference_search>
+    finished_search(core& locked, const std::vector<attachment_entry>& collected);
+    void search_references();
     [[nodiscard]] bool erase_collected(core& locked, const std::vector<attachment_entry>& collected,
                                        bool are_new, std::vector<catalogue_write>& revivals);
     void want_missing(core& locked, const std::vector<attachment_entry>& missing);
@@ -202,7 +210,7 @@ private:
     archived_files archive_;
     unnamed_files unnamed_;
     std::optional<attachment_cache> cache_;
-    std::map<std::string, instant> next_erasing_; // by area
+    std::map<std::string, erasing_state> erasing_; // by area
     unnoted_files outgoing_;
     mutable std::mutex traffic_mutex_;
     attachment_traffic traffic_;

@@ -301,13 +301,16 @@ std::uint64_t newly_attached_bytes(const operation& op, const keyspace& state) {
 
 std::set<std::string> all_referenced_hashes(const keyspace& state) {
     std::set<std::string> out;
-    for (key_cursor at(state); at; ++at) {
-        const child_entry& one = *at;
-        if (!is_reserved(one.key.name()))
-            find_references_in(
-                one, [&](std::string_view sha256, std::string_view) { out.emplace(sha256); });
-    }
+    for (key_cursor at(state); at; at.next_key()) add_referenced_hashes(at, out);
     return out;
+}
+
+void add_referenced_hashes(const key_cursor& at, std::set<std::string>& into) {
+    const std::string_view key = at->key.name();
+    if (is_reserved(key)) return;
+    for (auto one = at.place(); one != key_window::place() && one->key.name() == key; ++one)
+        find_references_in(
+            *one, [&](std::string_view sha256, std::string_view) { into.emplace(sha256); });
 }
 
 void add_referenced_hashes(const keyspace& state, std::string_view key,
