@@ -460,7 +460,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                            options.blocks && options.blocks->has_checkpoint(), who);
     if (!begun) return fail(begun.error());
     auto transfers = open_transfers(environment.files, environment.run,
-                                    options.is_device() ? "" : options.cluster);
+                                    options.is_device() ? "" : options.cluster, paging_of(options));
     if (!transfers) return fail(transfers.error());
     core& decisions = *start.state;
     decisions.start({who.id,

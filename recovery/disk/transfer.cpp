@@ -32,8 +32,9 @@ std::optional<transfer_ref> parse_transfer_name(std::string_view name) {
 class transfer_files final : public transfer_store {
 public:
     transfer_files(disk& files, loop& event_loop, std::string cluster,
-                   std::optional<staged_transfer> staged)
-        : files_(files), loop_(event_loop), cluster_(std::move(cluster)), staged_(staged) {}
+                   std::optional<staged_transfer> staged, paging pages)
+        : files_(files), loop_(event_loop), cluster_(std::move(cluster)), pages_(std::move(pages)),
+          staged_(staged) {}
 
     std::optional<staged_transfer> staged() const override { return staged_; }
 
@@ -92,6 +93,7 @@ private:
         std::function<void(result<joined_state>)> done;
         std::unique_ptr<snapshot_source> source;
         state_image theirs;
+        job_pager pager;     // of `theirs`
         version_vector seen; // by them
         std::optional<stamp_check> stamps;
         std::unique_ptr<state_join> join;
@@ -123,11 +125,13 @@ private:
         if (!header) return finish(fail(header.error()));
         job_->theirs.header = std::move(*header);
         job_->seen = job_->theirs.header.vector();
+        job_->pager = job_pager(pages_);
         load();
     }
 
     void load() {
         auto more = job_->source->next([this](image_part&& part) -> result<void> {
+            job_->pager.before_part(job_->theirs.objects, part.path.front());
             return load_received(job_->theirs.objects, job_->seen, std::move(part));
         });
         if (!more) return finish(fail(more.error()));
@@ -158,13 +162,14 @@ private:
             return finish_with(std::exchange(job_->theirs.objects, {}), std::nullopt);
         }
         if (job_->difference) {
-            job_->short_join = std::make_unique<difference_join>(*job_->difference);
+            job_->short_join = std::make_unique<difference_join>(*job_->difference, pages_);
             job_->mine.header = std::move(*header);
             return join_difference();
         }
         job_->join = std::make_unique<state_join>(
             state_join::side{std::exchange(job_->mine.objects, {}), job_->mine.header.vector()},
-            state_join::side{std::exchange(job_->theirs.objects, {}), std::move(job_->seen)});
+            state_join::side{std::exchange(job_->theirs.objects, {}), std::move(job_->seen)},
+            state_join::large_entries, pages_);
         job_->mine.header = std::move(*header);
         join();
     }
@@ -210,6 +215,7 @@ private:
     disk& files_;
     loop& loop_;
     std::string cluster_;
+    paging pages_;
     std::optional<staged_transfer> staged_;
     std::unique_ptr<file> file_;
     std::optional<job> job_;
@@ -225,7 +231,7 @@ std::string transfer_name(const transfer_ref& what) {
 }
 
 result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& event_loop,
-                                                       std::string cluster) {
+                                                       std::string cluster, paging pages) {
     auto names = files.list();
     if (!names) return fail(names.error());
     std::optional<staged_transfer> staged;
@@ -242,7 +248,8 @@ result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& event_
             return fail(removed.error());
         }
     }
-    return std::make_unique<transfer_files>(files, event_loop, std::move(cluster), staged);
+    return std::make_unique<transfer_files>(files, event_loop, std::move(cluster), staged,
+                                            std::move(pages));
 }
 
 } // namespace weft

@@ -12,8 +12,8 @@ namespace weft {
 
 // Resumes the first usable transfer file that an earlier process left, and removes the others.
 // If `cluster` is empty, the state of any cluster is taken.
-[[nodiscard]] result<std::unique_ptr<transfer_store>> open_transfers(disk& files, loop& event_loop,
-                                                                     std::string cluster);
+[[nodiscard]] result<std::unique_ptr<transfer_store>>
+open_transfers(disk& files, loop& event_loop, std::string cluster, paging pages = {});
 
 [[nodiscard]] std::string transfer_name(const transfer_ref& what);
 

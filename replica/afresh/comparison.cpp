@@ -93,15 +93,15 @@ void fork_search::scan(const keyspace& state) {
                 one.first_void = std::min(one.first_void, std::size_t(named - one.ends.begin()));
         }
     }
-    if (undecided) scan(state.root());
+    if (!undecided) return;
+    for (key_cursor at(state); at; ++at) scan(at->value);
 }
 
-void fork_search::scan(const map_store& objects) {
-    for (const auto& child : objects.children()) {
-        const object::data_type& content = child.value.unhidden().data();
-        if (const auto* map = std::get_if<map_store>(&content)) scan(*map);
-        const auto* writes = std::get_if<register_store<value>>(&content);
-        if (writes == nullptr) continue;
+void fork_search::scan(const object& one) {
+    const object::data_type& content = one.unhidden().data();
+    if (const auto* map = std::get_if<map_store>(&content)) {
+        for (const auto& child : map->children()) scan(child.value);
+    } else if (const auto* writes = std::get_if<register_store<value>>(&content)) {
         for (const auto& write : *writes) {
             auto found = chains_.find(write.at.replica);
             if (found != chains_.end() && found->second.stop == finding::dropped)

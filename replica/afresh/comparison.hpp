@@ -64,7 +64,7 @@ private:
         // The giver's operation `counter` has that stamp.
         void witness(std::uint64_t counter, hlc at);
     };
-    void scan(const map_store& objects);
+    void scan(const object& one);
     [[nodiscard]] static std::optional<fork_point> judge(const chain& one,
                                                          std::optional<std::uint64_t> doubted);
 

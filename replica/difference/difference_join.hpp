@@ -21,20 +21,24 @@ struct state_difference {
 class difference_join : public sliced_work {
 public:
     // `of` outlives this.
-    explicit difference_join(const state_difference& of)
+    explicit difference_join(const state_difference& of, const paging& pages = {})
         : join_({of.only_mine, of.mine.header.vector()},
-                {of.only_theirs, of.theirs.header.vector()}),
-          joined_(of.equal) {
+                {of.only_theirs, of.theirs.header.vector()}, state_join::large_entries, pages),
+          joined_(of.equal), pager_(pages) {
         repeat([this] {
             join_.step(slice_entries);
             return join_.done();
         });
         then([this] { differing_ = join_.take(); });
-        for_each_entry(differing_, [this](const state_entry& one) { one.copy_to(joined_); });
+        for_each_entry(differing_, [this](const state_entry& one) {
+            pager_.before_part(joined_, one.path.front());
+            one.copy_to(joined_);
+        });
         // Whether carried moments count depends on all entries of their key.
         repeat([this, next = of.keys.begin(), end = of.keys.end()]() mutable {
             for (std::size_t left = slice_entries; left > 0 && next != end; --left, ++next) {
-                expiry_store moments = joined_.moments_of(*next);
+                pager_.keep_budget(joined_);
+                expiry_store moments = moments_of(*next);
                 if (!moments.empty()) joined_.put_moments(*next, std::move(moments));
             }
             return next == end;
@@ -47,9 +51,15 @@ public:
     [[nodiscard]] const dropped_by_join& dropped() const { return join_.dropped(); }
 
 private:
+    [[nodiscard]] expiry_store moments_of(std::string_view key) const {
+        const read_scope pins(joined_);
+        return joined_.moments_of(key);
+    }
+
     state_join join_;
     keyspace differing_;
     keyspace joined_;
+    job_pager pager_;
 };
 
 } // namespace weft

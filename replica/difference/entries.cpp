@@ -43,10 +43,8 @@ void state_entry::copy_to(keyspace& other) const {
     other.load(path, type, std::move(part));
 }
 
-entry_walk::entry_walk(keyspace frozen, std::string_view first_key) : frozen_(std::move(frozen)) {
-    levels_.push_back(
-        {frozen_.root().children().lower_bound(child_ref{first_key, before_all_types}), {}});
-}
+entry_walk::entry_walk(keyspace frozen, std::string_view first_key)
+    : frozen_(std::move(frozen)), keys_(frozen_, first_key) {}
 
 bool entry_walk::next_element() {
     auto take = [this]<class Place>(Place& at, auto& store) {
@@ -63,22 +61,35 @@ bool entry_walk::next_element() {
     return entry_.element != nullptr;
 }
 
+// Also sets the path, type and place of the entry. Null at the end.
+const object* entry_walk::next_object() {
+    while (!levels_.empty() && levels_.back().next == key_window::place()) levels_.pop_back();
+    const child_entry* child = nullptr;
+    if (levels_.empty()) {
+        if (std::exchange(is_entered_, false)) ++keys_;
+        if (!keys_) return nullptr;
+        gave_timer_ = !gave_timer_ && keys_.place().timer();
+        is_entered_ = !gave_timer_;
+        child = &*keys_;
+    } else {
+        child = &*levels_.back().next;
+        ++levels_.back().next;
+    }
+    entry_.path.resize(levels_.size() + 1);
+    entry_.path.back() = child->key.name();
+    entry_.type = gave_timer_ ? type_id{type_kind::expiry} : child->key.type();
+    entry_.place = (levels_.empty() ? path_hash() : levels_.back().place)
+                       .child(child->key.name(), entry_.type);
+    if (!gave_timer_) return &child->value.unhidden();
+    timer_ = object(keys_.holder().expiries().timer_at(keys_.place()));
+    return &timer_;
+}
+
 const state_entry* entry_walk::next() {
     while (!next_element()) {
-        if (levels_.empty()) return nullptr;
-        level& in = levels_.back();
-        if (in.next == map_store::children_type::const_iterator()) {
-            levels_.pop_back();
-            continue;
-        }
-        gave_timer_ = !gave_timer_ && levels_.size() == 1 && in.next.timer();
-        entry_.path.resize(levels_.size());
-        entry_.path.back() = in.next->key.name();
-        entry_.type = gave_timer_ ? type_id{type_kind::expiry} : in.next->key.type();
-        entry_.place = in.place.child(entry_.path.back(), entry_.type);
-        if (gave_timer_) timer_ = object(frozen_.whole().expiries().timer_at(in.next));
-        const object& one = gave_timer_ ? timer_ : in.next->value.unhidden();
-        if (!gave_timer_) ++in.next;
+        const object* found = next_object();
+        if (found == nullptr) return nullptr;
+        const object& one = *found;
         if (const auto* map = std::get_if<map_store>(&one.data())) {
             levels_.push_back({map->children().begin(), entry_.place});
         } else if (const auto* adds = std::get_if<add_wins_store<value>>(&one.data())) {

@@ -43,12 +43,15 @@ private:
         path_hash place; // of the map
     };
     [[nodiscard]] bool next_element();
+    [[nodiscard]] const object* next_object();
 
     keyspace frozen_;
-    std::vector<level> levels_;
+    key_cursor keys_;
+    bool is_entered_ = false;   // the entry of `keys_`
+    std::vector<level> levels_; // the maps below it
     add_wins_store<value>::map_type::const_iterator adds_;
     remove_wins_store<value>::map_type::const_iterator marks_;
-    bool gave_timer_ = false; // of the next child of the root
+    bool gave_timer_ = false; // of the entry of `keys_`
     object timer_;
     state_entry entry_;
 };

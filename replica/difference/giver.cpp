@@ -59,9 +59,10 @@ void difference_giver::add_entry(const state_entry& one) {
         static_cast<std::size_t>(std::ranges::mismatch(path_, one.path).in1 - path_.begin());
     encode_part_type(entries_, one.type, one.whole);
     encode_path_lead(entries_, {kept, one.path.size()});
-    for (std::string_view name : std::span(one.path).subspan(kept)) entries_.text(name);
+    path_.resize(kept);
+    for (std::string_view name : std::span(one.path).subspan(kept))
+        entries_.text(path_.emplace_back(name));
     one.encode_to(entries_);
-    path_ = one.path;
     if (entries_.size() >= limits::snapshot_chunk_bytes) end_entries();
 }
 

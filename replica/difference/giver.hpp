@@ -51,8 +51,8 @@ private:
 
     lookup_table table_{0};
     byte_writer scratch_;
-    byte_writer entries_;                // of the next block
-    std::vector<std::string_view> path_; // of the last of these
+    byte_writer entries_;           // of the next block
+    std::vector<std::string> path_; // of the last of these
     byte_writer blocks_;
     shared_bytes answer_;
 };

@@ -8,10 +8,11 @@
 
 namespace weft {
 
-difference_taker::difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster)
-    : salt_(salt), takes_any_cluster_(takes_any_cluster) {
+difference_taker::difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster,
+                                   const paging& pages)
+    : salt_(salt), pagers_{job_pager(pages), job_pager(pages), job_pager(pages), job_pager(pages)},
+      takes_any_cluster_(takes_any_cluster) {
     found_.mine = std::move(mine);
-    found_.mine.objects = keyspace(found_.mine.objects.whole());
 }
 
 void difference_taker::refuse(const std::string& why) {
@@ -68,6 +69,7 @@ result<void> difference_taker::read_content(difference_block kind, byte_view con
         return {};
     }
     return read_image_chunk(content, [this](image_part&& part) {
+        pagers_.only_theirs.before_part(found_.only_theirs, part.path.front());
         return load_received(found_.only_theirs, *giver_has_, std::move(part));
     });
 }
@@ -75,12 +77,16 @@ result<void> difference_taker::read_content(difference_block kind, byte_view con
 // ---- comparing
 
 bool difference_taker::may_be_equal(const state_entry& mine) {
-    return mine.is_within(*giver_has_) && !new_names_.contains(mine.name_hash(scratch_));
+    return mine.is_within(*giver_has_) &&
+           !std::ranges::binary_search(new_names_, mine.name_hash(scratch_));
 }
 
 void difference_taker::compare() {
-    for_each_entry(found_.only_theirs,
-                   [this](const state_entry& one) { new_names_.insert(one.name_hash(scratch_)); });
+    new_names_.clear();
+    for_each_entry(found_.only_theirs, [this](const state_entry& one) {
+        new_names_.push_back(one.name_hash(scratch_));
+    });
+    then([this] { std::ranges::sort(new_names_); });
     for_each_entry(found_.mine.objects, [this](const state_entry& one) {
         if (!may_be_equal(one)) return;
         table_.subtract(one.hash(scratch_, salt_));
@@ -129,18 +135,26 @@ void difference_taker::split() {
         }
         if (is_equal) return;
         note(one);
-        one.copy_to(found_.only_mine);
-        found_.equal.unload(one.path, one.type, one.element);
+        take_from_equal(one);
     });
     then([this] { found_.theirs.objects = found_.equal; });
     for_each_entry(found_.only_theirs, [this, note](const state_entry& one) {
         note(one);
+        const read_scope pins(found_.equal);
         if (one.element == nullptr && found_.equal.find_record(one.path, one.type) != nullptr)
             return refuse("it has an entry twice");
+        pagers_.theirs.before_part(found_.theirs.objects, one.path.front());
         one.copy_to(found_.theirs.objects);
     });
     then([this] { verify(); });
     then([this] { add_documents(); });
+}
+
+void difference_taker::take_from_equal(const state_entry& one) {
+    pagers_.only_mine.before_part(found_.only_mine, one.path.front());
+    one.copy_to(found_.only_mine);
+    pagers_.equal.before_part(found_.equal, one.path.front());
+    found_.equal.unload(one.path, one.type, one.element);
 }
 
 void difference_taker::verify() {
@@ -150,9 +164,9 @@ void difference_taker::verify() {
 // What a document loses in a join depends on its creations. So where these differ, all of it is joined.
 void difference_taker::add_documents() {
     auto add = [this](const state_entry& one) {
-        one.copy_to(found_.only_mine);
+        pagers_.only_theirs.before_part(found_.only_theirs, one.path.front());
         one.copy_to(found_.only_theirs);
-        found_.equal.unload(one.path, one.type, one.element);
+        take_from_equal(one);
     };
     for (const std::string& key : documents_) for_each_entry(found_.equal, add, key);
 }

@@ -4,7 +4,6 @@
 
 #include <optional>
 #include <set>
-#include <unordered_set>
 
 namespace weft {
 
@@ -15,7 +14,8 @@ namespace weft {
 class difference_taker : public sliced_work {
 public:
     // A device `takes_any_cluster`: a restore may have renamed that of its members.
-    difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster = false);
+    difference_taker(state_image mine, std::uint64_t salt, bool takes_any_cluster = false,
+                     const paging& pages = {});
 
     // Begins to read the answer to the last question.
     void take(bytes answer);
@@ -34,9 +34,13 @@ private:
     void split();
     void add_documents();
     void verify();
+    void take_from_equal(const state_entry& one);
 
     std::uint64_t salt_;
     state_difference found_;
+    struct { // of the states of `found_`
+        job_pager theirs, equal, only_mine, only_theirs;
+    } pagers_;
     std::optional<version_vector> giver_has_;
     std::uint64_t old_bytes_ = 0; // at the giver
     bool takes_any_cluster_;
@@ -49,9 +53,9 @@ private:
     std::optional<error> failure_;
 
     lookup_table table_{0};
-    std::unordered_set<std::uint64_t> new_names_; // of the giver's new entries
-    std::vector<std::uint64_t> only_mine_;        // the hashes that the table has shown
-    std::set<std::string> documents_;             // whose creations differ
+    std::vector<std::uint64_t> new_names_; // of the giver's new entries, sorted
+    std::vector<std::uint64_t> only_mine_; // the hashes that the table has shown
+    std::set<std::string> documents_;      // whose creations differ
     byte_writer scratch_;
 };
 

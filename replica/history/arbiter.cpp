@@ -137,7 +137,7 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
     conflicts_.rebuild(state, at_ms, decided_, keys);
     end_decisions(before, run, hlc::at_ms(at_ms));
     if (!has_fork_notes(state)) return;
-    for (const auto& child : state.root().children()) {
+    for (const auto& child : state.resident().children()) { // it has all concurrent writes
         std::vector<std::string_view> path{child.key.name()};
         report_overtaken(state, child.value, path);
     }

@@ -26,6 +26,7 @@ struct incoming_state {
 
     // Once the two states are joined: `joined` replaces our state when it has caught up with our log.
     joined_state joined;
+    job_pager pager;        // of `joined`
     version_vector written; // the part of `joined` that is in its snapshot
     log_index next{};       // the run of our log that `joined` takes next
     bool reading = false;   // a read_log for that is under way

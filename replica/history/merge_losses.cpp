@@ -142,6 +142,8 @@ std::vector<dropped_write> merge_losses::after_join(const keyspace& old, const k
     auto is_new = [&](dot one) { return ours.covers(one) != theirs.covers(one); };
     const search in{state, is_new, out, true};
     for (const std::string& key : keys) {
+        const read_scope old_pins(old);
+        const read_scope pins(state);
         place path{key};
         if (is_emptied_by_move(old, key) && moved_document(state, key) != nullptr &&
             !is_emptied_by_move(state, key))

@@ -65,7 +65,7 @@ bool state_transfer::may_fetch() const {
 void state_transfer::fetch(session_id link, replica_id from, const std::string& member) {
     bool resumes = incoming_ && incoming_->what.from == from;
     if (!resumes) {
-        incoming_ = incoming_state{};
+        incoming_.emplace();
         incoming_->what.from = from;
         if (staged_ && staged_->what.from == from) {
             incoming_->what = staged_->what;
@@ -93,7 +93,7 @@ void state_transfer::fetch(session_id link, replica_id from, const std::string& 
 
 void state_transfer::fetch_instead(session_id link, replica_id from, const std::string& member) {
     if (!incoming_ || !incoming_->replaces) {
-        incoming_ = incoming_state{};
+        incoming_.emplace();
         incoming_->what.from = from;
         incoming_->replaces = true;
         staged_.reset();
@@ -234,6 +234,7 @@ std::optional<state_transfer::blame> state_transfer::on_joined(const state_joine
     t.joined = *joined.outcome;
     t.written = t.joined.image.header.vector();
     t.next = t.joined.image.header.at;
+    t.pager = job_pager(history_.pages());
     clocks_.observe(t.joined.newest);
     t.joined.image.header.newest = clocks_.last();
     snapshots_.write_joined(t.joined.image);
@@ -256,7 +257,9 @@ bool state_transfer::catches_up() const {
     return incoming_ && incoming_->at == transfer_phase::catching_up && !incoming_->reading;
 }
 
-instant state_transfer::due() const { return catches_up() ? step_.now : instant::never(); }
+instant state_transfer::due() const {
+    return catches_up() || !searches_.empty() ? step_.now : instant::never();
+}
 
 // Applies the next run of our log to the joined state. If that fails, its snapshot is of no use.
 result<void> state_transfer::take_next(const shared_bytes& run) {
@@ -270,6 +273,7 @@ result<void> state_transfer::take_next(const shared_bytes& run) {
         snapshots_.remove(incoming_->joined.image.header.at);
         return fail(applied.error());
     }
+    incoming_->pager.keep_budget(incoming_->joined.image.objects);
     incoming_->next = next(incoming_->next);
     return {};
 }
@@ -338,10 +342,9 @@ bool state_transfer::stand_on_joined() {
     if (!done.replaces_log) report_unhashed(done);
     const version_vector before = history_.applied();
     // The edit of a removed element changes what is stored, and not what is shown.
-    std::vector<dropped_write> hidden;
     if (const auto& changed = done.joined.touched ? done.joined.touched : done.joined.changed)
-        hidden = arbiter_.losses().after_join(history_.objects(), done.joined.image.objects,
-                                              *changed, before, done.joined.dropped.their_seen);
+        searches_.push_back({history_.objects(), done.joined.image.objects, *changed, before,
+                             done.joined.dropped.their_seen});
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();
@@ -356,8 +359,24 @@ bool state_transfer::stand_on_joined() {
     const dropped_by_join& dropped = done.joined.dropped;
     arbiter_.note_dropped(dropped.mine, {}, before, history_.tail().end());
     arbiter_.note_dropped(dropped.theirs, {}, dropped.their_seen, history_.tail().end());
-    arbiter_.audit_dropped(hidden, {}, history_.tail().end());
+    search_losses();
     return true;
+}
+
+void state_transfer::search_losses(std::size_t keys) {
+    while (keys > 0 && !searches_.empty()) {
+        loss_search& one = searches_.front();
+        const auto some =
+            std::span(one.keys).subspan(one.next, std::min(keys, one.keys.size() - one.next));
+        arbiter_.audit_dropped(
+            arbiter_.losses().after_join(one.old, one.joined, some, one.ours, one.theirs), {},
+            history_.tail().end());
+        keys -= some.size();
+        one.next += some.size();
+        if (one.next < one.keys.size()) return;
+        step_.ask(release_state{std::move(one.old)});
+        searches_.pop_front();
+    }
 }
 
 } // namespace weft

@@ -108,8 +108,11 @@ state_check* checks::find(session_id id) const {
 state_check& checks::freeze(const view& here, const session& s, std::uint64_t number) {
     auto fresh = std::make_unique<state_check>();
     fresh->number = number;
-    fresh->deadline = here.step.now.after_ms(limits::check_ms_max);
     fresh->copy = here.replica.freeze();
+    // Each side reads all its keys, and one may have to unpack them.
+    const auto gibibytes = static_cast<std::int64_t>(fresh->copy.objects.state_bytes() >> 30U);
+    fresh->deadline = here.step.now.after_ms((1 + gibibytes) * limits::check_ms_max);
+    fresh->pager = job_pager(here.replica.pages());
     fresh->cursor = fresh->copy.header.at;
     of_session& its = by_session_[s.id];
     its.running = std::move(fresh);

@@ -18,6 +18,8 @@ class checked_replica {
 public:
     // A copy of the state, with nothing open or unsealed.
     [[nodiscard]] virtual state_image freeze() = 0;
+    // Where that copy may pack keys.
+    [[nodiscard]] virtual paging pages() const { return {}; }
     // Why an operation that the peer has did not come here, for people.
     [[nodiscard]] virtual std::string why_missing(dot operation) const = 0;
     // Two digests at one version vector, here and at the peer.

@@ -158,7 +158,7 @@ void differences_in::go_on(session& s) {
         if (!history_.own().is_sealed()) return step_.again();
         if (!one.taker)
             one.taker = std::make_shared<difference_taker>(history_.image(), one.number,
-                                                           options_.is_device());
+                                                           options_.is_device(), history_.pages());
         one.taker->take(std::exchange(one.answer, {}));
         one.at = phase::reading;
         step_.ask(work_in_slices{one.taker});

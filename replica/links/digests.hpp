@@ -58,6 +58,7 @@ private:
                 *this};
     }
     [[nodiscard]] state_image freeze() override;
+    [[nodiscard]] paging pages() const override { return history_.pages(); }
     [[nodiscard]] std::string why_missing(dot operation) const override;
     void note_comparison(session& s, const state_digest& ours, const state_digest& theirs) override;
     void note_keys(session& s, const std::string& keys) override;

@@ -24,6 +24,7 @@ result<void> state_check::take(const shared_bytes& run) {
     std::uint64_t wanted = point->at(header->origin);
     if (last > wanted) return {};
     if (auto added = apply_run(copy, *header, run); !added) return added;
+    pager.keep_budget(copy.objects);
     if (last == wanted) --behind;
     return {};
 }

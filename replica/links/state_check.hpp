@@ -22,6 +22,7 @@ struct state_check {
     std::vector<comparison_callback> whose;
 
     state_image copy;
+    job_pager pager;                     // of `copy`
     log_index cursor{};                  // of our log: the run that comes next for the copy
     bool reading = false;                // a read_log is under way
     std::optional<version_vector> point; // the common one, once the other's vector is known

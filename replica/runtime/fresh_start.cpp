@@ -19,19 +19,27 @@ constexpr std::int64_t giver_silence_ms = 120'000;
 // The new log begins so far behind the old one's end, which moves on while the giver's state is written.
 constexpr std::uint64_t fresh_log_gap = 1'000'000;
 
+// Whether `from` has an object of that key that `in` lacks, or has otherwise.
+bool has_other_object(const key_cursor& from, const key_cursor& in, std::string_view key) {
+    if (!from.is_at(key)) return false;
+    for (auto at = from.place(); at != key_window::place() && at->key.name() == key; ++at) {
+        const object* there = in.is_at(key) ? in.around().find({key, at->key.type()}) : nullptr;
+        if (there == nullptr ? at->value.live() : !(there->unhidden() == at->value.unhidden()))
+            return true;
+    }
+    return false;
+}
+
 // The keys under which two states differ, in order.
 std::vector<std::string> keys_that_differ(const keyspace& one, const keyspace& other) {
-    std::set<std::string> out;
-    for (auto [from, in] : {std::pair(&one, &other), std::pair(&other, &one)}) {
-        for (const auto& child : from->root().children()) {
-            std::string_view key = child.key.name();
-            const object* there = in->find_record({&key, 1}, child.key.type());
-            if (there == nullptr ? child.value.live()
-                                 : !(there->unhidden() == child.value.unhidden()))
-                out.emplace(key);
-        }
+    std::vector<std::string> out;
+    for (key_cursor a(one), b(other); a || b;) {
+        const std::string key((!b || (a && a->key.name() < b->key.name()) ? a : b)->key.name());
+        if (has_other_object(a, b, key) || has_other_object(b, a, key)) out.push_back(key);
+        if (a.is_at(key)) a.next_key();
+        if (b.is_at(key)) b.next_key();
     }
-    return {out.begin(), out.end()};
+    return out;
 }
 
 bool is_of_member(const core& c, replica_id origin) {

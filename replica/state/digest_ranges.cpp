@@ -36,12 +36,26 @@ void digest_count::begin_range() {
     parts_.back().push_back({next->first, next->end, {}});
     keys_in_last_ = 0;
     keys_a_part_ = 1;
-    const auto& all = frozen_.root().children();
-    auto from = [&](const std::string& key) {
-        return all.lower_bound(child_ref{key, before_all_types});
-    };
-    levels_.push_back({from(next->first), next->end.empty() ? all.end() : from(next->end), {}});
+    keys_.emplace(frozen_, next->first);
+    levels_.emplace_back();
+    enter_keys();
     leave();
+}
+
+// Lets the first level stand at the cursor, or at its end if that has left the range.
+void digest_count::enter_keys() {
+    const std::string& end = ranges_[parts_.size() - 1].end;
+    const bool is_inside = *keys_ && (end.empty() || (*keys_)->key.name() < end);
+    levels_.front().at = is_inside ? keys_->place() : key_window::place();
+}
+
+void digest_count::advance() {
+    if (levels_.size() > 1) {
+        ++levels_.back().at;
+    } else {
+        ++*keys_;
+        enter_keys();
+    }
 }
 
 void digest_count::step(std::size_t entries) {
@@ -54,13 +68,13 @@ void digest_count::count_next() {
     bool in_set = !std::holds_alternative<std::monostate>(inside_);
     if (levels_.size() == 1 && !in_set) {
         begin_key(name);
-        if (here.at.timer()) add(frozen_.whole().expiries().weigh_timer(here.at).digest);
+        if (here.at.timer()) add(keys_->holder().expiries().weigh_timer(here.at).digest);
     }
     path_hash path = here.path.child(name, here.at->key.type());
     const object& one = here.at->value.unhidden();
     if (const auto* map = std::get_if<map_store>(&one.data())) {
         --left_;
-        levels_.push_back({map->children().begin(), map->children().end(), path});
+        levels_.push_back({map->children().begin(), path});
         return leave();
     }
     if (const auto* adds = std::get_if<add_wins_store<value>>(&one.data()))
@@ -68,7 +82,7 @@ void digest_count::count_next() {
     if (const auto* marks = std::get_if<remove_wins_elements>(&one.data()))
         return count_elements(marks->marks(), path);
     count(weigh(path, one));
-    ++levels_.back().at;
+    advance();
     leave();
 }
 
@@ -79,10 +93,10 @@ void digest_count::count(const object_weight& one) {
 
 // Goes on behind what is finished: maps, and ranges.
 void digest_count::leave() {
-    while (levels_.back().at == levels_.back().end) {
+    while (levels_.back().at == key_window::place()) {
         levels_.pop_back();
         if (levels_.empty()) return begin_range();
-        ++levels_.back().at;
+        advance();
     }
 }
 
@@ -97,7 +111,7 @@ void digest_count::count_elements(const Store& elements, const path_hash& path) 
         return;
     }
     inside_ = std::monostate();
-    ++levels_.back().at;
+    advance();
     leave();
 }
 

@@ -2,6 +2,7 @@
 #include "replica/state/keyspace.hpp"
 #include "transport/message.hpp"
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -40,7 +41,6 @@ public:
 private:
     struct level { // a map, and where in it
         map_store::children_type::const_iterator at;
-        map_store::children_type::const_iterator end;
         path_hash path;
     };
     // Where to go on in a set that one step did not finish.
@@ -50,6 +50,8 @@ private:
     void begin_range();
     void count_next();
     void leave();
+    void advance();
+    void enter_keys();
     template <class Store>
     void count_elements(const Store& elements, const path_hash& path);
     void begin_key(std::string_view name);
@@ -59,12 +61,13 @@ private:
     keyspace frozen_;
     std::vector<range> ranges_;
     std::size_t parts_max_;
-    std::size_t left_ = 0; // of the step
+    std::size_t left_ = 0;           // of the step
+    std::optional<key_cursor> keys_; // the first level stands where this does
     std::vector<level> levels_;
     place inside_;
     // The parts of each range so far. The last range is being counted.
     std::vector<std::vector<range_digest>> parts_;
-    std::string_view key_;         // the key that was counted last
+    std::string key_;              // the key that was counted last
     std::size_t keys_in_last_ = 0; // how many keys the last part holds
     std::size_t keys_a_part_ = 1;  // how many keys a part may hold
 };

@@ -6,7 +6,7 @@
 namespace weft {
 
 stamp_check::stamp_check(const state_image& mine, const state_image& theirs)
-    : sides_{&mine.objects, &theirs.objects}, next_(mine.objects.root().children().begin()) {
+    : sides_{&mine.objects, &theirs.objects}, next_(mine.objects) {
     version_vector seen = theirs.header.vector();
     for (const image_origin& one : mine.header.origins) {
         if (is_device_name(one.who.member)) continue; // its stamps prove nothing
@@ -18,8 +18,8 @@ stamp_check::stamp_check(const state_image& mine, const state_image& theirs)
 
 void stamp_check::step(std::size_t entries) {
     for (std::size_t seen = 0; seen < entries && !done();) {
-        if (next_ == sides_[pass_ % 2]->root().children().end()) {
-            next_ = sides_[++pass_ % 2]->root().children().begin();
+        if (!next_) {
+            next_ = key_cursor(*sides_[++pass_ % 2]);
             continue;
         }
         seen += scan(next_->value);

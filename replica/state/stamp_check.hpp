@@ -36,7 +36,7 @@ private:
     std::array<const keyspace*, 2> sides_;
     std::map<replica_id, std::array<stamped_counter, 2>> newest_; // of each side
     std::size_t pass_ = 0;
-    map_store::children_type::const_iterator next_;
+    key_cursor next_;
     std::optional<replica_id> forked_;
 };
 

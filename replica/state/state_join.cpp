@@ -46,15 +46,15 @@ void find_dropped(std::string_view key, const object* one, const object* other,
 
 } // namespace
 
-state_join::state_join(side mine, side theirs, std::size_t large)
-    : mine_(std::move(mine)), theirs_(std::move(theirs)), large_(large),
-      strangers_(!share_an_origin(mine_.seen, theirs_.seen)) {
-    mine_.objects = keyspace(mine_.objects.whole());
+state_join::state_join(side mine, side theirs, std::size_t large, paging pages)
+    : mine_(std::move(mine)), theirs_(std::move(theirs)), my_keys_(mine_.objects),
+      their_keys_(theirs_.objects), large_(large),
+      strangers_(!share_an_origin(mine_.seen, theirs_.seen)), pager_(std::move(pages)) {
     dropped_.their_seen = theirs_.seen;
     joined_.hide_upto(mine_.objects.expiries().hidden_upto_ms(), {});
-    levels_.emplace_back().begin(mine_.objects.root().children().begin(),
-                                 theirs_.objects.root().children().begin());
-    if (levels_.back().done()) levels_.pop_back();
+    if (!my_keys_ && !their_keys_) return;
+    levels_.emplace_back().begin(my_keys_.place(), their_keys_.place());
+    begin_key();
 }
 
 void state_join::step(std::size_t entries) {
@@ -65,7 +65,7 @@ void state_join::join_next() {
     if (auto* adds = std::get_if<adds_place>(&set_)) return join_elements(*adds);
     if (auto* marks = std::get_if<marks_place>(&set_)) return join_elements(*marks);
     const level& at = levels_.back();
-    if (at.key().type().kind == type_kind::expiry) { // see advance
+    if (at.key().type().kind == type_kind::expiry) { // see end_key
         --left_;
         return leave();
     }
@@ -99,22 +99,33 @@ void state_join::leave() {
     }
 }
 
-// The moments of a key are joined behind its last object, in whatever form each side keeps them.
 void state_join::advance() {
     level& at = levels_.back();
-    std::string_view key = at.key().name();
-    at.advance();
-    bool may_expire = mine_.objects.may_hold_expiries() || theirs_.objects.may_hold_expiries();
-    if (may_expire && levels_.size() == 1 && (at.done() || at.key().name() != key))
-        join_moments(key);
+    if (levels_.size() > 1) return at.advance();
+    if (at.here) ++my_keys_;
+    if (at.there) ++their_keys_;
+    at.begin(my_keys_.place(), their_keys_.place());
+    if (!at.done() && at.key().name() == key_) return;
+    end_key();
+    if (!at.done()) begin_key();
 }
 
-void state_join::join_moments(std::string_view key) {
-    const expiry_store before = mine_.objects.moments_of(key);
-    expiry_store after = before;
-    after.join(theirs_.objects.moments_of(key), mine_.seen, theirs_.seen);
-    if (!(after == before)) note_changed(key);
-    if (!after.empty()) joined_.put_moments(key, std::move(after));
+// The moments are read now, because the cursors have left the key when it ends.
+void state_join::begin_key() {
+    key_ = levels_.front().key().name();
+    pager_.keep_budget(joined_);
+    if (!mine_.objects.may_hold_expiries() && !theirs_.objects.may_hold_expiries()) return;
+    my_moments_ = my_keys_.is_at(key_) ? my_keys_.moments() : expiry_store();
+    their_moments_ = their_keys_.is_at(key_) ? their_keys_.moments() : expiry_store();
+}
+
+// The moments of a key are joined behind its last object, in whatever form each side keeps them.
+void state_join::end_key() {
+    if (my_moments_.empty() && their_moments_.empty()) return;
+    expiry_store after = my_moments_;
+    after.join(their_moments_, mine_.seen, theirs_.seen);
+    if (!(after == my_moments_)) note_changed();
+    if (!after.empty()) joined_.put_moments(key_, std::move(after));
 }
 
 // A large object is joined entry by entry.
@@ -195,8 +206,8 @@ void state_join::join_elements(Place& at) {
     leave();
 }
 
-void state_join::note_changed(std::string_view key) {
-    if (changed_.empty() || changed_.back() != key) changed_.emplace_back(key);
+void state_join::note_changed() {
+    if (changed_.empty() || changed_.back() != key_) changed_.push_back(key_);
 }
 
 std::vector<std::string_view> state_join::path() const {

@@ -13,7 +13,7 @@ namespace weft {
 // it; so what was removed on one side stays removed, and what only one side knows survives.
 //
 //   cost    one pass over both, in steps of as many entries as the caller likes: elements of sets, fields of
-//           maps, or other objects; memory of the result
+//           maps, or other objects; memory of the result, which is packed as it grows
 //   source  Almeida, Shoker, Baquero, "Delta state replicated data types", JPDC 2018, section 7
 class state_join {
 public:
@@ -21,8 +21,10 @@ public:
         keyspace objects;
         version_vector seen;
     };
+    static constexpr std::size_t large_entries = 1'000;
+
     // An object with more than `large` entries is joined in several steps.
-    state_join(side mine, side theirs, std::size_t large = 1'000);
+    state_join(side mine, side theirs, std::size_t large = large_entries, paging pages = {});
     state_join(const state_join&) = delete; // its places point into its own states
     state_join& operator=(const state_join&) = delete;
     ~state_join() = default;
@@ -83,19 +85,25 @@ private:
     template <class Place>
     void join_elements(Place& at);
     void advance();
-    void join_moments(std::string_view key);
-    void note_changed(std::string_view key);
-    void note_changed() { note_changed(levels_.front().key().name()); }
+    void begin_key();
+    void end_key();
+    void note_changed();
     [[nodiscard]] std::vector<std::string_view> path() const;
 
     side mine_;
     side theirs_;
+    key_cursor my_keys_; // the first level stands where these two do
+    key_cursor their_keys_;
+    std::string key_; // that is being joined
+    expiry_store my_moments_;
+    expiry_store their_moments_;
     std::size_t large_;
     bool strangers_; // neither side has seen an origin of the other
     std::vector<level> levels_;
     std::variant<std::monostate, adds_place, marks_place> set_; // a large one, at the last level
     std::size_t left_ = 0;                                      // of the step
     keyspace joined_;
+    job_pager pager_;
     std::vector<std::string> changed_;
     dropped_by_join dropped_;
 };

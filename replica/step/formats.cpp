@@ -193,7 +193,10 @@ bool member_formats::leave_out(const std::string& member) {
 }
 
 std::uint32_t member_formats::held_level(const keyspace& state) {
-    if (!std::exchange(knows_held_, true)) held_ = level_in(state.root());
+    if (std::exchange(knows_held_, true)) return held_;
+    held_ = 1;
+    for (key_cursor at(state); at && held_ < types_level; ++at)
+        held_ = std::max({held_, level_of(at->key.type().kind), level_of(at->value)});
     return held_;
 }
 

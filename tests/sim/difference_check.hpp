@@ -2,6 +2,7 @@
 #include "replica/core.hpp"
 #include "replica/difference/taker.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/paging/key_cache.hpp"
 #include "simulator/host.hpp"
 
 #include <string>
@@ -20,11 +21,12 @@ inline void finish(sliced_work& work) {
     while (work.is_busy()) work.step();
 }
 
-// A difference between two states, without a link.
+// A difference between two states, without a link. If the own state is packed, so is all that it builds.
 struct difference_trial {
     difference_trial(const state_image& mine, const state_image& theirs,
                      const version_vector& stated, std::uint64_t salt)
-        : taker(mine, salt) {
+        : pages{mine.objects.is_paged() ? std::make_shared<key_cache>(0) : nullptr},
+          taker(mine, salt, false, pages) {
         difference_giver giver(theirs, stated, salt, SIZE_MAX);
         do {
             finish(giver);
@@ -44,7 +46,7 @@ struct difference_trial {
         state_join whole({found.mine.objects, found.mine.header.vector()},
                          {theirs.objects, theirs.header.vector()});
         whole.step(SIZE_MAX);
-        difference_join partial(found);
+        difference_join partial(found, pages);
         finish(partial);
         keyspace wanted = whole.take();
         keyspace got = partial.take();
@@ -60,6 +62,7 @@ struct difference_trial {
         return out.take();
     }
 
+    paging pages;
     difference_taker taker;
     std::size_t size = 0; // in bytes
     std::size_t round_trips = 0;

@@ -1,10 +1,12 @@
 // Three simulated members write all types concurrently. Their logs are then applied to a plain keyspace, and
 // to one that packs keys at random. No reader may see a difference.
 #include "include/weft/weft.hpp"
+#include "replica/state/digest_ranges.hpp"
 #include "replica/state/paging/key_cache.hpp"
 #include "replica/state/state_join.hpp"
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
+#include "tests/sim/difference_check.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -120,6 +122,34 @@ struct twin_states {
         BOOST_REQUIRE(!next_object());
     }
 
+    void compare_walks(random_generator& dice) const {
+        const std::string first = "k" + std::to_string(dice.below(60));
+        const std::size_t count = dice.below(40);
+        BOOST_REQUIRE(paged.keys_from(first, count) == plain.keys_from(first, count));
+        std::vector<std::string> all = plain.keys_from("", SIZE_MAX);
+        const std::string any = paged.any_key(dice.next());
+        BOOST_REQUIRE(all.empty() ? any.empty() : std::ranges::binary_search(all, any));
+        for (std::string key = "\xFF"; !(key = paged.key_before(key)).empty(); all.pop_back())
+            BOOST_REQUIRE(!all.empty() && key == all.back());
+        BOOST_REQUIRE(all.empty());
+
+        auto digests = [&](const keyspace& state) {
+            digest_count counted(state, {{"", first}, {first, "k6"}, {"k6", ""}}, 4);
+            while (!counted.done()) counted.step(1 + dice.below(20));
+            return counted.take();
+        };
+        BOOST_REQUIRE(digests(paged) == digests(plain));
+    }
+
+    [[nodiscard]] state_image image_of(const keyspace& state) const {
+        state_image out{{}, state};
+        out.header.objects = state.stored_objects();
+        out.header.digest = state.digest();
+        for (const auto& e : seen.entries())
+            out.header.origins.push_back({e.replica, e.counter, {}, {}});
+        return out;
+    }
+
     void apply(const operation& op, dot at, hlc stamp, const version_vector& causes) {
         auto report = [&](keyspace& state) {
             const contested out = state.apply(op, at, stamp, causes, nullptr);
@@ -179,10 +209,31 @@ std::vector<twin_states> replay(const run_list& log, random_generator& dice) {
     return copies;
 }
 
-keyspace joined(state_join::side mine, state_join::side theirs) {
-    state_join work(std::move(mine), std::move(theirs));
-    work.step(SIZE_MAX);
-    return work.take();
+std::size_t packed_objects(const keyspace& state) {
+    return state.objects() - state.resident().live_children();
+}
+
+// Gives how many objects of the result are packed.
+std::size_t compare_joins(const twin_states& mine, const twin_states& theirs,
+                          random_generator& dice) {
+    state_join plain({mine.plain, mine.seen}, {theirs.plain, theirs.seen});
+    plain.step(SIZE_MAX);
+    const std::size_t large = dice.chance(0.5) ? 2 : state_join::large_entries;
+    state_join paged({mine.paged, mine.seen}, {theirs.paged, theirs.seen}, large,
+                     {std::make_shared<key_cache>(512 * dice.below(20))});
+    while (!paged.done()) paged.step(1 + dice.below(20));
+    const twin_states both{plain.take(), paged.take(), {}};
+    both.paged.check_invariants();
+    BOOST_REQUIRE(chunks_of(both.paged) == chunks_of(both.plain) &&
+                  both.paged.objects() == both.plain.objects() &&
+                  paged.changed() == plain.changed());
+    return packed_objects(both.paged);
+}
+
+void compare_differences(const twin_states& mine, const twin_states& theirs, std::uint64_t salt) {
+    sim::difference_trial paged(mine.image_of(mine.paged), theirs.image_of(theirs.paged), mine.seen,
+                                salt);
+    BOOST_REQUIRE_EQUAL(paged.problem(theirs.image_of(theirs.plain)), "");
 }
 
 struct packing_member {
@@ -217,16 +268,46 @@ BOOST_AUTO_TEST_CASE(packing_cannot_be_observed) {
         const auto logs = two_logs(dice);
         const auto others = replay(logs[1], dice);
         std::size_t packed = 0;
+        std::size_t packed_by_joins = 0;
         for (const twin_states& mine : replay(logs[0], dice)) {
             const twin_states& theirs = others[dice.below(others.size())];
             mine.compare();
             theirs.compare();
-            BOOST_REQUIRE(chunks_of(joined({mine.paged, mine.seen}, {theirs.paged, theirs.seen})) ==
-                          chunks_of(joined({mine.plain, mine.seen}, {theirs.plain, theirs.seen})));
-            packed += mine.paged.objects() - mine.paged.resident().live_children();
+            mine.compare_walks(dice);
+            packed_by_joins += compare_joins(mine, theirs, dice);
+            compare_differences(mine, theirs, dice.next());
+            packed += packed_objects(mine.paged);
         }
-        BOOST_TEST(packed > 0U);
+        BOOST_TEST((packed > 0U && packed_by_joins > 0U));
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_job_packs_only_a_state_that_does_not_fit) {
+    constexpr std::uint64_t budget_bytes = 2U << 20U;
+    keyspace source;
+    auto loaded = [&] {
+        keyspace out;
+        const auto load = part_loader(out, {std::make_shared<key_cache>(budget_bytes)});
+        for (const bytes& chunk : chunks_of(source, 10'000)) {
+            read_image_chunk(chunk, load).value();
+            BOOST_REQUIRE(out.evictable_bytes() <= budget_bytes / 2 + 2'000);
+        }
+        BOOST_REQUIRE(out.digest() == source.digest());
+        return out;
+    };
+    auto grow_to = [&, counter = std::uint64_t{0}](std::uint64_t state_bytes) mutable {
+        while (source.state_bytes() < state_bytes) {
+            const std::string key = "k" + std::to_string(++counter);
+            const std::string_view name = key;
+            (void)source.apply(operation_at({&name, 1}, type_kind::lww_register, action::write,
+                                            value(std::string(900, 'x'))),
+                               {replica_id{1}, counter}, {}, {}, nullptr);
+        }
+    };
+    grow_to(budget_bytes / 3);
+    BOOST_TEST(!loaded().is_paged());
+    grow_to(3 * budget_bytes);
+    BOOST_TEST(loaded().evictable_bytes() <= budget_bytes / 4 + 2'000);
 }
 
 BOOST_FIXTURE_TEST_CASE(areas_hold_more_than_the_memory_limit_also_after_a_start, packing_member) {
