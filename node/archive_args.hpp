@@ -26,8 +26,9 @@ struct backups_command {
     std::string name; // of a backup
     std::string area; // the command is about that area alone
     store_options store;
-    bool fast = false;     // verify: only checksums
-    std::string export_to; // timelines: a file, or "-"
+    bool fast = false;                        // verify: only checksums
+    std::optional<std::uint64_t> cache_bytes; // verify
+    std::string export_to;                    // timelines: a file, or "-"
     bool drop = false;
     bool yes = false;
     std::uint64_t keep_days = 0;

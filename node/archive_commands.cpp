@@ -80,9 +80,10 @@ void describe_backups(CLI::App& app, const chosen_command& chosen) {
     show.add_option("NAME", shown.name, "the backup")->required();
     auto [verify, verified] =
         add(what::verify, "verify",
-            "restore backups in memory, and compare digests with those of the members", true);
+            "rebuild the states of backups, and compare digests with those of the members", true);
     verify.add_option("NAME", verified.name, "only that backup; else all, and the newest moment");
     verify.add_flag("--fast", verified.fast, "only read every object, and check its checksum");
+    job_cache_option(verify, verified.cache_bytes);
     add(what::repair, "repair", "have the members upload the changes that the archive lacks", true);
     auto [timelines, ended] =
         add(what::timelines, "timelines",
@@ -154,6 +155,7 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         ->excludes(areas);
     restore.add_flag("--without-attachments", o.without_attachments,
                      "restore only the references of attachments");
+    job_cache_option(restore, o.cache_bytes);
     auto* as =
         restore
             .add_option("--as-cluster", o.as_cluster,

@@ -65,6 +65,8 @@ void add_store_options(CLI::App& to, store_options& store);
 
 // --dir, for commands that work on the directory itself.
 void dir_option(CLI::App& to, std::string& dir);
+// --cache-bytes, for a command that builds a state without a node.
+void job_cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes);
 // An option that names the key file of a directory.
 CLI::Option& key_option(CLI::App& to, const char* name, encryption_key& into, const char* what);
 // --dir, --token-file, --tls-ca and --insecure-http, for commands that talk to a node. The node may run on

@@ -26,6 +26,7 @@ struct repair_command {
     std::string cluster; // empty: the directory's own
     bool dry_run = false;
     encryption_key dir_key;
+    std::optional<std::uint64_t> cache_bytes;
 };
 
 struct rekey_command {

@@ -15,6 +15,7 @@ void describe_repair(CLI::App& app, const chosen_command& chosen) {
     repair.add_option("--cluster", args.cluster, "by default the directory's own")
         ->type_name("NAME");
     key_option(repair, "--dir-key", args.dir_key, "the key of an encrypted directory");
+    job_cache_option(repair, args.cache_bytes);
     repair.add_flag("--dry-run", args.dry_run, "say what it would do, and change nothing");
 }
 

@@ -199,6 +199,15 @@ CLI::Validator size_in_bytes() {
     return {read, ""};
 }
 
+void job_cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes) {
+    to.add_option_function<std::uint64_t>(
+          "--cache-bytes", [&cache_bytes](std::uint64_t given) { cache_bytes = given; },
+          "keep the keys beyond so much memory in temporary files; by default a quarter of the "
+          "memory that is left")
+        ->transform(size_in_bytes())
+        ->type_name("SIZE");
+}
+
 // CLI11 by itself reads 0100 as octal, and cuts a number beyond the range down. This reads decimal, and
 // refuses such a number. CLI11 puts the argument's name before the message.
 CLI::Validator whole(std::int64_t least, std::int64_t most) {

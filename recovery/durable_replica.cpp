@@ -16,6 +16,7 @@
 #include "recovery/open_replica.hpp"
 #include "recovery/opening.hpp"
 #include "recovery/rekey.hpp"
+#include "recovery/scratch_blocks.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "replica/devices/own_device.hpp"
@@ -472,7 +473,11 @@ result<repair_report> repair_replica(const std::string& directory, const replica
     silent_events nobody;
     auto files = open_with_key(directory, options.dir_key, nobody, run);
     if (!files) return fail(files.error());
-    return repair_replica(env{time, random, **files, run, nobody}, options, dry_run);
+    const scratch_blocks scratch(directory, options.cache_bytes);
+    replica_options paged = options;
+    paged.cache = scratch.cache;
+    paged.blocks = scratch.store;
+    return repair_replica(env{time, random, **files, run, nobody}, paged, dry_run);
 }
 
 result<rekey_report> rekey(const std::string& directory, const rekey_options& options) {

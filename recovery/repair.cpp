@@ -1,5 +1,6 @@
 #include "recovery/repair.hpp"
 
+#include "base/unreadable_block.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/key_guard.hpp"
@@ -68,7 +69,7 @@ private:
     std::unique_ptr<core> state_;
     std::uint64_t at_ = 0; // log run beyond all that is there
     std::vector<std::string> replaced_;
-    std::vector<shared_bytes> taken_; // runs that continued the state
+    std::optional<std::vector<shared_bytes>> taken_; // by read_aside: runs that continued the state
     // A device cannot give a state, so its new log keeps the intact runs.
     bool keeps_runs_ = false;
     std::vector<shared_bytes> intact_;
@@ -181,11 +182,14 @@ void salvage::take(const shared_bytes& run) {
     if (header->origin == own_) own_runs_may_be_lost_ = false;
     if (keeps_runs_) intact_.push_back(run);
     if (state_->applied().covers({header->origin, header->end - 1})) return;
-    if (state_->data.history.replay(run, environment_.time.wall_ms())) taken_.push_back(run);
+    state_->data.pager.tick();
+    if (state_->data.history.replay(run, environment_.time.wall_ms()) && taken_)
+        taken_->push_back(run);
 }
 
 result<std::vector<shared_bytes>> salvage::read_aside(std::unique_ptr<core> state) {
     state_ = std::move(state);
+    auto& taken_runs = taken_.emplace();
     auto names = environment_.files.list();
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
@@ -195,7 +199,7 @@ result<std::vector<shared_bytes>> salvage::read_aside(std::unique_ptr<core> stat
             continue;
         if (auto taken = read_segment(name); !taken) return fail(taken.error());
     }
-    return std::move(taken_);
+    return std::move(taken_runs);
 }
 
 // Appends what an earlier repair could not use yet.
@@ -359,7 +363,7 @@ std::vector<std::string> describe(const repair_report& report) {
 }
 
 result<repair_report> repair_replica(env environment, const replica_options& options,
-                                     bool dry_run) {
+                                     bool dry_run) try {
     auto lock = environment.files.lock();
     if (!lock) return fail(lock.error());
     if (auto whole = check_restored(environment.files); !whole) return fail(whole.error());
@@ -368,6 +372,8 @@ result<repair_report> repair_replica(env environment, const replica_options& opt
     if (auto done = repair_areas(environment, options, dry_run, *report); !done)
         return fail(done.error());
     return report;
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 result<repair_report> repair_history(env environment, const replica_options& options,

@@ -45,6 +45,7 @@ LAYERS = {
     "recovery/durable_replica.cpp": ["recovery", "transport"],
     "recovery/opening.cpp": ["recovery", "transport"],
     "recovery/archive/restore.cpp": ["recovery", "transport"],
+    "recovery/scratch_blocks.cpp": ["recovery", "transport"],
     # It connects to a service of its own.
     "recovery/stores/s3_connection.cpp": ["recovery", "transport/name_lookup.hpp", "transport/sockets.hpp",
                                    "transport/stream_url.hpp", "transport/tls_authorities.hpp"],
@@ -98,6 +99,10 @@ CORE_BUILDERS = ["recovery/open_area.cpp", "recovery/replay.hpp"]
 CORE_HEADERS = ["replica/core.hpp", "replica/parts.hpp", "replica/runtime/driver.hpp"]
 PORT_HEADER = "replica/runtime/engine_port.hpp"
 CORE_REACH = re.compile(r"\b(with_core|with_core_behind|with_open_core|unlocked_core)\b|(\.|->)engine\(\)|\bcore ?&")
+
+# Both calls unpack all keys of a state. They are for released programs, and for tests.
+WHOLE_STATE = re.compile(r"(\.|->)(root|whole)\(\)|&keyspace::(root|whole)\b")
+WHOLE_STATE_USERS = {"replica/state/paging/cold_keys.cpp": "checks its invariants on an unpacked copy"}
 
 # Foreign headers and the files that may name them. tests/, bench/ and examples/ may name any.
 FOREIGN = [
@@ -346,6 +351,15 @@ def check_core_reach(tree: Tree) -> None:
                 tree.report(path, number, f"{name} is not for applications")
 
 
+def check_whole_state(tree: Tree) -> None:
+    for path in tree.named(".cpp", ".hpp"):
+        if folder_of(path) == "tests" or path in WHOLE_STATE_USERS:
+            continue
+        for number, line in enumerate(without_comments_and_strings(tree.text[path]).split("\n"), 1):
+            if WHOLE_STATE.search(line):
+                tree.report(path, number, "this unpacks the whole state: use root_of or key_cursor")
+
+
 def check_linux(tree):
     for path in tree.named(".cpp", ".hpp"):
         if path.split("/")[0] in ("tests", "bench", "examples") or path in LINUX_FILES:
@@ -477,7 +491,8 @@ def check_versions(tree):
 
 
 CHECKS = [check_layers, check_parts, check_members, check_environment, check_linux, check_names, check_size,
-          check_marks, check_dead_files, check_planted, check_versions, check_core_reach, check_engine_folders]
+          check_marks, check_dead_files, check_planted, check_versions, check_core_reach, check_engine_folders,
+          check_whole_state]
 
 
 def main(arguments):

@@ -10,6 +10,7 @@
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/verify_archive.hpp"
+#include "recovery/scratch_blocks.hpp"
 #include "recovery/stores/store_url.hpp"
 #include "server/http/archive_json.hpp"
 
@@ -227,7 +228,8 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
     if (args.fast) return verify_fast(args, store, waiting);
     system_time time;
     progress_line line = progress_line::for_terminal();
-    auto all = verify_archive(store, time, args.name, shown_in(line, waiting));
+    auto all = verify_archive(store, time, args.name, shown_in(line, waiting),
+                              scratch_blocks("", args.cache_bytes).pages());
     line.clear();
     if (!all) return complain(all.error());
     auto holes = find_holes(store);

@@ -7,7 +7,9 @@ namespace weft {
 
 int run(const repair_command& args) {
     if (auto good = check_directory(args.dir); !good) return complain(good.error());
-    auto options = completed_options(args.dir, {.cluster = args.cluster, .dir_key = args.dir_key});
+    auto options = completed_options(
+        args.dir,
+        {.cluster = args.cluster, .dir_key = args.dir_key, .cache_bytes = args.cache_bytes});
     if (!options) return complain(options.error());
     options->name.clear(); // a repair names nobody
     auto report = repair_replica(args.dir, *options, args.dry_run);

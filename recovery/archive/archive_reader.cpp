@@ -586,14 +586,11 @@ past::run_source archive_reader::run_source() {
 
 result<state_image> archive_reader::load_state(const backup_manifest& full,
                                                const key_filter& wanted,
-                                               const std::function<void(std::uint64_t)>& on_bytes) {
+                                               const std::function<void(std::uint64_t)>& on_bytes,
+                                               const paging& pages) {
     state_image out;
     out.header = *full.state;
-    auto take = [&](image_part&& part) -> result<void> {
-        if (!wanted || wanted(part.path.front()))
-            out.objects.load(part.path, part.type, std::move(part.fragment));
-        return {};
-    };
+    const auto take = part_loader(out.objects, pages, wanted);
     for (const state_part& part : full.parts) {
         auto content = whole(name_of(part), part.stored_bytes);
         if (!content) return fail(content.error());

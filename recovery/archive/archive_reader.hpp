@@ -160,9 +160,10 @@ public:
     // the empty state. not_found says what is missing.
     [[nodiscard]] result<const listed_backup*> base_for(const version_vector& upto) const;
     // Reads the state of a full backup: only the `wanted` keys, if that is set. `on_bytes` reports progress.
-    [[nodiscard]] result<state_image>
-    load_state(const backup_manifest& full, const key_filter& wanted,
-               const std::function<void(std::uint64_t)>& on_bytes);
+    [[nodiscard]] result<state_image> load_state(const backup_manifest& full,
+                                                 const key_filter& wanted,
+                                                 const std::function<void(std::uint64_t)>& on_bytes,
+                                                 const paging& pages = {});
 
     // The moment at that time if it is on an ended branch, else nothing. dot_reused if members were on
     // several branches; the error names the nearest moments that can be restored.

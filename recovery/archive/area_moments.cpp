@@ -22,13 +22,16 @@ bool has_first_changes(const archive_reader& from) {
            from.runs().reach({}).covers(oldest->what.state->vector());
 }
 
-bool has_sequence(const map_store& in) {
-    for (const auto& child : in.children()) {
-        const auto* inner = std::get_if<map_store>(&child.value.unhidden().data());
-        if (is_sequence(child.key.type().kind) || (inner != nullptr && has_sequence(*inner)))
-            return true;
-    }
-    return false;
+bool has_sequence(const child_entry& one) {
+    const auto* inner = std::get_if<map_store>(&one.value.unhidden().data());
+    return is_sequence(one.key.type().kind) ||
+           (inner != nullptr && std::ranges::any_of(inner->children(), has_sequence));
+}
+
+bool holds_sequence(const keyspace& state) {
+    key_cursor at(state);
+    while (at && !has_sequence(*at)) ++at;
+    return static_cast<bool>(at);
 }
 
 result<moment> find_in_area(object_store& whole, const std::string& area, archive_reader& from,
@@ -49,7 +52,7 @@ result<moment> find_in_area(object_store& whole, const std::string& area, archiv
 
 result<archived_past> read_past(object_store& whole, const std::string& area,
                                 const wanted_moment& to, const moment& known, std::uint64_t now_ms,
-                                const key_filter& wanted) {
+                                const key_filter& wanted, const paging& pages) {
     std::unique_ptr<object_store> part = area.empty() ? nullptr : open_area_objects(whole, area);
     auto archive = archive_reader::open(part ? *part : whole);
     if (!archive && part && archive.error().code == errc::not_found) {
@@ -62,10 +65,10 @@ result<archived_past> read_past(object_store& whole, const std::string& area,
         when = part ? find_in_area(whole, area, *archive, to, now_ms)
                     : find_moment(*archive, to, now_ms);
     if (!when) return fail(when.error());
-    auto built = rebuild(*archive, *when, false, wanted);
+    auto built = rebuild(*archive, *when, false, wanted, {}, pages);
     if (!built) return fail(built.error());
     // A revert finds the items of a text by their ids, and another branch has other items under them.
-    if (archive->for_ended_branch(*when) && has_sequence(built->image.objects.root())) {
+    if (archive->for_ended_branch(*when) && holds_sequence(built->image.objects)) {
         return fail(
             errc::dot_reused,
             "that moment is on a timeline that has ended, so texts and lists cannot go back "

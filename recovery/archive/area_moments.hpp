@@ -49,7 +49,8 @@ struct archived_past {
 // `known` has nothing. not_found also if the archive does not know what the area had then.
 [[nodiscard]] result<archived_past> read_past(object_store& whole, const std::string& area,
                                               const wanted_moment& to, const moment& known,
-                                              std::uint64_t now_ms, const key_filter& wanted);
+                                              std::uint64_t now_ms, const key_filter& wanted,
+                                              const paging& pages = {});
 
 // Gives `take` the changes of one area, or of the common one, that lie between two version vectors, each
 // behind its causes. Returns how far the archive had them.

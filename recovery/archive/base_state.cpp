@@ -8,14 +8,15 @@
 namespace weft {
 namespace {
 
-result<state_image> joined_states(state_image one, state_image other) {
+result<state_image> joined_states(state_image one, state_image other, const paging& pages) {
     stamp_check check(one, other);
     check.step(SIZE_MAX);
     if (check.forked()) return fail(errc::dot_reused, "");
     auto header = join_headers(one.header, other.header);
     if (!header) return fail(header.error());
     state_join join({std::move(one.objects), one.header.vector()},
-                    {std::move(other.objects), other.header.vector()});
+                    {std::move(other.objects), other.header.vector()}, state_join::large_entries,
+                    pages);
     join.step(SIZE_MAX);
     state_image out;
     out.objects = join.take();
@@ -47,23 +48,25 @@ result<std::vector<const listed_backup*>> bases_for(const archive_reader& from,
 
 result<state_image> load_bases(archive_reader& from, std::span<const listed_backup* const> bases,
                                const key_filter& wanted, const progress_function& progress,
-                               rebuilt_state& out) {
+                               rebuilt_state& out, const paging& pages) {
     std::uint64_t all = 0;
     for (const listed_backup* base : bases) {
         for (const state_part& part : base->what.parts) all += part.raw_bytes;
     }
+    auto count = [&](std::uint64_t read_bytes) {
+        out.state_bytes += read_bytes;
+        if (progress) progress("bytes of state", out.state_bytes, all);
+    };
     result<state_image> sum;
     for (const listed_backup* base : bases) {
-        auto loaded = from.load_state(base->what, wanted, [&](std::uint64_t read_bytes) {
-            out.state_bytes += read_bytes;
-            if (progress) progress("bytes of state", out.state_bytes, all);
-        });
+        auto loaded = from.load_state(base->what, wanted, count, pages);
         if (!loaded) return loaded;
         bool is_first = base == bases.front();
         out.from += (is_first ? "" : " and ") + base->name;
         out.state_ms = std::max(out.state_ms, loaded->header.newest.ms());
         out.compared = is_first && !wanted && base->what.moment.digest == loaded->header.digest;
-        sum = is_first ? std::move(loaded) : joined_states(std::move(*sum), std::move(*loaded));
+        sum = is_first ? std::move(loaded)
+                       : joined_states(std::move(*sum), std::move(*loaded), pages);
         if (!sum && sum.error().code == errc::dot_reused) {
             return fail(errc::dot_reused, "the backups " + out.from +
                                               " are on two branches of a fork, and a restore reads "

@@ -17,6 +17,7 @@ bases_for(const archive_reader& from, const version_vector& upto, bool may_join)
 [[nodiscard]] result<state_image> load_bases(archive_reader& from,
                                              std::span<const listed_backup* const> bases,
                                              const key_filter& wanted,
-                                             const progress_function& progress, rebuilt_state& out);
+                                             const progress_function& progress, rebuilt_state& out,
+                                             const paging& pages = {});
 
 } // namespace weft

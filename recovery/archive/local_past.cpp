@@ -1,6 +1,7 @@
 #include "recovery/archive/local_past.hpp"
 
 #include "replica/runtime/engine_port.hpp"
+#include "replica/storage/block_store.hpp"
 
 namespace weft {
 namespace {
@@ -26,6 +27,8 @@ void local_past::build(callback done) {
     auto held = engine->hold_log(next_, "a state of the past");
     if (!held) return finish(fail(held.error()));
     hold_ = *held;
+    pages_ = paging_of(engine->options());
+    built_->load = part_loader(built_->start.objects, pages_, wanted_);
     read_state();
 }
 
@@ -81,23 +84,18 @@ void local_past::read_state() {
         read += (*chunk)->stored.size();
         chunks.push_back(std::move(**chunk));
     }
-    auto load = [chunks = std::move(chunks), wanted = wanted_](built& into) -> result<void> {
+    auto load = [chunks = std::move(chunks)](built& into) -> result<void> {
         for (const auto& one : chunks) {
             auto raw = decompress(one.packed, one.stored, one.raw_bytes);
             if (!raw) return fail(raw.error());
-            auto read = read_image_chunk(*raw, [&](image_part&& part) -> result<void> {
-                if (!wanted || wanted(part.path.front()))
-                    into.start.objects.load(part.path, part.type, std::move(part.fragment));
-                return {};
-            });
-            if (!read) return read;
+            if (auto read = read_image_chunk(*raw, into.load); !read) return read;
         }
         return {};
     };
     on_worker(std::move(load), [this] {
         if (source_) return read_state();
-        auto begin = [wanted = wanted_](built& what) -> result<void> {
-            what.state = std::make_shared<past>(std::move(what.start), wanted);
+        auto begin = [wanted = wanted_, pages = pages_](built& what) -> result<void> {
+            what.state = std::make_shared<past>(std::move(what.start), wanted, pages);
             return {};
         };
         on_worker(begin, [this] { read_log(); });

@@ -27,6 +27,7 @@ public:
 private:
     struct built { // by the worker
         state_image start;
+        std::function<result<void>(image_part&&)> load; // into `start`
         std::shared_ptr<past> state;
         std::optional<error> failed;
     };
@@ -43,6 +44,7 @@ private:
     version_vector upto_;
     bool is_exact_;
     key_filter wanted_;
+    paging pages_;
     callback done_;
     std::unique_ptr<file> snapshot_;
     std::unique_ptr<snapshot_source> source_;

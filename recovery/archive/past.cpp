@@ -9,9 +9,9 @@
 
 namespace weft {
 
-past::past(state_image from, key_filter wanted)
-    : image_(std::move(from)), wanted_(std::move(wanted)), applied_(image_.header.vector()),
-      newest_(image_.header.newest) {}
+past::past(state_image from, key_filter wanted, paging pages)
+    : image_(std::move(from)), pager_(std::move(pages)), wanted_(std::move(wanted)),
+      applied_(image_.header.vector()), newest_(image_.header.newest) {}
 
 result<void> past::go_to(const version_vector& upto, const run_source& runs) {
     if (auto went = go_towards(upto, runs); !went) return went;
@@ -101,6 +101,7 @@ void past::apply(reader& from, const change_view& change) {
         origin_of(origin).last = hash_of(from.bytes.view);
     }
     apply_change(image_, origin, change, wanted_);
+    pager_.keep_budget(image_.objects);
     applied_.advance(origin, change.end - 1);
     if (!is_device_name(origin_of(origin).who.member)) newest_ = std::max(newest_, change.stamp);
     ++changes_;

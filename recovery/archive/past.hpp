@@ -19,7 +19,7 @@ public:
     using run_source = std::function<result<std::optional<shared_bytes>>(dot operation)>;
 
     // If `wanted` is given, only those keys are built, and the digest is meaningless.
-    explicit past(state_image from, key_filter wanted = {});
+    explicit past(state_image from, key_filter wanted = {}, paging pages = {});
 
     // Applies all changes up to that vector. not_found names an operation that `runs` lacks. invalid_argument
     // if the vector ends inside a change, or lacks a cause.
@@ -63,6 +63,7 @@ private:
     [[nodiscard]] error why_stuck(const version_vector& upto) const;
 
     state_image image_;
+    job_pager pager_;
     key_filter wanted_;
     version_vector applied_;
     std::map<replica_id, reader> readers_;

@@ -97,9 +97,10 @@ result<moment> find_moment(archive_reader& in, const wanted_moment& wanted, std:
 }
 
 result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool latest,
-                              const key_filter& wanted, const progress_function& progress) {
+                              const key_filter& wanted, const progress_function& progress,
+                              const paging& pages) {
     if (auto ended = from.for_ended_branch(when))
-        return rebuild(*ended, when, latest, wanted, progress);
+        return rebuild(*ended, when, latest, wanted, progress, pages);
     auto bases = bases_for(from, when.upto, latest);
     if (!bases) return fail(bases.error());
     const listed_backup* newest = bases->empty() ? nullptr : bases->front();
@@ -107,10 +108,10 @@ result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool lat
     key_filter built_keys; // the notes on forks say which runs are void
     if (wanted) built_keys = [&](std::string_view key) { return key == forks_key || wanted(key); };
     rebuilt_state out;
-    auto start = load_bases(from, *bases, built_keys, progress, out);
+    auto start = load_bases(from, *bases, built_keys, progress, out, pages);
     if (!start) return fail(start.error());
 
-    past built(std::move(*start), built_keys);
+    past built(std::move(*start), built_keys, pages);
     std::uint64_t first = built.applied().operations_beyond({});
     std::uint64_t all = when.upto.operations_beyond({}) - first;
     auto runs = [&, next = from.run_source()](dot operation) {

@@ -62,10 +62,12 @@ struct rebuilt_state {
 // Builds the state of a moment from the archive, and compares its digest with what members had.
 //
 //   wanted      only these keys; then no digest is compared
+//   pages       for a state that is larger than memory
 //   errors      not_found: what is missing. log_damaged: an object of the repository, or the digest.
 //               dot_reused: the moment has two branches of a fork
 [[nodiscard]] result<rebuilt_state> rebuild(archive_reader& from, const moment& when, bool latest,
                                             const key_filter& wanted = {},
-                                            const progress_function& progress = {});
+                                            const progress_function& progress = {},
+                                            const paging& pages = {});
 
 } // namespace weft

@@ -2,6 +2,7 @@
 
 #include "base/format_level.hpp"
 #include "base/reserved_key.hpp"
+#include "base/unreadable_block.hpp"
 #include "base/whole_characters.hpp"
 #include "clock/hlc.hpp"
 #include "clock/system_time.hpp"
@@ -20,7 +21,10 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/volume.hpp"
 #include "recovery/disk/wal.hpp"
+#include "recovery/scratch_blocks.hpp"
 #include "replica/state/device_pause.hpp"
+#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/types/area_status.hpp"
 #include "transport/asio_loop.hpp"
@@ -65,23 +69,25 @@ result<void> begin_writing(disk& files) {
     return {};
 }
 
-state_image keep_prefixes(state_image image, const std::vector<std::string>& prefixes) {
+state_image keep_prefixes(state_image image, const std::vector<std::string>& prefixes,
+                          const paging& pages) {
     state_image out;
+    job_pager pager(pages);
     out.header = std::move(image.header);
     auto wanted = [&](std::string_view key) {
         return is_reserved(key) ||
                std::any_of(prefixes.begin(), prefixes.end(),
                            [&](const std::string& p) { return key.starts_with(p); });
     };
-    for (const auto& child : image.objects.root().children()) {
-        std::string_view key = child.key.name();
+    for (key_cursor at(image.objects); at; ++at) {
+        std::string_view key = at->key.name();
         if (!wanted(key) || key == attachments_key) continue;
-        if (child.key.type().kind != type_kind::expiry)
-            (void)out.objects.put({key, child.key.type()}, object(child.value));
-        if (image.objects.may_hold_expiries())
-            out.objects.put_moments(key, image.objects.moments_of(key));
+        pager.before_part(out.objects, key);
+        if (at->key.type().kind != type_kind::expiry)
+            (void)out.objects.put({key, at->key.type()}, object(at->value));
+        if (image.objects.may_hold_expiries()) out.objects.put_moments(key, at.moments());
     }
-    if (const object* table = image.objects.root().find({attachments_key, {type_kind::map}})) {
+    if (const object* table = image.objects.resident().find({attachments_key, {type_kind::map}})) {
         object needed = table_of_only(*table, all_referenced_hashes(out.objects));
         if (needed.live())
             (void)out.objects.put({attachments_key, {type_kind::map}}, std::move(needed));
@@ -211,9 +217,9 @@ result<void> check_options(const restore_options& o) {
 class restoration {
 public:
     restoration(object_store& from, time_source& time, random_source& random,
-                const restore_options& options, const progress_function& progress)
+                const restore_options& options, const progress_function& progress, paging pages)
         : whole_(with_parcels(from)), store_(*whole_), time_(time), random_(random),
-          options_(options), progress_(progress), begun_(time.now()) {}
+          options_(options), progress_(progress), pages_(std::move(pages)), begun_(time.now()) {}
 
     result<void> prepare() {
         auto archive = archive_reader::open(store_);
@@ -318,7 +324,7 @@ private:
     result<rebuilt_state> rebuild_common(archive_reader& archive) {
         auto when = find_moment(archive, options_.when, time_.wall_ms());
         if (!when) return fail(when.error());
-        auto built = rebuild(archive, *when, options_.when.is_latest(), {}, progress_);
+        auto built = rebuild(archive, *when, options_.when.is_latest(), {}, progress_, pages_);
         if (!built) return built;
         if (!options_.when.is_latest()) {
             report_.open = when->open;
@@ -409,14 +415,13 @@ private:
         header.cluster = who.cluster;
         header.at = log_index{};
         header.floor = header.vector();
-        for (const auto& child : out.image.objects.root().children())
-            report_.objects += child.value.live() && !is_reserved(child.key.name()) ? 1 : 0;
+        report_.objects += count_users_objects(out.image.objects, nullptr);
         return out;
     }
 
     result<void> make_new(restored& out) {
         if (!options_.prefixes.empty())
-            out.image = keep_prefixes(std::move(out.image), options_.prefixes);
+            out.image = keep_prefixes(std::move(out.image), options_.prefixes, pages_);
         identity& who = out.who;
         who.member = options_.name;
         who.id = replica_id{random_.draw() | 1U};
@@ -461,7 +466,7 @@ private:
                 report_.unknown_areas.push_back(area + ": " + found->unknown);
             return std::nullopt;
         }
-        auto built = rebuild(*archive, found->when, options_.when.is_latest());
+        auto built = rebuild(*archive, found->when, options_.when.is_latest(), {}, {}, pages_);
         if (!built) return fail(built.error());
         note_timeline(area, *archive, found->when);
         if (auto noted = note_clocks(area, *archive, found->when); !noted)
@@ -547,6 +552,7 @@ private:
     random_source& random_;
     const restore_options& options_;
     const progress_function& progress_;
+    paging pages_;
     instant begun_;
     repository_about about_;
     bool with_common_ = true;
@@ -574,18 +580,23 @@ result<void> check_restored(disk& files) {
 }
 
 result<restore_report> restore(object_store& from, env environment, const restore_options& options,
-                               const progress_function& progress) {
+                               const progress_function& progress) try {
     if (auto good = check_options(options); !good) return fail(good.error());
     if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
         return fail(keyed.error());
     if (auto empty = check_empty(environment.files); !empty) return fail(empty.error());
-    restoration work(from, environment.time, environment.random, options, progress);
+    restoration work(
+        from, environment.time, environment.random, options, progress,
+        {options.cache_bytes ? std::make_shared<key_cache>(*options.cache_bytes) : nullptr});
     if (auto ready = work.prepare(); !ready) return fail(ready.error());
     return options.dry_run ? work.only_read() : work.write(environment);
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 result<restore_report> restore(const std::string& url, const std::string& directory,
-                               const restore_options& options, const progress_function& progress) {
+                               const restore_options& options,
+                               const progress_function& progress) try {
     if (auto good = check_options(options); !good) return fail(good.error());
     auto key = load_key(options.dir_key);
     if (!key) return fail(key.error());
@@ -611,13 +622,16 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     if (!options.dry_run && ::access(directory.c_str(), F_OK) == 0) {
         if (auto good = open(); !good) return fail(good.error());
     }
-    restoration work(**store, time, random, options, progress);
+    restoration work(**store, time, random, options, progress,
+                     scratch_blocks(directory, options.cache_bytes).pages());
     if (auto ready = work.prepare(); !ready) return fail(ready.error());
     if (options.dry_run) return work.only_read();
     if (!files) {
         if (auto good = open(); !good) return fail(good.error());
     }
     return work.write({time, random, *files, run, events});
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 std::string cluster_of(const std::string& directory) { return cluster_of(directory, {}); }

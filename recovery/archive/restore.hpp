@@ -32,6 +32,9 @@ struct restore_options {
     encryption_key dir_key = {}; // encrypts the new directory
     // Only the references are restored. Members that still have the bytes bring them.
     bool without_attachments = false;
+    // Keys beyond so much memory are packed into temporary files, on the disk of the new directory. By
+    // default a quarter of the memory that is left.
+    std::optional<std::uint64_t> cache_bytes = {};
 };
 
 // What a restore has written, or would write.
@@ -87,6 +90,7 @@ struct restore_report {
                                              const progress_function& progress = {});
 
 // The same in another environment; `doors.files` is the directory. To encrypt it, use open_with_key.
+// Keys are packed only with `cache_bytes`, and stay in memory.
 [[nodiscard]] result<restore_report> restore(object_store& from, env environment,
                                              const restore_options& options,
                                              const progress_function& progress = {});

@@ -20,6 +20,7 @@
 #include "replica/runtime/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/state_release.hpp"
+#include "replica/storage/block_store.hpp"
 
 #include <algorithm>
 #include <set>
@@ -186,8 +187,9 @@ private:
         if (!store) return finish(fail(store.error()));
         auto found = std::make_shared<result<archived_past>>();
         auto build = [from = *store, found, to = request_.to, known, now = engine->wall_ms(),
-                      wanted = filter(), area = engine->area()] {
-            *found = read_past(*from, area, to, known, now, wanted);
+                      wanted = filter(), area = engine->area(),
+                      pages = paging_of(engine->options())] {
+            *found = read_past(*from, area, to, known, now, wanted, pages);
         };
         bool finds = known.upto.empty();
         worker_->run(build, [weak = weak_from_this(), found, finds, take, why_not_here] {
@@ -265,44 +267,47 @@ private:
         auto engine = engine_.lock();
         rules_ = engine->conflict_rules();
         wanted_ = filter();
+        attachments_ = std::make_shared<attachment_return>(engine, *worker_, report_);
         compare_some("");
     }
 
-    // All keys of both from `key` on, in their order, some of them in each task of the loop.
-    void compare_some(std::string key) {
+    // All keys of both from `first` on, in their order, some of them in each task of the loop.
+    void compare_some(const std::string& first) {
         auto engine = engine_.lock();
         if (!engine || engine->closed()) return;
-        const auto& then = then_.root().children();
-        const auto& begun = begun_.root().children();
-        child_ref first{key, before_all_types};
-        auto in_then = then.lower_bound(first);
-        auto in_begun = begun.lower_bound(first);
+        std::vector<std::string> keys;
+        std::ranges::set_union(then_.keys_from(first, compared_at_once),
+                               begun_.keys_from(first, compared_at_once), std::back_inserter(keys));
+        keys.resize(std::min(keys.size(), compared_at_once));
         undo_plan out;
-        bool last = false;
-        for (std::size_t i = 0; i < compared_at_once; ++i) {
-            last = in_then == then.end() && in_begun == begun.end();
-            if (last) break;
-            bool next_is_then =
-                in_begun == begun.end() ||
-                (in_then != then.end() && in_then->key.name() < in_begun->key.name());
-            key = next_is_then ? in_then->key.name() : in_begun->key.name();
-            while (in_then != then.end() && in_then->key.name() == key) ++in_then;
-            while (in_begun != begun.end() && in_begun->key.name() == key) ++in_begun;
-            if (!wanted_(key)) continue;
-            obstacles_.note_wanted_key();
-            out.steps.clear();
-            plan_key(key, begun_, out);
-            if (!out.steps.empty()) note_key(key);
-            bool has_expired = !out.steps.empty() && undoes() && is_there(then_, key) &&
-                               begun_.moment_of(key) <= started_ms_ &&
-                               then_.moment_of(key) > started_ms_;
-            if (has_expired) obstacles_.note_expired(key);
-            if (std::ranges::any_of(out.steps, &back_step::adds_up)) note_counted(key);
-            report_.operations += out.steps.size();
+        for (const std::string& key : keys) {
+            if (wanted_(key)) compare_key(key, out);
         }
         obstacles_.note_impossible(out.impossible);
-        if (last) return compared();
-        soon([this, key = key + '\0'] { compare_some(key); }); // the next key there can be
+        if (keys.size() < compared_at_once) return compared();
+        soon(
+            [this, next = keys.back() + '\0'] { compare_some(next); }); // the next key there can be
+    }
+
+    void compare_key(const std::string& key, undo_plan& out) {
+        const read_scope then_pins(then_);
+        const read_scope begun_pins(begun_);
+        obstacles_.note_wanted_key();
+        out.steps.clear();
+        plan_key(key, begun_, out);
+        if (!out.steps.empty()) note_key(key);
+        bool has_expired = !out.steps.empty() && undoes() && is_there(then_, key) &&
+                           begun_.moment_of(key) <= started_ms_ &&
+                           then_.moment_of(key) > started_ms_;
+        if (has_expired) obstacles_.note_expired(key);
+        if (std::ranges::any_of(out.steps, &back_step::adds_up)) note_counted(key);
+        report_.operations += out.steps.size();
+        if (request_.dry_run) return;
+        if (!out.steps.empty()) {
+            attachments_->want(then_, key);
+        } else if (!request_.archive.empty() && !is_reserved(key)) {
+            attachments_->want(begun_, key); // a revert without it may have brought only references
+        }
     }
 
     void note_key(const std::string& key) {
@@ -344,18 +349,8 @@ private:
         report_.operations = 0;
         next_ = resumes_ ? keys_.upper_bound(record_.done) : keys_.begin();
         auto engine = engine_.lock();
-        attachments_ = std::make_shared<attachment_return>(engine, *worker_, report_);
-        for (const std::string& key : keys_) attachments_->want(then_, key);
-        const bool has_archive = !request_.archive.empty();
-        if (has_archive) { // an earlier revert without it may have brought only references
-            for (const child_entry& one : begun_.root().children()) {
-                std::string_view key = one.key.name();
-                if (!is_reserved(key) && wanted_(key) && !keys_.contains(key))
-                    attachments_->want(begun_, key);
-            }
-        }
         attachments_->run(
-            has_archive,
+            !request_.archive.empty(),
             [&] {
                 return open_archive(
                     *engine,
@@ -506,6 +501,8 @@ private:
                 if (next_ == keys_.end()) break;
                 record_.done = *next_++;
                 ++keys_begun_;
+                const read_scope then_pins(then_);
+                const read_scope begun_pins(begun_);
                 undo_plan plan;
                 plan_key(record_.done, locked.objects(), plan);
                 obstacles_.drop_left_out(plan);

@@ -1,5 +1,6 @@
 #include "recovery/archive/verify_archive.hpp"
 
+#include "base/unreadable_block.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/attachment_objects.hpp"
 #include "recovery/archive/parcel.hpp"
@@ -69,14 +70,20 @@ private:
     std::set<part_id> good_;
 };
 
-verified_moment verify_one(archive_reader& from, attachment_check& attachments, time_source& time,
-                           std::string name, const moment& when, const progress_function& progress,
+struct verification { // the arguments of verify_archive that each restore needs
+    time_source& time;
+    const progress_function& progress;
+    const paging& pages;
+};
+
+verified_moment verify_one(archive_reader& from, attachment_check& attachments, std::string name,
+                           const moment& when, const verification& how,
                            const std::string& copier = {}) {
     verified_moment out;
-    instant begun = time.now();
+    instant begun = how.time.now();
     out.name = std::move(name);
-    auto built = rebuild(from, when, out.name == "latest", {}, progress);
-    out.readable_ms = time.now().ms_since(begun);
+    auto built = rebuild(from, when, out.name == "latest", {}, how.progress, how.pages);
+    out.readable_ms = how.time.now().ms_since(begun);
     if (!built) {
         out.problem = built.error();
         return out;
@@ -85,7 +92,7 @@ verified_moment verify_one(archive_reader& from, attachment_check& attachments, 
     out.unchecked = built->unchecked;
     out.changes = built->changes;
     out.newest_ms = built->image.header.newest.ms();
-    if (auto good = attachments.check(built->image.objects, copier, out, progress); !good)
+    if (auto good = attachments.check(built->image.objects, copier, out, how.progress); !good)
         out.problem = good.error();
     return out;
 }
@@ -119,11 +126,9 @@ result<void> check_object(const std::string& whole_name, bytes content) {
 // The same of a backup; the runs may lead to its moment even without its own state. `has_files`: its
 // attachments were copied.
 verified_moment verify_backup(archive_reader& from, attachment_check& attachments,
-                              time_source& time, const listed_backup& one, bool has_files,
-                              const progress_function& progress) {
-    verified_moment out =
-        verify_one(from, attachments, time, one.name, archive_reader::at_backup(one), progress,
-                   has_files ? one.what.member : "");
+                              const listed_backup& one, bool has_files, const verification& how) {
+    verified_moment out = verify_one(from, attachments, one.name, archive_reader::at_backup(one),
+                                     how, has_files ? one.what.member : "");
     std::string missing = from.missing_part(one);
     if (missing.empty() || out.problem) return out;
     out.problem =
@@ -139,8 +144,7 @@ struct area_request {
     bool latest = false;
 };
 void verify_area(object_store& whole, const std::string& area, area_request request,
-                 time_source& time, const progress_function& progress,
-                 std::vector<verified_moment>& out) {
+                 const verification& how, std::vector<verified_moment>& out) {
     auto add = [&](verified_moment one) {
         one.area = area;
         out.push_back(std::move(one));
@@ -156,20 +160,19 @@ void verify_area(object_store& whole, const std::string& area, area_request requ
     }
     for (const std::string& name : request.backups) {
         auto one = archive->find(name);
-        add(one ? verify_backup(*archive, attachments, time, **one, finished.contains(name),
-                                progress)
+        add(one ? verify_backup(*archive, attachments, **one, finished.contains(name), how)
                 : verified_moment{.name = name, .problem = one.error()});
     }
     if (!request.latest || (archive->runs().all().empty() && archive->backups().empty())) return;
     auto newest = archive->latest();
-    add(newest ? verify_one(*archive, attachments, time, "latest", *newest, progress)
+    add(newest ? verify_one(*archive, attachments, "latest", *newest, how)
                : verified_moment{.name = "latest", .problem = newest.error()});
 }
 
 // `name` is as for verify_archive.
 result<void> verify_areas(object_store& whole, const archive_reader& common,
-                          const std::string& name, time_source& time,
-                          const progress_function& progress, std::vector<verified_moment>& out) {
+                          const std::string& name, const verification& how,
+                          std::vector<verified_moment>& out) {
     std::map<std::string, area_request> wishes;
     if (name.empty() || name == "latest") {
         auto areas = archived_areas(whole);
@@ -192,8 +195,7 @@ result<void> verify_areas(object_store& whole, const archive_reader& common,
             }
         }
     }
-    for (auto& [area, request] : wishes)
-        verify_area(whole, area, std::move(request), time, progress, out);
+    for (auto& [area, request] : wishes) verify_area(whole, area, std::move(request), how, out);
     return {};
 }
 
@@ -262,32 +264,36 @@ std::vector<std::string> objects_of(const backup_manifest& manifest) {
 
 result<std::vector<verified_moment>> verify_archive(object_store& store, time_source& time,
                                                     const std::string& name,
-                                                    const progress_function& progress) {
+                                                    const progress_function& progress,
+                                                    const paging& pages) try {
+    const verification how{time, progress, pages};
     auto whole = with_parcels(store);
     auto archive = archive_reader::open(*whole);
     if (!archive) return fail(archive.error());
     attachment_check attachments(*whole);
     std::vector<verified_moment> out;
     auto with_areas = [&]() -> result<std::vector<verified_moment>> {
-        auto verified = verify_areas(*whole, *archive, name, time, progress, out);
+        auto verified = verify_areas(*whole, *archive, name, how, out);
         if (!verified) return fail(verified.error());
         return std::move(out);
     };
     if (!name.empty() && name != "latest") {
         auto one = archive->find(name);
         if (!one) return fail(one.error());
-        out.push_back(verify_backup(*archive, attachments, time, **one, true, progress));
+        out.push_back(verify_backup(*archive, attachments, **one, true, how));
         return with_areas();
     }
     if (name.empty()) {
         for (const error& why : archive->damaged()) out.push_back({.name = "?", .problem = why});
         for (const listed_backup& one : archive->backups())
-            out.push_back(verify_backup(*archive, attachments, time, one, true, progress));
+            out.push_back(verify_backup(*archive, attachments, one, true, how));
     }
     auto newest = archive->latest();
     if (!newest) return fail(newest.error());
-    out.push_back(verify_one(*archive, attachments, time, "latest", *newest, progress));
+    out.push_back(verify_one(*archive, attachments, "latest", *newest, how));
     return with_areas();
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 result<checked_objects> check_objects(object_store& store, const progress_function& progress) {

@@ -27,10 +27,10 @@ struct verified_moment {
 
 // Restores the backup of that name in memory. With an empty name, restores all backups and the newest moment.
 // A restore that fails is listed with its `problem`. The areas follow the common one, each with its own
-// backups.
+// backups. For states that are larger than memory, give the `pages` of recovery/scratch_blocks.hpp.
 [[nodiscard]] result<std::vector<verified_moment>>
 verify_archive(object_store& store, time_source& time, const std::string& name,
-               const progress_function& progress = {});
+               const progress_function& progress = {}, const paging& pages = {});
 
 // The outcome of check_objects.
 struct checked_objects {
