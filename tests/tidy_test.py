@@ -61,6 +61,15 @@ class TidyTest(unittest.TestCase):
             planted = {header: "#pragma once\n", **tree(folder, "watch.cpp", f'#include "{header}"\n')}
             self.finds(f"{folder}/watch.cpp", 1, rule, planted)
 
+    def test_only_tests_unpack_a_whole_state(self):
+        def tree(folder, text):
+            return {f"{folder}/meson.build": "files('walk.cpp')\n", f"{folder}/walk.cpp": text}
+
+        for call in ("state.root();", "state->root();", "state.whole();"):
+            self.finds("find/walk.cpp", 1, "unpacks the whole state", tree("find", call + "\n"))
+            self.assertEqual(self.check(tree("tests", call + "\n")), [])
+        self.assertEqual(self.check(tree("find", "state.root_of(key); is_root();\n")), [])
+
     def test_replica_sees_only_what_a_link_is(self):
         planted = {
             "transport/link.hpp": "#pragma once\n",
