@@ -11,9 +11,9 @@ class Plain(Case):
     def key(self):
         return ()
 
-    def filled(self, query="", *flags):
+    def filled(self, query="", *flags, writes=30):
         node = Node(self, "a", *self.key(), *flags)
-        for _ in range(30):
+        for _ in range(writes):
             self.assertEqual(node.ops({"op": "set", "key": "k", "value": os.urandom(100_000).hex()}, query=query)[0],
                              200)
         return node
@@ -55,7 +55,7 @@ class Plain(Case):
         self.assertEqual(Node(self, "b").value("later"), 1)
 
     def test_damage_in_old_log_of_an_area_stops_only_the_next_start(self):
-        node = self.filled("?area=idle")
+        node = self.filled("?area=idle", writes=12)  # more would let the volume move live bytes to the damaged place
         node.do("snapshot", "--area", "idle")
         value = node.value("k", "--area", "idle")
         self.start_damaged(node, "areas-*")
