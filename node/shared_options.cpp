@@ -202,7 +202,7 @@ CLI::Validator size_in_bytes() {
 void job_cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes) {
     to.add_option_function<std::uint64_t>(
           "--cache-bytes", [&cache_bytes](std::uint64_t given) { cache_bytes = given; },
-          "keep the keys beyond so much memory in temporary files; by default a quarter of the "
+          "keep the keys beyond so much memory in temporary files; by default half of the "
           "memory that is left")
         ->transform(size_in_bytes())
         ->type_name("SIZE");

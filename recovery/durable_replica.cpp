@@ -473,11 +473,13 @@ result<repair_report> repair_replica(const std::string& directory, const replica
     silent_events nobody;
     auto files = open_with_key(directory, options.dir_key, nobody, run);
     if (!files) return fail(files.error());
-    const scratch_blocks scratch(directory, options.cache_bytes);
-    replica_options paged = options;
-    paged.cache = scratch.cache;
-    paged.blocks = scratch.store;
-    return repair_replica(env{time, random, **files, run, nobody}, paged, dry_run);
+    scratch_blocks scratch(directory, options.cache_bytes);
+    return scratch.run([&] {
+        replica_options paged = options;
+        paged.cache = scratch.cache;
+        paged.blocks = scratch.store;
+        return repair_replica(env{time, random, **files, run, nobody}, paged, dry_run);
+    });
 }
 
 result<rekey_report> rekey(const std::string& directory, const rekey_options& options) {

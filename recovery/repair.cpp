@@ -182,7 +182,7 @@ void salvage::take(const shared_bytes& run) {
     if (header->origin == own_) own_runs_may_be_lost_ = false;
     if (keeps_runs_) intact_.push_back(run);
     if (state_->applied().covers({header->origin, header->end - 1})) return;
-    state_->data.pager.tick();
+    state_->data.pager.before_replay(run);
     if (state_->data.history.replay(run, environment_.time.wall_ms()) && taken_)
         taken_->push_back(run);
 }

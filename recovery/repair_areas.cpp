@@ -56,7 +56,8 @@ result<void> write_salvaged(disk& into, const salvaged_files& files) {
     return {};
 }
 
-result<void> check_areas(env environment, const replica_options& options, repair_report& report) {
+result<void> check_damaged_areas(env environment, const replica_options& options,
+                                 repair_report& report) {
     auto all = salvage_volume(environment.files, options.cluster);
     if (!all) return fail(all.error());
     for (const auto& [area, files] : *all) {
@@ -109,8 +110,9 @@ result<void> repair_in_volume(env environment, const replica_options& options,
                               repair_report& report) {
     auto common = read_common(environment, options);
     if (!common) return fail(common.error());
-    auto volume =
-        open_volume(environment, {.cluster = options.cluster, .common = std::move(common->held)});
+    auto volume = open_volume(
+        environment,
+        {.cluster = options.cluster, .common = std::move(common->held), .blocks_loop = true});
     if (!volume) return fail(volume.error());
     for (const std::string& area : (*volume)->names()) {
         result<void> done =
@@ -136,7 +138,13 @@ result<void> repair_areas(env environment, const replica_options& options, bool 
         report.end_known = false;
         report.found.push_back(why.substr(0, why.find(damage_remedy)));
     }
-    if (dry_run) return check_areas(environment, options, report);
+    if (dry_run && whole) {
+        return read_intact_volume(
+            environment, options.cluster, [&](const std::string& area, disk& files) {
+                return repair_area(environment, files, area, options, true, report);
+            });
+    }
+    if (dry_run) return check_damaged_areas(environment, options, report);
     return whole ? repair_in_volume(environment, options, report)
                  : renew_volume(environment, options, report);
 }

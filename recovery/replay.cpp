@@ -123,7 +123,7 @@ result<std::unique_ptr<wal>> replay_log(env& environment, starting_state& into, 
     const std::uint64_t wall_ms = environment.time.wall_ms();
     return open_wal(environment.files, environment.run, environment.events, std::move(how),
                     [&](log_index, const shared_bytes& run) {
-                        into.state->data.pager.tick();
+                        into.state->data.pager.before_replay(run);
                         return into.state->data.history.replay(run, wall_ms);
                     });
 }

@@ -16,11 +16,14 @@ namespace {
 // It shows none of the directory's files, and takes the name of its own ones away at once.
 class unnamed_disk final : public keyed_files {
 public:
-    unnamed_disk(std::unique_ptr<loop> run, std::unique_ptr<disk> stored, const encryption_key& key)
-        : keyed_files(*stored, key), run_(std::move(run)), stored_(std::move(stored)) {}
+    unnamed_disk(std::unique_ptr<loop> run, std::unique_ptr<disk> stored, const encryption_key& key,
+                 std::shared_ptr<bool> has_files)
+        : keyed_files(*stored, key), run_(std::move(run)), stored_(std::move(stored)),
+          has_files_(std::move(has_files)) {}
 
     result<std::vector<std::string>> list() override { return {}; }
     result<std::unique_ptr<file>> create(std::string_view name) override {
+        *has_files_ = true;
         auto made = keyed_files::create(name);
         if (auto unnamed = made ? keyed_files::remove(name) : result<void>(); !unnamed)
             return fail(unnamed.error());
@@ -31,17 +34,19 @@ public:
 private:
     std::unique_ptr<loop> run_; // nothing waits for it
     std::unique_ptr<disk> stored_;
+    std::shared_ptr<bool> has_files_;
 };
 
-result<std::unique_ptr<disk>> open_unnamed_disk(const std::string& directory,
-                                                random_source& random) {
+result<std::unique_ptr<disk>> open_unnamed_disk(const std::string& directory, random_source& random,
+                                                std::shared_ptr<bool> has_files) {
     auto run = std::make_unique<asio_loop>();
     auto stored = open_posix_disk(directory, *run);
     if (!stored) return stored;
     byte_writer key;
     while (key.size() < sizeof(store_key)) key.u64(random.draw());
     return std::make_unique<unnamed_disk>(std::move(run), std::move(*stored),
-                                          encryption_key::of_bytes(key.view()));
+                                          encryption_key::of_bytes(key.view()),
+                                          std::move(has_files));
 }
 
 std::string nearest_existing(const std::string& directory) {
@@ -52,17 +57,17 @@ std::string nearest_existing(const std::string& directory) {
     return out.string();
 }
 
-std::optional<std::uint64_t> quarter_of_memory() {
+std::optional<std::uint64_t> half_of_memory() {
     constexpr std::int64_t least_bytes = 4 << 20;
     const std::optional<std::int64_t> spare = spare_memory_bytes(0);
     if (!spare) return std::nullopt;
-    return static_cast<std::uint64_t>(std::max(*spare / 4, least_bytes));
+    return static_cast<std::uint64_t>(std::max(*spare / 2, least_bytes));
 }
 
 } // namespace
 
 scratch_blocks::scratch_blocks(std::string directory, std::optional<std::uint64_t> cache_bytes) {
-    if (!cache_bytes) cache_bytes = quarter_of_memory();
+    if (!cache_bytes) cache_bytes = half_of_memory();
     if (!cache_bytes) return;
     if (directory.empty()) { // /tmp often lies in memory
         const char* named = std::getenv("TMPDIR");
@@ -70,7 +75,7 @@ scratch_blocks::scratch_blocks(std::string directory, std::optional<std::uint64_
     }
     directory = nearest_existing(directory);
     system_random random;
-    auto files = open_unnamed_disk(directory, random);
+    auto files = open_unnamed_disk(directory, random, has_files_);
     cache = std::make_shared<key_cache>(*cache_bytes);
     store = std::make_shared<block_store>(
         std::make_shared<block_folder>(std::move(files), directory, random.draw()), "",

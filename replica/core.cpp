@@ -240,7 +240,6 @@ std::vector<effect> core::close() {
     data.history.seal();
     cancel_waits({errc::closed, "the replica was closed"});
     links.presence_channel.leave();
-    data.transfer.search_losses(SIZE_MAX);
     data.arbiter.documents().report(basics.step, basics.options.area, true);
     data.arbiter.losses().report(basics.options.area, true);
     for (auto& [id, s] : links.sessions) {

@@ -101,9 +101,9 @@ void past::apply(reader& from, const change_view& change) {
         origin_of(origin).last = hash_of(from.bytes.view);
     }
     apply_change(image_, origin, change, wanted_);
-    pager_.keep_budget(image_.objects);
     applied_.advance(origin, change.end - 1);
     if (!is_device_name(origin_of(origin).who.member)) newest_ = std::max(newest_, change.stamp);
+    pager_.keep_budget(image_.objects, newest_);
     ++changes_;
     ++from.next;
 }

@@ -526,7 +526,7 @@ private:
 
     result<void> write_areas(env& environment) {
         if (areas_.empty()) return {};
-        auto volume = open_volume(environment, {.cluster = report_.cluster});
+        auto volume = open_volume(environment, {.cluster = report_.cluster, .blocks_loop = true});
         if (!volume) return fail(volume.error());
         auto written = each_area([&](const std::string& area, restored& what) {
             if (auto copied = write_attachments(area, what, &environment.files); !copied)
@@ -622,14 +622,16 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     if (!options.dry_run && ::access(directory.c_str(), F_OK) == 0) {
         if (auto good = open(); !good) return fail(good.error());
     }
-    restoration work(**store, time, random, options, progress,
-                     scratch_blocks(directory, options.cache_bytes).pages());
-    if (auto ready = work.prepare(); !ready) return fail(ready.error());
-    if (options.dry_run) return work.only_read();
-    if (!files) {
-        if (auto good = open(); !good) return fail(good.error());
-    }
-    return work.write({time, random, *files, run, events});
+    scratch_blocks scratch(directory, options.cache_bytes);
+    return scratch.run([&]() -> result<restore_report> {
+        restoration work(**store, time, random, options, progress, scratch.pages());
+        if (auto ready = work.prepare(); !ready) return fail(ready.error());
+        if (options.dry_run) return work.only_read();
+        if (!files) {
+            if (auto good = open(); !good) return fail(good.error());
+        }
+        return work.write({time, random, *files, run, events});
+    });
 } catch (const unreadable_block& why) {
     return fail(why.error());
 }

@@ -33,7 +33,7 @@ struct restore_options {
     // Only the references are restored. Members that still have the bytes bring them.
     bool without_attachments = false;
     // Keys beyond so much memory are packed into temporary files, on the disk of the new directory. By
-    // default a quarter of the memory that is left.
+    // default half of the memory that is left.
     std::optional<std::uint64_t> cache_bytes = {};
 };
 

@@ -527,11 +527,15 @@ std::string snapshot_name(log_index at) {
 }
 
 result<void> write_snapshot_now(disk& files, state_image image) {
+    constexpr std::uint64_t unsynced_bytes_max = 4U << 20U; // a volume keeps them in memory
     snapshot_writer out(files, std::move(image));
     auto write = [&]() -> result<void> {
         if (auto begun = out.begin(); !begun) return begun;
-        while (!out.ended()) {
+        for (std::uint64_t synced_bytes = 0; !out.ended();) {
             if (auto written = out.write_some(); !written) return written;
+            if (out.size() - synced_bytes < unsynced_bytes_max) continue;
+            synced_bytes = out.size();
+            if (auto synced = out.out().sync(); !synced) return synced;
         }
         if (auto synced = out.out().sync(); !synced) return synced;
         if (auto renamed = out.make_visible(); !renamed) return renamed;

@@ -26,7 +26,7 @@ public:
               environment.files, options, [this] { work_soon(); }, [this] { work(); }),
           log_(files_.log()), checkpoints_(environment.files, files_, options),
           link_(new volume_link{environment.files, environment.run, environment.files.place(),
-                                *this, &files_}) {
+                                *this, &files_, options.blocks_loop}) {
         log_.on_damage = [this, &events = environment.events](const error& why) {
             if (!note_damage(why)) return;
             files_.stop_cleaning();
@@ -106,6 +106,7 @@ public:
 
     result<void> sync_now() override {
         if (!link_->open || !end_record()) return closed();
+        if (link_->blocks_loop && usable() && files_.should_roll()) log_.roll();
         work_soon();
         return log_.sync_now();
     }

@@ -16,6 +16,9 @@ struct volume_options {
     std::uint64_t segment_bytes = 32U << 20U;
     // The index is saved once it would spare a start so many bytes. By default none is saved or used.
     std::uint64_t skipped_bytes_min = UINT64_MAX;
+    // The caller blocks the loop, as a restore does. So the `sync` of a large file writes all that waits in
+    // memory, and area_store::sync_now begins new segments.
+    bool blocks_loop = false;
 };
 
 // Opens the files `areas-<number>.weft` of a replica's directory: docs/internals/formats.md, "Areas". Blocks.

@@ -80,7 +80,12 @@ public:
         return good;
     }
 
-    result<void> sync() override { return volume_writable(*link_); }
+    result<void> sync() override {
+        constexpr std::uint64_t large_bytes = 4U << 20U;
+        auto good = volume_writable(*link_);
+        return good && link_->blocks_loop && what_.size() >= large_bytes ? link_->store.sync_now()
+                                                                         : good;
+    }
     void sync_later(std::function<void(result<void>)> done) override {
         sync_volume_later(*link_, std::move(done));
     }

@@ -16,6 +16,7 @@ struct volume_link {
     std::string place; // of the real directory
     area_store& store;
     volume_files* files = nullptr;
+    bool blocks_loop = false;      // as in volume_options
     std::atomic<bool> open = true; // `real`, `store` and `files` may be used only while this is set
     bool abandoned = false;
     // Of the real directory, once it has answered. Thousands of areas ask at a start.

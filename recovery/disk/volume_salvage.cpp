@@ -38,7 +38,8 @@ private:
 // The same for a directory.
 class unchanged_disk final : public disk {
 public:
-    explicit unchanged_disk(disk& real) : real_(&real), place_(real.place()) {}
+    explicit unchanged_disk(disk& real) : unchanged_disk(real, real.place()) {}
+    unchanged_disk(disk& real, std::string place) : real_(&real), place_(std::move(place)) {}
     unchanged_disk(const salvaged_files& files, std::string place)
         : files_(&files), place_(std::move(place)) {}
 
@@ -216,6 +217,24 @@ result<void> check_volume(env& environment, const std::string& cluster) {
     volume_index index;
     auto replayed = replay_volume(reading, {.cluster = cluster}, index);
     return replayed ? result<void>{} : fail(replayed.error());
+}
+
+result<void>
+read_intact_volume(env& environment, const std::string& cluster,
+                   const std::function<result<void>(const std::string& name, disk& files)>& read) {
+    silent_events nobody;
+    unchanged_disk files(environment.files);
+    env reading{environment.time, environment.random, files, environment.run, nobody};
+    auto volume = open_volume(reading, {.cluster = cluster});
+    if (!volume) return fail(volume.error());
+    result<void> done;
+    for (const std::string& name : (*volume)->names()) {
+        const std::unique_ptr<disk> directory = (*volume)->directory(name);
+        unchanged_disk unchanged(*directory, files.place() + " (area " + name + ")");
+        if (done) done = read(name, unchanged);
+    }
+    (*volume)->abandon();
+    return done;
 }
 
 result<salvaged_volume> salvage_volume(disk& files, const std::string& cluster) {

@@ -2,6 +2,7 @@
 #include "base/env.hpp"
 #include "clock/version_vector.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -11,6 +12,11 @@ namespace weft {
 
 // Whether open_volume would open the volume, with its errors.
 [[nodiscard]] result<void> check_volume(env& environment, const std::string& cluster);
+
+// Gives each directory of a volume that check_volume has passed to `read`, until that fails.
+[[nodiscard]] result<void>
+read_intact_volume(env& environment, const std::string& cluster,
+                   const std::function<result<void>(const std::string& name, disk& files)>& read);
 
 using salvaged_files = std::map<std::string, bytes>;           // by name
 using salvaged_volume = std::map<std::string, salvaged_files>; // by directory

@@ -364,7 +364,8 @@ public:
     // It covers only this area, and neither devices nor the bytes of attachments.
     // Both sides compare frozen copies, at a version vector that both reach, while writes go on. A copy costs
     // memory for the pages that are overwritten meanwhile.
-    // Waits for all outcomes, at most twice limits::check_ms_max. not_found lists the known peers.
+    // Waits for all outcomes, at most twice limits::check_ms_max, and as much again for each GiB of state.
+    // not_found lists the known peers.
     //
     //   unreachable   the peer is not linked      timed_out   what it has did not come here, or it is slow
     //   incompatible  it is older than checks     outdated    a state transfer came between

@@ -10,8 +10,9 @@
 
 namespace weft {
 
-// Finds out which collected attachments the values of an area still name. It reads a frozen copy, a slice at
-// a time. A value that comes later needs no search: its writer keeps the bytes, and revives the entry.
+// Finds out which collected attachments the values of an area still name. It reads a frozen copy, and one
+// with packed keys a slice at a time. A value that comes later needs no search: its writer keeps the bytes,
+// and revives the entry.
 class reference_search {
 public:
     // `base` is history::base, which tells whether the area's state was replaced.
@@ -25,7 +26,7 @@ public:
     [[nodiscard]] bool is_done() const { return !frozen_; }
     void step() {
         WEFT_CHECK(!is_done());
-        constexpr std::size_t keys_at_once = 256;
+        const std::size_t keys_at_once = frozen_->is_paged() ? 256 : SIZE_MAX;
         key_cursor at(*frozen_, next_);
         for (std::size_t left = keys_at_once; at && left > 0; --left, at.next_key())
             add_referenced_hashes(at, named_);

@@ -4,6 +4,7 @@
 #include "replica/types/status.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 
 namespace weft {
@@ -30,6 +31,9 @@ struct incoming_state {
     version_vector written; // the part of `joined` that is in its snapshot
     log_index next{};       // the run of our log that `joined` takes next
     bool reading = false;   // a read_log for that is under way
+    // Many changed keys are screened in slices, so that the last step looks only at the suspects.
+    std::optional<std::string> screened_upto;
+    std::set<std::string, std::less<>> suspects; // they may have lost writes, or were written since
 };
 
 } // namespace weft

@@ -157,6 +157,15 @@ std::vector<dropped_write> merge_losses::after_join(const keyspace& old, const k
     return out;
 }
 
+bool merge_losses::would_report(const keyspace& old, const keyspace& state, const std::string& key,
+                                const version_vector& ours, const version_vector& theirs) {
+    std::vector<loss> earlier = std::exchange(unreported_, {});
+    const std::size_t left_out = left_out_;
+    const bool drops = !after_join(old, state, {&key, 1}, ours, theirs).empty();
+    left_out_ = left_out;
+    return !std::exchange(unreported_, std::move(earlier)).empty() || drops;
+}
+
 // `old` is the map before the join. A removal by the other side shows only in the fields that it has lost.
 void merge_losses::search_fragments(const search& in, place& path, const object* old,
                                     const object& map, const version_vector& theirs) {

@@ -41,6 +41,10 @@ public:
                                                         std::span<const std::string> keys,
                                                         const version_vector& ours,
                                                         const version_vector& theirs);
+    // Whether after_join would give or report anything for that key.
+    [[nodiscard]] bool would_report(const keyspace& old, const keyspace& state,
+                                    const std::string& key, const version_vector& ours,
+                                    const version_vector& theirs);
 
     // Reports what is new, but not more often than every few seconds, unless it is the last chance.
     void report(const std::string& area, bool is_last = false);

@@ -1,6 +1,6 @@
 #include "replica/history/pager.hpp"
 
-#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 namespace weft {
 namespace {
@@ -43,6 +43,25 @@ void pager::keep_budget() {
         if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
     due_ = next_poll_;
+    evict_excess(before_bytes, now_ms);
+}
+
+void pager::before_replay(const shared_bytes& run) {
+    if (!cache_) return;
+    const auto header = read_run_header(run.view);
+    if (!header) return; // the replay reports it
+    history_.unpin();
+    const bool is_later = header->oldest.ms() >= replayed_.ms() + pager_poll_ms;
+    if (is_later) replayed_ = header->oldest;
+    const cold_keys* cold = history_.objects().cold();
+    if (is_later && cold != nullptr && cold->may_keep_large_keys())
+        history_.evict(UINT64_MAX, 0, eviction_time_ms(replayed_));
+    const std::uint64_t before_bytes = counted_bytes_;
+    count();
+    evict_excess(before_bytes, eviction_time_ms(replayed_));
+}
+
+void pager::evict_excess(std::uint64_t before_bytes, std::int64_t now_ms) {
     std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
     // A long snapshot keeps the keys that were hot when it began, while writers replace all of them here.
     if (history_.objects().is_paged() && snapshots_.in_progress()) allowed /= 2;

@@ -16,11 +16,13 @@ public:
     pager& operator=(const pager&) = delete;
     ~pager();
 
-    // After each step, each call under the lock, and each replayed run. Pointers into the state end here.
+    // After each step, and each call under the lock. Pointers into the state end here.
     void tick() {
         if (cache_) [[unlikely]]
             keep_budget();
     }
+    // The same before each replayed run. Its stamp is the time, so that large keys do not stay for good.
+    void before_replay(const shared_bytes& run);
     [[nodiscard]] instant due() const { return due_; }
     // Whether far more keys are hot than the budget allows, as after a state transfer.
     [[nodiscard]] bool is_behind() const;
@@ -28,12 +30,14 @@ public:
 private:
     void keep_budget();
     void count();
+    void evict_excess(std::uint64_t before_bytes, std::int64_t now_ms);
 
     std::shared_ptr<key_cache> cache_;
     const step_context& step_;
     history& history_;
     const snapshots& snapshots_;
     std::uint64_t counted_bytes_ = 0;
+    hlc replayed_;
     instant next_poll_;
     instant due_ = instant::never();
 };

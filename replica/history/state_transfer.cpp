@@ -14,6 +14,12 @@ namespace {
 
 // Applied to the joined state between two events.
 constexpr std::size_t catch_up_bytes = 1U << 20U;
+constexpr std::size_t keys_screened_at_once = 256;
+
+// The edit of a removed element changes what is stored, and not what is shown.
+const std::optional<std::vector<std::string>>& keys_with_losses(const joined_state& joined) {
+    return joined.touched ? joined.touched : joined.changed;
+}
 
 // Our state has this run, and the joined one had it before. What followed it there may have undone it, so
 // that the join found no change.
@@ -257,9 +263,7 @@ bool state_transfer::catches_up() const {
     return incoming_ && incoming_->at == transfer_phase::catching_up && !incoming_->reading;
 }
 
-instant state_transfer::due() const {
-    return catches_up() || !searches_.empty() ? step_.now : instant::never();
-}
+instant state_transfer::due() const { return catches_up() ? step_.now : instant::never(); }
 
 // Applies the next run of our log to the joined state. If that fails, its snapshot is of no use.
 result<void> state_transfer::take_next(const shared_bytes& run) {
@@ -267,6 +271,12 @@ result<void> state_transfer::take_next(const shared_bytes& run) {
     WEFT_CHECK(header.has_value());
     if (incoming_->written.covers({header->origin, header->end - 1}))
         note_keys_of(incoming_->joined, *header, run);
+    if (incoming_->screened_upto) {
+        const auto decoded = decode_run(*header, run.view);
+        WEFT_CHECK(decoded.has_value());
+        for (const operation& op : (*decoded)->operations)
+            incoming_->suspects.emplace(op.path.front());
+    }
     auto applied =
         apply_run(incoming_->joined.image, *header, run, &incoming_->joined.dropped.mine);
     if (!applied) {
@@ -326,8 +336,23 @@ void state_transfer::report_unhashed(const incoming_state& done) {
             done.peer, members));
 }
 
+// Screens some more keys. False if none is left.
+bool state_transfer::screens_losses() {
+    incoming_state& t = *incoming_;
+    const auto& changed = keys_with_losses(t.joined);
+    if (!changed || changed->size() <= keys_screened_at_once) return false;
+    auto at = std::ranges::upper_bound(*changed, t.screened_upto.value_or(""));
+    for (std::size_t left = keys_screened_at_once; left > 0 && at != changed->end(); --left, ++at) {
+        if (arbiter_.losses().would_report(history_.objects(), t.joined.image.objects, *at,
+                                           history_.applied(), t.joined.dropped.their_seen))
+            t.suspects.insert(*at);
+        t.screened_upto = *at;
+    }
+    return at != changed->end();
+}
+
 bool state_transfer::stand_on_joined() {
-    if (!catches_up() || incoming_->next != history_.tail().end()) return false;
+    if (!catches_up() || incoming_->next != history_.tail().end() || screens_losses()) return false;
     read_gate::change meanwhile(readers_);
     incoming_state done = std::move(*incoming_);
     incoming_.reset();
@@ -341,10 +366,16 @@ bool state_transfer::stand_on_joined() {
         done.joined.image.header.vector().operations_beyond(history_.applied());
     if (!done.replaces_log) report_unhashed(done);
     const version_vector before = history_.applied();
-    // The edit of a removed element changes what is stored, and not what is shown.
-    if (const auto& changed = done.joined.touched ? done.joined.touched : done.joined.changed)
-        searches_.push_back({history_.objects(), done.joined.image.objects, *changed, before,
-                             done.joined.dropped.their_seen});
+    std::vector<dropped_write> hidden;
+    if (const auto& changed = keys_with_losses(done.joined)) {
+        std::vector<std::string> suspects;
+        std::ranges::copy_if(done.suspects, std::back_inserter(suspects), [&](const auto& key) {
+            return std::ranges::binary_search(*changed, key);
+        });
+        hidden = arbiter_.losses().after_join(history_.objects(), done.joined.image.objects,
+                                              done.screened_upto ? suspects : *changed, before,
+                                              done.joined.dropped.their_seen);
+    }
     history_.replace(std::move(done.joined.image), done.written);
     step_.ask(discard_staged{});
     const keyspace& state = history_.objects();
@@ -359,24 +390,8 @@ bool state_transfer::stand_on_joined() {
     const dropped_by_join& dropped = done.joined.dropped;
     arbiter_.note_dropped(dropped.mine, {}, before, history_.tail().end());
     arbiter_.note_dropped(dropped.theirs, {}, dropped.their_seen, history_.tail().end());
-    search_losses();
+    arbiter_.audit_dropped(hidden, {}, history_.tail().end());
     return true;
-}
-
-void state_transfer::search_losses(std::size_t keys) {
-    while (keys > 0 && !searches_.empty()) {
-        loss_search& one = searches_.front();
-        const auto some =
-            std::span(one.keys).subspan(one.next, std::min(keys, one.keys.size() - one.next));
-        arbiter_.audit_dropped(
-            arbiter_.losses().after_join(one.old, one.joined, some, one.ours, one.theirs), {},
-            history_.tail().end());
-        keys -= some.size();
-        one.next += some.size();
-        if (one.next < one.keys.size()) return;
-        step_.ask(release_state{std::move(one.old)});
-        searches_.pop_front();
-    }
 }
 
 } // namespace weft

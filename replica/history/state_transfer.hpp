@@ -12,7 +12,6 @@
 #include "replica/step/subscribers.hpp"
 
 #include <functional>
-#include <list>
 #include <optional>
 #include <string>
 
@@ -78,25 +77,14 @@ public:
     [[nodiscard]] std::optional<blame> catch_up();
     // Once the joined state has caught up, it becomes ours. True if it did.
     [[nodiscard]] bool stand_on_joined();
-    // Looks at so many of the keys that joins have changed, and reports what these have lost.
-    void search_losses(std::size_t keys = keys_searched_at_once);
     [[nodiscard]] instant due() const;
 
 private:
-    static constexpr std::size_t keys_searched_at_once = 256;
-    struct loss_search { // the arguments of merge_losses::after_join
-        keyspace old;
-        keyspace joined;
-        std::vector<std::string> keys;
-        version_vector ours;
-        version_vector theirs;
-        std::size_t next = 0; // of `keys`
-    };
-
     void report_unhashed(const incoming_state& done);
     void give_up(const error& why);
     [[nodiscard]] std::optional<blame> refuse(const error& why);
     [[nodiscard]] bool catches_up() const;
+    [[nodiscard]] bool screens_losses();
     [[nodiscard]] result<void> take_next(const shared_bytes& run);
 
     step_context& step_;
@@ -111,7 +99,6 @@ private:
 
     std::optional<incoming_state> incoming_;
     std::optional<staged_transfer> staged_;
-    std::list<loss_search> searches_;
     // The wait after failures at this replica. It doubles with each failure in a row.
     instant not_before_;
     unsigned failures_ = 0;

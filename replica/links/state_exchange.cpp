@@ -94,7 +94,6 @@ void state_exchange::on_difference(session& s, const difference_message& said) {
 }
 
 void state_exchange::join_what_came() {
-    transfer_.search_losses();
     if (!transfer_.incoming()) return;
     // Its state may hold another history.
     const incoming_state& comes = *transfer_.incoming();

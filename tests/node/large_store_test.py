@@ -33,6 +33,10 @@ def key(number):
 
 
 class LargeStore(Case):
+    def setUp(self):
+        super().setUp()
+        self.began = time.monotonic()
+
     def node(self, name, *options):
         return Node(self, name, "--cache-bytes", BUDGET, *options, under=LIMIT)
 
@@ -87,7 +91,6 @@ class LargeStore(Case):
         eventually("the log is dropped", lambda: min(node.dir.glob("log-*")).name >= f"log-{runs[0]:016x}")
 
     def test_no_job_needs_the_whole_state(self):
-        self.began = time.monotonic()
         placed = ORDERS * (ORDERS - 1) // 2
         with (self.place / "orders.jsonl").open("w") as out:
             out.writelines(json.dumps(order(number)) + "\n" for number in range(ORDERS))
@@ -155,6 +158,31 @@ class LargeStore(Case):
         self.assertIn("repaired", self.command("repair", "--dir", c.dir, "--cache-bytes", BUDGET).read_text())
         self.done("start after the repair", c.start())
         self.check_orders(c, placed)
+
+    def backup_of_an_area(self):
+        """It has 60 MB that do not compress."""
+        node = self.node("a")
+        for number in range(600):
+            written = {"op": "set", "key": f"k{number}", "value": os.urandom(50_000).hex()}
+            self.assertEqual(node.ops(written, query="?area=shop&ack=memory")[0], 200)
+        node.do("backup", self.place / "archive")
+        node.stop()
+        return self.place / "archive"
+
+    def test_a_named_area_is_restored_and_checked_in_parts(self):
+        budget = ("--dir", self.place / "b", "--cache-bytes", BUDGET)
+        self.assertIn("restored 600 objects", self.command("restore", self.backup_of_an_area(), *budget).read_text())
+        self.assertIn("opens", self.command("repair", "--dry-run", *budget).read_text())
+
+    def test_temporary_blocks_give_way_to_the_result_on_a_small_disk(self):
+        small = self.place / "small"
+        small.mkdir()
+        own_mount = ("unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=90m tmpfs "$0" && exec "$@"', small)
+        if subprocess.run([*own_mount, "true"], capture_output=True).returncode != 0:
+            self.skipTest("no file system of its own can be mounted here")
+        done = subprocess.run([*own_mount, WEFT, "restore", self.backup_of_an_area(), "--dir", small / "b",
+                               "--cache-bytes", BUDGET], capture_output=True, text=True)
+        self.assertIn("restored 600 objects", done.stdout, done.stderr)
 
 
 if __name__ == "__main__":

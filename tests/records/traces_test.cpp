@@ -186,6 +186,35 @@ BOOST_AUTO_TEST_CASE(the_edit_of_a_removed_element_is_audited_if_it_comes_in_a_s
     BOOST_TEST(sim::reported(a, "field.partly_removed"));
 }
 
+BOOST_AUTO_TEST_CASE(dropped_edits_among_many_changed_keys_are_audited_with_the_transfer) {
+    sim::story world;
+    sim::host& a = sim::open_forgetful(world, "a", {"b"});
+    sim::host& b = sim::open_forgetful(world, "b", {"a"});
+    world.run_ms(2'000);
+    constexpr std::array lists{"a", "k500 and more", "z"};
+    std::vector<map_handle> elements;
+    for (const char* key : lists) {
+        elements.push_back(must(b->list(key).insert_object(0, type_kind::map)).map());
+        must(elements.back().put("id", 1));
+    }
+    world.expect_equal();
+    world.cut("a", "b");
+    for (std::size_t at = 0; at < lists.size(); ++at) {
+        must(a->list(lists.at(at)).erase(0));
+        must(elements[at].put("remark", static_cast<int>(at)));
+    }
+    for (int each = 100; each < 1'000; ++each) {
+        must(b->map("k" + std::to_string(each)).put("x", std::string(100, 'x')));
+        if (each % 5 == 0) world.run_ms(200);
+    }
+    world.network().heal_all();
+    for (int left_ms = 120'000; left_ms > 0 && !sim::reported(a, "transfer.done"); --left_ms)
+        world.run_ms(1);
+    BOOST_REQUIRE(sim::reported(a, "transfer.done"));
+    BOOST_TEST((dropped_at(world, a) ==
+                std::set<std::string>{"remark=0 by b", "remark=1 by b", "remark=2 by b"}));
+}
+
 BOOST_AUTO_TEST_CASE(agreement_settles_equal_values_and_leaves_others_to_a_person) {
     two_members both({{.how = must(parse_resolver("agreement > manual"))}});
     both.later();

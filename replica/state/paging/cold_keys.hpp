@@ -62,6 +62,10 @@ public:
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
         return hot_bytes(of) + table_.memory_bytes();
     }
+    // False if no large key waits for the end of its time, so that a replay need not look for them.
+    [[nodiscard]] bool may_keep_large_keys() const {
+        return sweep_.staying_bytes >= large_key_bytes;
+    }
     [[nodiscard]] const object_weight& weight() const { return weight_; }
     [[nodiscard]] const block_table& table() const { return table_; }
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.

@@ -1,26 +1,29 @@
 #include "replica/state/paging/job_pager.hpp"
 
-#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 namespace weft {
 
-void job_pager::keep_budget(keyspace& state) {
+void job_pager::keep_budget(keyspace& state, hlc newest) {
+    constexpr std::uint64_t review_ms = 10'000;
     if (!pages_.cache) return;
+    const std::int64_t now_ms = eviction_time_ms(newest);
+    if (has_branched_ && newest.ms() >= next_review_ms_ && state.cold()->may_keep_large_keys()) {
+        next_review_ms_ = newest.ms() + review_ms;
+        state.evict(pages_.cache, UINT64_MAX, 0, now_ms);
+    }
     const key_cache& cache = *pages_.cache;
-    const std::uint64_t kept_bytes = cache.budget_bytes() / 8;
-    const std::uint64_t slice_bytes = std::min(kept_bytes, evicted_at_once_bytes);
+    const std::uint64_t hot_bytes_min = cache.budget_bytes() / 8;
+    const std::uint64_t slice_bytes = std::min(hot_bytes_min, evicted_at_once_bytes);
     const std::uint64_t hot_bytes = state.evictable_bytes();
     if (!hot_bytes_max_) // a copy shares its first keys with the replica, so packing them frees nothing
         hot_bytes_max_ =
-            std::max({cache.allowed_bytes(0), cache.area_bytes_min(), hot_bytes + kept_bytes});
+            std::max({cache.allowed_bytes(0), cache.area_bytes_min(), hot_bytes + hot_bytes_min});
     if (hot_bytes <= *hot_bytes_max_) return;
 
-    if (evictions_++ == 0 && pages_.sink) pages_.sink = pages_.sink->branch();
-    // A job has no clock, and large keys stay hot for a time. So each eviction counts as a second, long
-    // before the times of a replica that may take the state over.
-    const std::int64_t now_ms = (INT64_MIN / 2) + (evictions_ * 1'000);
+    if (!std::exchange(has_branched_, true) && pages_.sink) pages_.sink = pages_.sink->branch();
     const std::uint64_t goal_bytes =
-        std::max(*hot_bytes_max_, kept_bytes + (2 * slice_bytes)) - (2 * slice_bytes);
+        std::max(*hot_bytes_max_, hot_bytes_min + (2 * slice_bytes)) - (2 * slice_bytes);
     state.evict(pages_.cache, goal_bytes, state.memory_bytes(), now_ms, pages_.sink);
     hot_bytes_max_ = std::max(goal_bytes, state.evictable_bytes()) + slice_bytes;
 }

@@ -2,7 +2,7 @@
 // to one that packs keys at random. No reader may see a difference.
 #include "include/weft/weft.hpp"
 #include "replica/state/digest_ranges.hpp"
-#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/state_join.hpp"
 #include "replica/state/undo_log.hpp"
 #include "simulator/simulation.hpp"
@@ -308,6 +308,27 @@ BOOST_AUTO_TEST_CASE(a_job_packs_only_a_state_that_does_not_fit) {
     BOOST_TEST(!loaded().is_paged());
     grow_to(3 * budget_bytes);
     BOOST_TEST(loaded().evictable_bytes() <= budget_bytes / 4 + 2'000);
+}
+
+BOOST_AUTO_TEST_CASE(a_replay_keeps_large_keys_hot_for_a_minute_of_its_changes) {
+    constexpr std::uint64_t keys = 80;
+    const value content(std::string(large_key_bytes, 'x'));
+    auto replayed = [&](std::uint64_t pause_ms, std::uint64_t rounds) {
+        keyspace out;
+        job_pager pager({std::make_shared<key_cache>(1U << 20U)});
+        for (std::uint64_t turn = 1; turn <= rounds * keys; ++turn) {
+            const std::string key = "k" + std::to_string(turn % keys);
+            const std::string_view name = key;
+            const hlc stamp = hlc::at_ms(turn * pause_ms);
+            (void)out.apply(
+                operation_at({&name, 1}, type_kind::lww_register, action::write, content),
+                {replica_id{1}, turn}, stamp, {}, nullptr);
+            pager.keep_budget(out, stamp);
+        }
+        return out;
+    };
+    BOOST_TEST(replayed(10, 3).cold()->table().blocks().size() < 5U); // those that came first
+    BOOST_TEST(packed_objects(replayed(20'000, 1)) > keys - 12);
 }
 
 BOOST_FIXTURE_TEST_CASE(areas_hold_more_than_the_memory_limit_also_after_a_start, packing_member) {
