@@ -348,7 +348,9 @@ void measure_jobs(const workload& load, const figures& out) {
     in_processes({[&] { open_and_read<on_weft>(load, out, "open from a snapshot"); }});
     in_processes({[&] {
         out.time_job("restore", [&] {
-            restore(archive, load.folder / "restored", {.as_cluster = "again"}).value();
+            restore(archive, load.folder / "restored",
+                    {.as_cluster = "again", .cache_bytes = load.cache_bytes})
+                .value();
         });
     }});
     in_processes({[&] {
