@@ -220,6 +220,11 @@ result<void> replica::read_object(std::string_view key,
     if (auto inside = all.basics.readers.enter(key, [this] { return driver_->inside(); })) {
         const expiry_index& due = all.data.history.objects().expiries();
         if (due.size() == 0 || due.is_current(all.basics.clocks.shared_ms(driver_->wall_ms()))) {
+            // Even an idle read_scope would add a percent to each read.
+            if (!all.data.history.objects().is_paged()) [[likely]] {
+                visitor(all.view_inside());
+                return {};
+            }
             const read_scope pins(all.data.history.objects());
             visitor(all.view_inside());
             return {};
