@@ -185,7 +185,7 @@ extern "C" weft_code weft_find(weft_replica* replica, const char* prefix, weft_s
                         record = record_reader(tree, *by).read(fields);
                     },
                     left_out.get());
-                if (!failure) records.emplace_back(one.key(), record);
+                if (!failure) records.emplace_back(one.borrowed_key(), record);
                 return failure;
             };
             result_gaps gaps;

@@ -34,7 +34,7 @@ result<void> find_objects(const weak_replica& in, object_query asked, const obje
     auto state = touch_feed::freeze(**open, gaps == nullptr ? is_complete : gaps->is_complete);
     if (!state) return fail(state.error());
     if (!is_complete) touch_feed::warn_of_first_state(**open, asked.prefix);
-    matches found(std::move(asked));
+    matches found(std::move(asked), false);
     found.read_all(*state);
     found.show(*state);
     if (gaps != nullptr) {
@@ -59,7 +59,7 @@ public:
     };
 
     state(weak_replica of, object_query asked)
-        : of_(std::move(of)), found_(std::move(asked)),
+        : of_(std::move(of)), found_(std::move(asked), true),
           touched_(found_.asked().prefix, fields_read_by(found_.asked())) {}
 
     [[nodiscard]] const weak_replica& of() const { return of_; }

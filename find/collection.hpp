@@ -50,7 +50,7 @@ public:
     [[nodiscard]] result<std::vector<keyed<Struct>>> items() const {
         std::vector<keyed<Struct>> out;
         auto read = objects_.for_each([&](const frozen_object& one) {
-            out.push_back({std::string(one.key()), one.get<Struct>().value()});
+            out.push_back({std::string(one.borrowed_key()), one.get<Struct>().value()});
         });
         if (!read) return fail(read.error());
         return out;
@@ -139,7 +139,7 @@ public:
         (take_gaps(gaps, parts), ...);
         object_query asked = query_of(std::move(parts)...);
         asked.check = [&out, left_out = asked.left_out](const frozen_object& one) {
-            out.push_back({std::string(one.key()), Struct{}});
+            out.push_back({std::string(one.borrowed_key()), Struct{}});
             auto failure = one.read_into(out.back().content, left_out.get());
             if (failure) out.pop_back();
             return failure;

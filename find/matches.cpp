@@ -1,52 +1,145 @@
 #include "find/matches.hpp"
 
+#include "replica/state/shown_objects.hpp"
+
 #include <algorithm>
+#include <cmath>
 
 namespace weft {
 namespace {
 
 constexpr type_id of_map{type_kind::map};
 
-value rank_by(const std::vector<member_order>& order, const frozen_object& one) {
+// A scan that sorts keeps so many more than it needs, so that some unreadable objects do not repeat it.
+constexpr std::size_t spare_matches = 1'000;
+
+struct object_rank {
+    value all;
+    std::size_t first_bytes = 0; // of the first order
+};
+
+object_rank rank_by(const std::vector<member_order>& order, const frozen_object& one) {
     std::string out;
+    std::size_t first_bytes = 0;
     for (const member_order& by : order) {
         std::size_t begin = out.size();
         value member = by.member.read(one);
         if (member.is_absent()) break; // unreadable: it might be the first
         append_in_order(out, member);
+        if (begin == 0) first_bytes = out.size();
         if (!by.descends) continue;
         for (std::size_t at = begin; at < out.size(); ++at) out[at] = static_cast<char>(~out[at]);
     }
-    return value::of_bytes(as_bytes(out));
+    return {value::of_bytes(as_bytes(out)), first_bytes};
 }
+
+std::string_view bytes_of_rank(const value& rank) { return as_text(rank.as_binary().value()); }
+
+std::size_t capped_sum(std::size_t a, std::size_t b) { return a + std::min(b, SIZE_MAX - a); }
 
 } // namespace
 
-void matches::add(const frozen_object& one) {
-    if (one.type() != of_map || (asked_.test.holds && !asked_.test.holds(one))) return;
-    ranked_key place{rank_by(asked_.order, one), child_key({one.key(), of_map})};
+walk_on matches::add(const frozen_object& one) {
+    if (one.type() != of_map) return walk_on::next_key;
+    auto holds = [&] { return !asked_.test.holds || asked_.test.holds(one); };
+    if (!horizon_ && !holds()) return walk_on::next_key;
+    object_rank rank = rank_by(asked_.order, one);
+    if (horizon_ && rank_less()(*horizon_, rank_probe{rank.all, one.borrowed_key()})) {
+        if (bytes_of_rank(rank.all).substr(0, rank.first_bytes) > bytes_of_rank(horizon_->rank))
+            return walk_on::stop;
+        return asked_.order.size() > 1 ? walk_on::next_key : walk_on::next_rank;
+    }
+    if (horizon_ && !holds()) return walk_on::next_key;
+    const ranked_key place{std::move(rank.all), child_key({one.borrowed_key(), of_map})};
     (void)order_.find_or_insert(place, [] { return no_payload{}; });
     (void)ranks_.find_or_insert(place.key, [&] { return place.rank; });
+    if (order_.size() > kept_max_) {
+        const ranked_key last = order_.last()->key;
+        order_.erase(last);
+        ranks_.erase(last.key);
+    }
+    if (order_.size() == kept_max_) horizon_ = order_.last()->key;
+    return walk_on::next_key;
+}
+
+void matches::keep_at_most(std::size_t count) {
+    horizon_.reset();
+    kept_max_ = count;
 }
 
 void matches::read_all(const frozen_state& state) {
     order_.clear();
     ranks_.clear();
+    horizon_.reset();
     all_stale_ = true;
-    for (const auto& [field, wanted] : asked_.test.equal) {
-        const field_index* index = index_for(state.view().objects.indexes(), asked_.prefix, field);
-        if (index == nullptr) continue;
-        for (const value& rank : {value::absent(), wanted}) {
-            for (auto at = index->keys().lower_bound(rank_probe{rank, asked_.prefix});
-                 at != index->keys().end() && std::is_eq(compare_as_sql(at->key.rank, rank)) &&
-                 at->key.key.name().starts_with(asked_.prefix);
-                 ++at) {
-                if (auto one = state.find_map(at->key.key.name())) add(*one);
-            }
-        }
+    if (asked_.count > 0) read_more(state);
+}
+
+// At least doubles what is kept, so that all readings together cost about twice the last one.
+void matches::read_more(const frozen_state& state) {
+    const std::string known(horizon_ ? horizon_->key.name() : "");
+    const std::size_t wanted = capped_sum(order_.size(), std::max(order_.size(), asked_.count));
+    if (!read_by_index(state, wanted)) read_by_scan(state, wanted, known);
+    kept_max_ = SIZE_MAX;
+}
+
+// `known` is the key of the last horizon.
+void matches::read_by_scan(const frozen_state& state, std::size_t wanted, std::string_view known) {
+    if (asked_.order.empty()) {
+        keep_at_most(wanted);
+        const frozen_range rest = state.objects(asked_.prefix, known);
+        for (auto at = rest.begin(); !horizon_ && at != frozen_range::end(); ++at) add(*at);
         return;
     }
+    keep_at_most(is_live_ ? SIZE_MAX : capped_sum(wanted, spare_matches));
     for (const frozen_object& one : state.objects(asked_.prefix)) add(one);
+}
+
+bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
+    const state_view now = state.view();
+    auto index_of_field = [&](const std::string& field) {
+        return index_for(now.objects.indexes(), asked_.prefix, field);
+    };
+    const auto part = state.part();
+    auto take = [&](std::string_view key) {
+        scanned_object found = map_or_first(now.objects, key, &now.conflicts);
+        return found ? add({part, std::move(found)}) : walk_on::next_key;
+    };
+    const auto equal = std::ranges::find_if(
+        asked_.test.equal, [&](const auto& one) { return index_of_field(one.first) != nullptr; });
+    const field_index* by_value =
+        equal == asked_.test.equal.end() ? nullptr : index_of_field(equal->first);
+    const field_index* by_order =
+        asked_.order.empty() || asked_.order[0].member.ordered_like == value()
+            ? nullptr
+            : index_of_field(asked_.order[0].member.field);
+
+    if (by_order != nullptr && wanted < by_order->entries().size()) {
+        // An object takes up to two steps. A live result must not pay for a long walk again and again.
+        const std::size_t all = by_order->entries().size();
+        std::size_t steps = 4 * wanted + 1'000 + (is_live_ ? 0 : all / 8);
+        if (by_value != nullptr) {
+            // If the condition leaves m objects, the walk takes about wanted * all / m steps.
+            const auto even = static_cast<std::size_t>(
+                std::sqrt(static_cast<double>(wanted) * static_cast<double>(all)));
+            index_walk counted(*by_value, asked_.prefix, even,
+                               [](std::string_view) { return walk_on::next_key; });
+            steps = counted.with_value(equal->second) ? 0 : std::min(steps, 4 * even);
+        }
+        keep_at_most(wanted);
+        if (steps > 0 &&
+            index_walk(*by_order, asked_.prefix, steps, take).in_order(asked_.order[0]))
+            return true;
+    }
+    if (by_value == nullptr) return false;
+    keep_at_most(is_live_ ? SIZE_MAX
+                          : capped_sum(wanted, asked_.order.empty() ? 0 : spare_matches));
+    return index_walk(*by_value, asked_.prefix, SIZE_MAX,
+                      [&](std::string_view key) {
+                          const walk_on next = take(key);
+                          return asked_.order.empty() ? next : walk_on::next_key;
+                      })
+        .with_value(equal->second);
 }
 
 bool matches::is_in_view(const rank_probe& place) const {
@@ -70,6 +163,18 @@ void matches::read_again(const frozen_state& state, std::string_view key) {
     if (was_shown || shows(key)) stale_.emplace_back(key);
 }
 
+// Gives the first match behind `last`, when all known ones were visited.
+ranked_keys::const_iterator matches::read_on(const frozen_state& state,
+                                             const std::optional<ranked_key>& last) {
+    ranked_keys::const_iterator at;
+    while (horizon_ && at == order_.end()) {
+        read_more(state);
+        at = last ? order_.lower_bound(*last) : order_.begin();
+        if (last && at != order_.end() && !rank_less()(*last, at->key)) ++at;
+    }
+    return at;
+}
+
 void matches::show(const frozen_state& state) {
     if (stale_.empty() && !all_stale_) return;
     std::ranges::sort(stale_);
@@ -77,7 +182,10 @@ void matches::show(const frozen_state& state) {
     unreadable_.clear();
     shown_rows rows;
     auto old = shown_->begin();
-    for (auto at = order_.begin(); at != order_.end() && rows.size() < asked_.count; ++at) {
+    for (auto at = order_.begin(); rows.size() < asked_.count; ++at) {
+        if (at == order_.end())
+            at = read_on(state, order_.empty() ? std::nullopt : std::optional(order_.last()->key));
+        if (at == order_.end()) break;
         std::string_view key = at->key.key.name();
         while (old != shown_->end() && rank_less()(old->place, at->key)) ++old;
         bool stays = !all_stale_ && old != shown_->end() && old->place.key.name() == key &&

@@ -1,24 +1,27 @@
 #pragma once
+#include "find/index_walk.hpp"
 #include "find/query.hpp"
 #include "find/shown_rows.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace weft {
 
-// Keeps all objects that meet a query's condition, in the query's order. The first of them are "shown": they
-// are the result. When a shown object leaves, the next one is known at once.
+// Keeps the objects that meet a query's condition, in the query's order. The first of them are "shown": they
+// are the result. With a limit it may keep only those up to a *horizon*, and reads on when they run short. A
+// live result has a horizon only where reading on is cheap.
 //
 //   cost    a key that is read again: O(log m) for m matches; some 80 bytes a match
 class matches {
 public:
-    explicit matches(object_query asked) : asked_(std::move(asked)) {}
+    matches(object_query asked, bool is_live) : asked_(std::move(asked)), is_live_(is_live) {}
 
     [[nodiscard]] const object_query& asked() const { return asked_; }
-    // Reads the collection, or the part of it that an index names.
+    // Forgets all, and reads as much of the collection as the result needs.
     void read_all(const frozen_state& state);
     void read_again(const frozen_state& state, std::string_view key);
     // Updates `shown` after the reads of one state. Costs O(shown rows) if a read has met one of them.
@@ -31,10 +34,19 @@ public:
     [[nodiscard]] const std::vector<unreadable_object>& unreadable() const { return unreadable_; }
 
 private:
-    void add(const frozen_object& one);
+    walk_on add(const frozen_object& one);
+    void read_more(const frozen_state& state);
+    [[nodiscard]] bool read_by_index(const frozen_state& state, std::size_t wanted);
+    void read_by_scan(const frozen_state& state, std::size_t wanted, std::string_view known);
+    [[nodiscard]] ranked_keys::const_iterator read_on(const frozen_state& state,
+                                                      const std::optional<ranked_key>& last);
+    void keep_at_most(std::size_t count);
     [[nodiscard]] bool is_in_view(const rank_probe& place) const;
 
     object_query asked_;
+    bool is_live_;
+    std::optional<ranked_key> horizon_; // matches behind it are not known
+    std::size_t kept_max_ = SIZE_MAX;   // during a reading
     ranked_keys order_;
     ordered_map<child_key, value, child_less> ranks_;
     std::shared_ptr<const shown_rows> shown_ = std::make_shared<const shown_rows>();

@@ -28,6 +28,9 @@ struct struct_member {
     bool is_exact = false; // `read` gives the field's own value, or `absent`
     std::function<value(const frozen_object&)> read; // value::absent() if the field is unreadable
     std::vector<std::string> former = {};            // the other fields that `read` reads
+    // Some value of the member, if `read` keeps the order of the field's values of that kind: numbers, texts
+    // or binaries. An index can then give the member's order. Else it is null.
+    value ordered_like = {};
 };
 
 // Whether a member of that type reads exactly as its field is stored, so that an index can find it.
@@ -36,6 +39,22 @@ inline constexpr bool is_exact_member =
     std::same_as<T, std::string> || std::is_integral_v<T> || std::is_enum_v<T>;
 template <class T>
 inline constexpr bool is_exact_member<std::optional<T>> = is_exact_member<T>;
+
+// As struct_member::ordered_like. It is null for the types whose value_traits are the application's.
+template <class T>
+[[nodiscard]] value ordered_like() {
+    constexpr bool is_time = requires { typename value_traits<T>::moment; };
+    constexpr bool is_enum = requires { typename value_traits<T>::number; };
+    if constexpr (is_optional<T>) {
+        return ordered_like<typename T::value_type>();
+    } else if constexpr (std::is_arithmetic_v<T> || std::same_as<T, std::string> ||
+                         std::same_as<T, bytes> || (std::is_enum_v<T> && is_enum) ||
+                         (is_time && requires { typename T::clock; })) {
+        return comparable(value_traits<T>::wrap(T{}));
+    } else {
+        return {};
+    }
+}
 
 // Throws std::invalid_argument if weft::fields does not list the member.
 template <has_fields Struct, keepable T>
@@ -58,9 +77,10 @@ template <has_fields Struct, keepable T>
             "where and order_by need a struct member that weft::fields lists");
     out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(defaults.*member));
     out.is_exact = is_exact_member<T> && former.empty();
+    if (former.empty()) out.ordered_like = ordered_like<T>();
     out.read = [name = out.field, absent = out.absent, former](const frozen_object& of) {
         value found = absent;
-        auto failure = of.with_fields([&](const stored_fields& all) {
+        auto failure = of.with_field(name, former, [&](const stored_fields& all) {
             value made;
             const value* there = all.value_of(name, former, made);
             if (there == nullptr) return;

@@ -54,6 +54,18 @@ private:
         refuse(unknown_name("member", name, known));
     }
 
+    static value ordered_like(const shape_type& type) {
+        switch (type.holds) {
+            case shape_type::kind::boolean:
+            case shape_type::kind::integer:
+            case shape_type::kind::time: return 0;
+            case shape_type::kind::real: return 0.0;
+            case shape_type::kind::string: return "";
+            case shape_type::kind::binary: return value::of_bytes({});
+            default: return {};
+        }
+    }
+
     // As member_of does for a struct.
     static struct_member reader_of(const shape_member& member) {
         struct_member out{.field = member.name,
@@ -61,9 +73,10 @@ private:
                           .is_exact = member.former.empty(),
                           .read = {}};
         for (const former_field* one : member.former) out.former.emplace_back(one->name);
+        if (member.former.empty()) out.ordered_like = ordered_like(member.type);
         out.read = [&member, absent = out.absent](const frozen_object& of) {
             value found = absent;
-            auto failure = of.with_fields([&](const stored_fields& all) {
+            auto failure = of.with_field(member.name, member.former, [&](const stored_fields& all) {
                 value made;
                 const value* there = all.value_of(member.name, member.former, made);
                 if (there == nullptr || (member.type.is_optional && *there == value())) return;

@@ -124,6 +124,19 @@ void add_peers(text_format& out, const std::vector<peer_status>& peers) {
     each([](const peer_status& p) { return whole(p.changes_out); });
 }
 
+void add_cache(text_format& out, const cache_status& cache) {
+    out.gauge("cache_limit_bytes", "Budget for hot and decoded keys.", whole(cache.budget_bytes));
+    out.gauge("cache_hot_bytes", "Memory of the keys and index entries that could be packed.",
+              whole(cache.hot_bytes));
+    out.gauge("cache_disk_bytes", "Blocks and checkpoints on disk.", whole(cache.disk_bytes));
+    out.counter("cache_hits_total", "Reads of single keys that needed no block.",
+                whole(cache.hits));
+    out.counter("cache_misses_total", "Reads of single keys that needed a block.",
+                whole(cache.misses));
+    out.counter("cache_writers_waited_seconds_total", "Time for which packing has stopped an area.",
+                whole(cache.writers_waited_us) / 1e6);
+}
+
 void add_storage(text_format& out, const health_facts& now) {
     const replica_status& status = now.status;
     out.gauge("objects", "Objects, not counting weft's internal ones.", whole(status.objects));
@@ -134,6 +147,7 @@ void add_storage(text_format& out, const health_facts& now) {
     out.gauge("memory_bytes", "Memory of the states of all areas.", whole(status.memory_bytes));
     out.gauge("memory_limit_bytes", "Limit of the memory of all areas; 0 if there is none.",
               whole(status.memory_bytes_max));
+    if (status.cache) add_cache(out, *status.cache);
     out.gauge("log_bytes", "The log on disk.", whole(status.log_bytes));
     out.gauge("log_limit_bytes", "Limit of the log that is kept for members that are away.",
               whole(status.log_bytes_max));

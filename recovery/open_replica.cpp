@@ -547,8 +547,9 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     }
     options.memory = std::make_shared<memory_budget>(
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
-    options.cache =
-        options.cache_bytes ? std::make_shared<key_cache>(*options.cache_bytes) : nullptr;
+    options.cache = options.cache_bytes
+                        ? std::make_shared<key_cache>(*options.cache_bytes, &environment.time)
+                        : nullptr;
     options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);

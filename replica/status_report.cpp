@@ -3,6 +3,8 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/links/join_addresses.hpp"
+#include "replica/state/paging/key_cache.hpp"
+#include "replica/storage/block_store.hpp"
 #include "topology/cost.hpp"
 
 #include <algorithm>
@@ -158,6 +160,10 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     if (const memory_budget* all = basics.options.memory.get()) {
         out.memory_bytes = all->shown_bytes();
         out.memory_bytes_max = all->shown_limit_bytes();
+    }
+    if (basics.options.cache) {
+        cache_status& cache = out.cache.emplace(basics.options.cache->status());
+        if (basics.options.blocks) cache.disk_bytes = basics.options.blocks->folder()->disk_bytes();
     }
     out.vector = data.history.applied();
     out.durable = data.durability.durable();

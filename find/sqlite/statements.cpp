@@ -28,10 +28,9 @@ bool some_row_has(const sql_table& table, std::string_view field, const query_co
     return std::ranges::any_of(context.parts_of(table), [&](const table_part& part) {
         row_reader rows;
         rows.begin(part.state, keys, false);
-        while (rows.row() != nullptr &&
-               field_in(*rows.row(), field, part.state.conflicts) == nullptr)
+        while (rows.row() && !row_field(rows.row(), field, part.state.conflicts).exists())
             rows.next();
-        return rows.row() != nullptr;
+        return static_cast<bool>(rows.row());
     });
 }
 

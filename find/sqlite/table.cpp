@@ -28,12 +28,12 @@ public:
         keys.only_prefix(scope);
         row_reader rows;
         rows.begin(state, std::move(keys), false);
-        table_.has_rows = table_.has_rows || rows.row() != nullptr;
-        for (; rows_max > 0 && rows.row() != nullptr; --rows_max, rows.next()) {
-            if (const auto* map = std::get_if<map_store>(&rows.row()->value.data()))
+        table_.has_rows = table_.has_rows || rows.row();
+        for (; rows_max > 0 && rows.row(); --rows_max, rows.next()) {
+            if (const auto* map = std::get_if<map_store>(&rows.row().entry().value.data()))
                 sample_row(*map);
         }
-        table_.has_more_rows = table_.has_more_rows || rows.row() != nullptr;
+        table_.has_more_rows = table_.has_more_rows || rows.row();
     }
 
 private:

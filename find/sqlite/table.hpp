@@ -111,7 +111,7 @@ struct column_findings {
 struct query_context {
     struct field_order {
         int loops = 0;
-        std::optional<ranked_keys> keys;
+        std::optional<index_entries> keys;
     };
     struct table_findings {
         std::vector<column_findings> fields;

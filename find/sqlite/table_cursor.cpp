@@ -147,17 +147,18 @@ column_findings& findings_of(table_cursor& at, int column) {
 
 // An index hides the rows of the other kind. Numbers come first in it, and then the texts that begin like
 // one.
-void note_kinds(column_findings& into, const ranked_keys& index) {
+void note_kinds(column_findings& into, const index_entries& index) {
     constexpr int visited_max = 8;
+    index_cursor at(index);
     for (const value& from : {value(-HUGE_VAL), value("-"), value("0")}) {
-        auto one = index.lower_bound(rank_probe{from, {}, false});
-        for (int left = visited_max; left > 0 && one != index.end(); --left, ++one)
-            into.note(one->key.rank);
+        const ranked_key* one = at.first_from({from});
+        for (int left = visited_max; left > 0 && one != nullptr; --left, one = at.next())
+            into.note(one->rank);
     }
 }
 
 // The index for the access in the area that is being read; null if it goes by key.
-const ranked_keys* order_for(table_cursor& at) {
+const index_entries* order_for(table_cursor& at) {
     const table_access& access = *at.access;
     if (access.how == table_access::method::by_key) return nullptr;
     const table_part& part = at.parts.front();
@@ -183,12 +184,12 @@ const ranked_keys* order_for(table_cursor& at) {
 int begin_part(table_cursor& at) {
     for (; !at.parts.empty(); at.parts = at.parts.subspan(1)) {
         const state_view& state = at.parts.front().state;
-        if (const ranked_keys* order = order_for(at)) {
+        if (const index_entries* order = order_for(at)) {
             at.rows.begin(state, at.keys, at.access->backwards, *order, at.ranks);
         } else {
             at.rows.begin(state, at.keys, at.access->backwards, at.table.is_function());
         }
-        if (at.rows.row() != nullptr) break;
+        if (at.rows.row()) break;
     }
     return at.context.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
 }
@@ -216,7 +217,7 @@ int begin_loop(table_cursor& at, const table_access& access, sqlite3_value** inp
 
 int next_row(table_cursor& at) {
     at.rows.next();
-    if (at.rows.row() != nullptr) return SQLITE_OK;
+    if (at.rows.row()) return SQLITE_OK;
     at.parts = at.parts.subspan(1);
     return begin_part(at);
 }
@@ -243,8 +244,8 @@ void give(sqlite3_context* to, const value& content, bool stays) {
 
 // Calls `visit` with the names of the first fields of a row.
 template <class Visit>
-void each_field(const child_entry& row, Visit visit) {
-    const auto* map = std::get_if<map_store>(&row.value.data());
+void each_field(const object& row, Visit visit) {
+    const auto* map = std::get_if<map_store>(&row.data());
     if (map == nullptr) return;
     std::size_t left = 2 * limits::sql_columns_max;
     for (auto at = map->children().begin(); at != map->children().end() && left-- > 0; ++at) {
@@ -252,14 +253,18 @@ void each_field(const child_entry& row, Visit visit) {
     }
 }
 
-void note_other_spelling(column_findings& into, const child_entry& row, std::string_view field) {
-    auto same_letter = [](char a, char b) { return small_letter(a) == small_letter(b); };
-    each_field(row, [&](std::string_view name) {
-        if (std::ranges::equal(name, field, same_letter)) into.other_spelling = name;
+void note_other_spelling(column_findings& into, const scanned_object& row, std::string_view field) {
+    auto is_alike = [field](std::string_view name) {
+        return std::ranges::equal(
+            name, field, [](char a, char b) { return small_letter(a) == small_letter(b); });
+    };
+    std::optional<object> made;
+    each_field(row.with(is_alike, made), [&](std::string_view name) {
+        if (is_alike(name)) into.other_spelling = name;
     });
 }
 
-void note_left_out(table_cursor& at, const child_entry& row) {
+void note_left_out(table_cursor& at, const object& row) {
     constexpr std::size_t named_max = 10;
     std::span shown = std::span(at.table.fields).first(at.table.found_fields);
     auto next = shown.begin(); // rows mostly have their fields in the order of the columns
@@ -272,46 +277,49 @@ void note_left_out(table_cursor& at, const child_entry& row) {
     });
 }
 
-const value* field_content(table_cursor& at, const child_entry& row, int column, value& made) {
+// The result may point into `field`.
+const value* field_content(table_cursor& at, int column, std::optional<row_field>& field,
+                           value& made) {
     column_findings& found = findings_of(at, column);
     found.is_read = true;
     const std::string& name = at.table.field_at(column);
-    const child_entry* field = field_in(row, name, at.parts.front().state.conflicts);
-    if (field == nullptr) {
-        if (found.other_spelling.empty()) note_other_spelling(found, row, name);
+    const row_field& there = field.emplace(at.rows.row(), name, at.parts.front().state.conflicts);
+    if (!there.exists()) {
+        if (found.other_spelling.empty()) note_other_spelling(found, at.rows.row(), name);
         return &made;
     }
-    const value* content = cell_reader{at.parts.front().state}.content(row, *field, made);
+    const value* content = there.content(made);
     if (content != nullptr) found.note(*content);
     return content;
 }
 
 int give_cell(table_cursor& at, sqlite3_context* to, int column) {
-    const child_entry& row = *at.rows.row();
-    const bool stays = !at.rows.whole_row().decoded;
+    const scanned_object& row = at.rows.row();
+    const bool stays = !row.is_packed();
+    std::optional<row_field> field;
     value made;
     const value* content = &made;
     if (column == sql_table::key_column || column == at.table.area_column) {
-        give_text(to, column == sql_table::key_column ? row.key.name() : at.parts.front().area,
-                  stays);
+        give_text(to, column == sql_table::key_column ? row.key() : at.parts.front().area, stays);
         return SQLITE_OK;
     }
     if (!at.table.is_function() && column >= sql_table::first_field) {
-        content = field_content(at, row, column, made);
+        content = field_content(at, column, field, made);
     } else if (at.table.is_function() && column == sql_table::type_column) {
-        made = to_string(shown_type(row.key.type(), row.value));
+        made = to_string(shown_type(row.type(), row.entry().value));
     } else if (column == sql_table::prefix_column) {
         made = at.argument;
     } else {
-        if (at.context.shows_all_columns && at.table.has_more_rows) note_left_out(at, row);
-        content = cell_reader{at.parts.front().state}.json(at.rows.whole_row(), made);
+        if (at.context.shows_all_columns && at.table.has_more_rows)
+            note_left_out(at, row.entry().value);
+        content = cell_reader{at.parts.front().state}.json(row, made);
         if (!at.context.bounds.may_go_on()) return SQLITE_INTERRUPT;
     }
     if (content != nullptr) {
         give(to, *content, stays && content != &made);
         return SQLITE_OK;
     }
-    std::string why = "'" + std::string(row.key.name()) + "' has more than " +
+    std::string why = "'" + std::string(row.key()) + "' has more than " +
                       std::to_string(limits::sql_value_bytes_max) +
                       " bytes as JSON; ask for single fields of it";
     sqlite3_result_error(to, why.c_str(), -1);

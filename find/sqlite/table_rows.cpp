@@ -10,19 +10,6 @@
 namespace weft {
 namespace {
 
-const map_store& map_around(const keyspace& state, const table_row& row) {
-    return (row.decoded ? *row.decoded : state).resident();
-}
-
-table_row row_at(const keyspace& state, std::string_view key, const conflict_index* rules) {
-    table_row out{nullptr, state.decoded(key)};
-    const map_store& root = map_around(state, out);
-    const child_entry* map = root.children().find_entry(child_ref{key, {type_kind::map}});
-    out.entry =
-        map != nullptr && is_shown(*map, {}, rules) ? map : first_shown(root, {}, key, rules);
-    return out;
-}
-
 const value* json_text(const map_store& around, const child_entry& one,
                        std::vector<std::string_view> path, const conflict_index& conflicts,
                        value& made) {
@@ -63,59 +50,52 @@ void row_reader::begin(const state_view& state, key_range keys, bool backwards, 
     keys_ = std::move(keys);
     backwards_ = backwards;
     each_object_ = each_object;
-    index_ = nullptr;
+    index_.reset();
     if (backwards) return key_before(keys_.end);
-    at_.emplace(state.objects, keys_.first);
+    at_.emplace(state.objects, keys_.first, keys_.end);
     next_key();
 }
 
 void row_reader::next_key() {
-    key_cursor& at = at_.value();
-    for (row_.entry = nullptr; at; ++at) {
-        std::string_view key = at->key.name();
-        if (row_.entry != nullptr) {
-            if (each_object_ || !same_name(key, row_.entry->key.name())) return;
-            if (is_shown(*at, {}, rules_) && at->key.type().kind == type_kind::map)
-                row_.entry = &*at;
-        } else if (key >= keys_.end) {
-            return;
-        } else if (is_shown(*at, {}, rules_) && !is_reserved(key)) {
-            row_.entry = &*at;
-            row_.decoded = at.decoded();
+    scan_cursor& at = at_.value();
+    for (row_ = {}; at; ++at) {
+        if (row_) {
+            if (each_object_ || !same_name(at->key(), row_.key())) return;
+            if (is_shown(*at, rules_) && at->type().kind == type_kind::map) row_ = *at;
+        } else if (is_shown(*at, rules_) && !is_reserved(at->key())) {
+            row_ = *at;
         }
     }
 }
 
 void row_reader::key_before(std::string key) {
-    for (row_ = {}; row_.entry == nullptr;) {
+    for (row_ = {}; !row_;) {
         key = objects_->key_before(key);
         if (key.empty() || key < keys_.first) return;
-        if (!is_reserved(key)) row_ = row_at(*objects_, key, rules_);
+        if (!is_reserved(key)) row_ = map_or_first(*objects_, key, rules_);
     }
 }
 
 // A packed key is decoded to another address each time, but its kept name stays where it is.
 std::uint64_t row_reader::row_id() const {
-    const void* place = row();
-    if (row_.decoded) place = objects_->keep_name(row()->key.name()).data();
-    const type_id type = row()->key.type();
+    const void* place = row_.is_packed()
+                            ? static_cast<const void*>(objects_->keep_name(row_.key()).data())
+                            : &row_.entry();
+    const type_id type = row_.type();
     return reinterpret_cast<std::uintptr_t>(place) << 16U | static_cast<unsigned>(type.kind) << 8U |
            static_cast<unsigned>(type.element);
 }
 
 void row_reader::begin(const state_view& state, key_range keys, bool backwards,
-                       const ranked_keys& index, rank_range ranks) {
+                       const index_entries& index, rank_range ranks) {
     objects_ = &state.objects;
     rules_ = &state.conflicts;
     keys_ = std::move(keys);
     backwards_ = backwards;
-    index_ = &index;
+    if (!index_ || &index_->of() != &index) index_.emplace(index);
     ranks_ = std::move(ranks);
     has_one_rank_ = ranks_.high && std::is_eq(compare_as_sql(ranks_.low.rank, ranks_.high->rank));
     ranked_ = nullptr;
-    if (!backwards) {
-        ranked_at_ = index.lower_bound(rank_probe{ranks_.low.rank, keys_.first, !ranks_.low.is_in});
-    }
     next();
 }
 
@@ -123,31 +103,35 @@ const ranked_key* row_reader::next_ranked() {
     auto is_past = [](std::weak_ordering order, const rank_range::end& at) {
         return std::is_gt(order) || (std::is_eq(order) && !at.is_in);
     };
+    index_cursor& index = index_.value();
+    const rank_range::end& low = ranks_.low;
     const auto& high = ranks_.high;
     if (!backwards_) {
-        if (ranked_at_ == index_->end()) return nullptr;
-        const ranked_key* out = &ranked_at_->key;
-        ++ranked_at_;
-        return high && is_past(compare_as_sql(out->rank, high->rank), *high) ? nullptr : out;
+        ranked_ = ranked_ != nullptr ? index.next()
+                                     : index.first_from({low.rank, keys_.first, !low.is_in});
+        if (ranked_ == nullptr ||
+            (high && is_past(compare_as_sql(ranked_->rank, high->rank), *high)))
+            return nullptr;
+        return ranked_;
     }
-    const ranked_keys::entry* before =
-        ranked_ != nullptr ? index_->last_below(*ranked_)
-        : high             ? index_->last_below(
-                     rank_probe{high->rank, high->is_in ? keys_.end : std::string_view()})
-               : index_->last();
-    if (before == nullptr || is_past(compare_as_sql(ranks_.low.rank, before->key.rank), ranks_.low))
-        return nullptr;
-    return ranked_ = &before->key;
+    if (ranked_ != nullptr) {
+        ranked_ = index.last_below(rank_less::probe(*ranked_));
+    } else if (high) {
+        ranked_ = index.last_below({high->rank, high->is_in ? keys_.end : std::string_view()});
+    } else {
+        ranked_ = index.last();
+    }
+    if (ranked_ == nullptr || is_past(compare_as_sql(low.rank, ranked_->rank), low)) return nullptr;
+    return ranked_;
 }
 
 void row_reader::next() {
-    if (index_ == nullptr)
-        return backwards_ ? key_before(std::string(row()->key.name())) : next_key();
-    for (row_ = {}; row_.entry == nullptr;) {
+    if (!index_) return backwards_ ? key_before(std::string(row_.key())) : next_key();
+    for (row_ = {}; !row_;) {
         const ranked_key* found = next_ranked();
         if (found == nullptr) return;
         if (keys_.holds(found->key.name())) {
-            row_ = row_at(*objects_, found->key.name(), rules_);
+            row_ = map_or_first(*objects_, found->key.name(), rules_);
         } else if (has_one_rank_) {
             return;
         }
@@ -156,63 +140,57 @@ void row_reader::next() {
 
 // ---- cells
 
-const child_entry* field_in(const child_entry& row, std::string_view field,
-                            const conflict_index& rules) {
-    std::string_view key = row.key.name();
-    const auto* fields = std::get_if<map_store>(&row.value.data());
-    return fields == nullptr ? nullptr : first_shown(*fields, {&key, 1}, field, &rules);
+row_field::row_field(const scanned_object& row, std::string_view name, const conflict_index& rules)
+    : key_(row.key()), rules_(rules) {
+    auto is_wanted = [name](std::string_view other) { return same_name(other, name); };
+    fields_ = std::get_if<map_store>(&row.with(is_wanted, decoded_).data());
+    if (fields_ != nullptr) field_ = first_shown(*fields_, {&key_, 1}, name, &rules);
 }
 
-const value* cell_reader::json(const table_row& row, value& made) const {
-    return json_text(map_around(state.objects, row), *row.entry, {row.entry->key.name()},
-                     state.conflicts, made);
-}
-
-const value* cell_reader::content(const child_entry& row, const child_entry& field,
-                                  value& made) const {
-    type_id type = field.key.type();
-    if (type.kind == type_kind::lww_register && !state.conflicts.rules().empty()) {
-        const std::array path{row.key.name(), field.key.name()};
-        auto ruled = state.conflicts.read(path, type, *field.value.writes());
+const value* row_field::content(value& made) const {
+    type_id type = field_->key.type();
+    if (type.kind == type_kind::lww_register && !rules_.rules().empty()) {
+        const std::array path{key_, field_->key.name()};
+        auto ruled = rules_.read(path, type, *field_->value.writes());
         if (ruled && ruled->values.size() < 2)
             return &(made = ruled->values.empty() ? value() : ruled->values.front());
     }
-    if (const value* single = single_value(field.value, type, made)) return single;
-    return json_text(row.value.as<map_store>(), field, {row.key.name(), field.key.name()},
-                     state.conflicts, made);
+    if (const value* single = single_value(field_->value, type, made)) return single;
+    return json_text(*fields_, *field_, {key_, field_->key.name()}, rules_, made);
 }
 
-value cell_reader::rank_of(const child_entry& row, std::string_view field) const {
-    const child_entry* there = field_in(row, field, state.conflicts);
+const value* cell_reader::json(const scanned_object& row, value& made) const {
+    return json_text(row.around(), row.entry(), {row.key()}, state.conflicts, made);
+}
+
+bool cell_reader::add(index_entries& to, const scanned_object& row, std::string_view field,
+                      const growth& may_grow) const {
+    const row_field there(row, field, state.conflicts);
     value made;
-    const value* found = there == nullptr ? nullptr : content(row, *there, made);
-    return found == nullptr ? value() : comparable(*found);
+    const value* found = there.exists() ? there.content(made) : nullptr;
+    value rank = found == nullptr ? value() : comparable(*found);
+    if (!may_grow(rank)) return false;
+    to.insert({std::move(rank), child_key({row.key(), {}})});
+    return true;
 }
 
-ranked_keys cell_reader::order_by(const key_range& keys, std::string_view field,
-                                  const growth& may_grow) const {
-    ranked_keys out;
+index_entries cell_reader::order_by(const key_range& keys, std::string_view field,
+                                    const growth& may_grow) const {
+    index_entries out;
     row_reader rows;
-    for (rows.begin(state, keys, false); rows.row() != nullptr; rows.next()) {
-        value rank = rank_of(*rows.row(), field);
-        if (!may_grow(rank)) break;
-        (void)out.find_or_insert(ranked_key{std::move(rank), rows.row()->key},
-                                 [] { return no_payload{}; });
-    }
+    rows.begin(state, keys, false);
+    while (rows.row() && add(out, rows.row(), field, may_grow)) rows.next();
     return out;
 }
 
-ranked_keys cell_reader::complete(const field_index& index, const growth& may_grow) const {
-    ranked_keys out = index.keys();
-    for (const auto& unknown : index.keys()) {
-        if (!unknown.key.rank.is_absent()) break;
-        const table_row found = row_at(state.objects, unknown.key.key.name(), &state.conflicts);
-        const child_entry* row = found.entry;
-        if (row == nullptr) continue;
-        value rank = rank_of(*row, index.field());
-        if (!may_grow(rank)) break;
-        (void)out.find_or_insert(ranked_key{std::move(rank), row->key},
-                                 [] { return no_payload{}; });
+index_entries cell_reader::complete(const field_index& index, const growth& may_grow) const {
+    index_entries out = index.entries();
+    index_cursor at(index.entries());
+    for (const ranked_key* unknown = at.first(); unknown != nullptr && unknown->rank.is_absent();
+         unknown = at.next()) {
+        const scanned_object row =
+            map_or_first(state.objects, unknown->key.name(), &state.conflicts);
+        if (row && !add(out, row, index.field(), may_grow)) break;
     }
     return out;
 }

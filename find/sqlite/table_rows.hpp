@@ -1,9 +1,9 @@
 #pragma once
 #include "replica/state/field_index.hpp"
+#include "replica/state/index_cursor.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -36,23 +36,17 @@ struct rank_range {
     void only_below(end bound);
 };
 
-// A row is the map of a key, or else the key's first object.
-struct table_row {
-    const child_entry* entry = nullptr;           // null if there is no row
-    std::shared_ptr<const keyspace> decoded = {}; // has the entry; null if the state has it itself
-};
-
-// Goes through the rows of a table. Each is valid until the next step.
+// Goes through the rows of a table. A row is the map of a key, or else the key's first object. Each is valid
+// until the next step.
 class row_reader {
 public:
     // In the order of the keys. With `each_object` each object of a key is a row; not backwards.
     void begin(const state_view& state, key_range keys, bool backwards, bool each_object = false);
     // In the order of an index that knows all its ranks, and that outlives the reading.
-    void begin(const state_view& state, key_range keys, bool backwards, const ranked_keys& index,
+    void begin(const state_view& state, key_range keys, bool backwards, const index_entries& index,
                rank_range ranks);
     void next();
-    [[nodiscard]] const child_entry* row() const { return row_.entry; } // null behind the last one
-    [[nodiscard]] const table_row& whole_row() const { return row_; }
+    [[nodiscard]] const scanned_object& row() const { return row_; } // empty behind the last one
     // The same in each loop over this state, and another one for each row.
     [[nodiscard]] std::uint64_t row_id() const;
 
@@ -66,39 +60,54 @@ private:
     key_range keys_;
     bool backwards_ = false;
     bool each_object_ = false;
-    table_row row_;
-    std::optional<key_cursor> at_;
+    scanned_object row_;
+    std::optional<scan_cursor> at_;
 
-    const ranked_keys* index_ = nullptr;
+    std::optional<index_cursor> index_;
     rank_range ranks_;
-    bool has_one_rank_ = false; // then the index has the keys in order, too
-    ranked_keys::const_iterator ranked_at_;
-    const ranked_key* ranked_ = nullptr; // the newest one, when it goes backwards
+    bool has_one_rank_ = false;          // then the index has the keys in order, too
+    const ranked_key* ranked_ = nullptr; // the newest one
 };
 
-// Reads the cells of rows. A result points into the row, or to `made`. A null pointer means JSON that is
-// longer than limits::sql_value_bytes_max.
+// One field of a row, which it borrows. No other field of a packed row is decoded.
+class row_field {
+public:
+    row_field(const scanned_object& row, std::string_view name, const conflict_index& rules);
+    row_field(const row_field&) = delete;
+    row_field& operator=(const row_field&) = delete;
+    ~row_field() = default;
+
+    // False if the row is no map, or lacks the field.
+    [[nodiscard]] bool exists() const { return field_ != nullptr; }
+    // Of a field that exists; as cell_reader::json.
+    [[nodiscard]] const value* content(value& made) const;
+
+private:
+    std::string_view key_;
+    const conflict_index& rules_;
+    std::optional<object> decoded_;
+    const map_store* fields_ = nullptr;
+    const child_entry* field_ = nullptr;
+};
+
+// Reads the cells of rows.
 struct cell_reader {
     const state_view& state;
 
-    [[nodiscard]] const value* json(const table_row& row, value& made) const;
-    // `field` is a child of the row's map.
-    [[nodiscard]] const value* content(const child_entry& row, const child_entry& field,
-                                       value& made) const;
+    // The result points into the row, or to `made`. A null pointer means JSON that is longer than
+    // limits::sql_value_bytes_max.
+    [[nodiscard]] const value* json(const scanned_object& row, value& made) const;
     // Orders the rows in that range by one field. Every rank in the result is known. `may_grow` is asked
     // before each entry; if it refuses, the result is not whole.
     using growth = std::function<bool(const value& rank)>;
-    [[nodiscard]] ranked_keys order_by(const key_range& keys, std::string_view field,
-                                       const growth& may_grow) const;
+    [[nodiscard]] index_entries order_by(const key_range& keys, std::string_view field,
+                                         const growth& may_grow) const;
     // The same, starting from an index. Only the entries whose ranks the index does not know are read.
-    [[nodiscard]] ranked_keys complete(const field_index& index, const growth& may_grow) const;
+    [[nodiscard]] index_entries complete(const field_index& index, const growth& may_grow) const;
 
 private:
-    [[nodiscard]] value rank_of(const child_entry& row, std::string_view field) const;
+    [[nodiscard]] bool add(index_entries& to, const scanned_object& row, std::string_view field,
+                           const growth& may_grow) const;
 };
-
-// Null if the row is no map, or lacks the field.
-[[nodiscard]] const child_entry* field_in(const child_entry& row, std::string_view field,
-                                          const conflict_index& rules);
 
 } // namespace weft

@@ -3,6 +3,8 @@
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -266,6 +268,16 @@ void add_areas(const json::object& status, std::vector<std::pair<std::string, st
         to.emplace_back("WARNING", "expired objects wait in " + plain(areas->at("expiry_waits")));
 }
 
+void add_cache(const json::object& cache, std::vector<std::pair<std::string, std::string>>& to) {
+    to.emplace_back("cache", bytes_of(cache.at("hot_bytes")) + " hot, with a budget of " +
+                                 bytes_of(cache.at("budget_bytes")) + "; " +
+                                 bytes_of(cache.at("disk_bytes")) + " on disk");
+    to.emplace_back("cache use",
+                    fmt::format("{:.1f} % of reads hit; writers have waited {:.1f} s for packing",
+                                100 * cache.at("hit_share").to_number<double>(),
+                                cache.at("writers_waited_us").to_number<double>() / 1e6));
+}
+
 void add_memory(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
     const json::value* all = status.if_contains("memory_bytes"); // an older node has none
     if (all == nullptr) return;
@@ -273,6 +285,9 @@ void add_memory(const json::object& status, std::vector<std::pair<std::string, s
     bool has_limit = most.to_number<std::uint64_t>() > 0;
     to.emplace_back("memory", bytes_of(*all) + (has_limit ? " of " + bytes_of(most) : "") +
                                   " for the states of all areas");
+    if (const json::value* cache = status.if_contains("cache");
+        cache != nullptr && cache->is_object())
+        add_cache(cache->get_object(), to);
     if (has_limit && all->to_number<std::uint64_t>() > most.to_number<std::uint64_t>())
         to.emplace_back("WARNING", "that memory is used up: writes that add something are refused");
     if (status.at("expiry_waits") != "")

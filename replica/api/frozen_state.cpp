@@ -10,10 +10,11 @@
 namespace weft {
 
 const value* frozen_object::read_value(value& made) const {
-    const object& there = entry_->value;
+    if (object_.is_record()) return nullptr;
+    const object& there = object_.entry().value;
     if (const auto* writes = there.writes()) {
         if (of_->ruled != nullptr) {
-            std::string_view name = entry_->key.name();
+            std::string_view name = object_.key();
             auto ruled = one_value_in(there, {&name, 1}, type(), *of_->ruled);
             return ruled ? &(made = std::move(*ruled)) : nullptr;
         }
@@ -31,39 +32,17 @@ const value* frozen_object::read_value(value& made) const {
     return &made;
 }
 
-namespace {
-
-std::shared_ptr<const frozen_part> with_window(frozen_part of, key_window window) {
-    of.all = &(window.decoded ? *window.decoded : *of.state).resident().children();
-    of.window = std::move(window);
-    return std::make_shared<const frozen_part>(std::move(of));
+frozen_range::iterator::iterator(std::shared_ptr<const frozen_part> of, std::string_view first,
+                                 std::string end, std::string_view after)
+    : of_(std::move(of)), at_(*of_->state, std::max(first, after), std::move(end)) {
+    while (at_ && (!is_shown(*at_, of_->ruled) || is_reserved(at_->key()) || at_->key() <= after))
+        ++at_;
 }
 
-} // namespace
-
-frozen_range::frozen_range(frozen_part of, std::string_view from, std::string_view after) {
-    key_window first = of.state->window(std::max({from, after, std::string_view(of.prefix)}));
-    first_ = first.at;
-    of_ = with_window(std::move(of), std::move(first));
-    pass_over(of_, first_);
-    while (!ends(*of_, first_) && (is_reserved(first_->key.name()) || first_->key.name() <= after))
-        pass_over(of_, ++first_);
-}
-
-bool frozen_range::ends(const frozen_part& of, const iterator::place& at) {
-    if (at == of.all->end()) return true;
-    std::string_view key = at->key.name();
-    return !key.starts_with(of.prefix) || (!of.end.empty() && key >= of.end);
-}
-
-void frozen_range::pass_over(std::shared_ptr<const frozen_part>& of, iterator::place& at) {
-    for (;; ++at) {
-        if (at == of->window.end && !of->window.next.empty()) {
-            of = with_window(*of, of->state->window(of->window.next));
-            at = of->window.at;
-        }
-        if (at == iterator::place() || is_shown(*at, {}, of->ruled) || ends(*of, at)) return;
+frozen_range::iterator& frozen_range::iterator::operator++() {
+    while (++at_ && !is_shown(*at_, of_->ruled)) {
     }
+    return *this;
 }
 
 struct frozen_state::content final : store_access, std::enable_shared_from_this<content> {
@@ -105,30 +84,31 @@ frozen_state::frozen_state(const frozen_state& other)
           std::make_shared<std::shared_ptr<content>>(other.content_->shared_from_this()),
           other.content_.get())) {}
 
-frozen_part frozen_state::part(std::string_view prefix, std::string_view end) const {
+std::shared_ptr<const frozen_part> frozen_state::part() const {
     const conflict_index& with = content_->conflicts;
-    return {content_,
-            nullptr,
-            with.rules().empty() ? nullptr : &with,
-            std::string(prefix),
-            std::string(end),
-            &content_->objects};
+    return std::make_shared<const frozen_part>(
+        frozen_part{content_, &content_->objects, with.rules().empty() ? nullptr : &with});
 }
 
+// No key has the byte 0xFF.
 frozen_range frozen_state::objects(std::string_view prefix, std::string_view after) const {
-    return {part(prefix, {}), {}, after};
+    return frozen_range({part(), prefix, std::string(prefix) + '\xFF', after});
 }
 
 frozen_range frozen_state::between(std::string_view first, std::string_view end) const {
-    return {part({}, end), first, {}};
+    return frozen_range({part(), first, std::string(end.empty() ? "\xFF" : end), {}});
 }
 
 std::optional<frozen_object> frozen_state::find_map(std::string_view key) const {
-    auto of = with_window(part({}, {}), {content_->objects.decoded(key), {}});
-    const child_entry* found = of->all->find_entry(child_ref{key, {type_kind::map}});
+    const keyspace& state = content_->objects;
+    auto decoded = state.decoded(key);
+    const child_entry* found = (decoded ? *decoded : state)
+                                   .resident()
+                                   .children()
+                                   .find_entry(child_ref{key, {type_kind::map}});
     if (found == nullptr || !is_shown(*found, {}, &content_->conflicts) || is_reserved(key))
         return std::nullopt;
-    return frozen_object(std::move(of), found);
+    return frozen_object(part(), {state, std::move(decoded), found});
 }
 
 state_view frozen_state::view() const { return content_->view(); }

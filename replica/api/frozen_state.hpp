@@ -1,6 +1,7 @@
 #pragma once
 #include "clock/version_vector.hpp"
 #include "replica/api/handles.hpp"
+#include "replica/state/scan_cursor.hpp"
 
 #include <cstddef>
 #include <iterator>
@@ -11,27 +12,27 @@
 
 namespace weft {
 
-// What a range shows of a frozen state. Its iterators and objects share it, and so keep that state.
+// A frozen state as its ranges and objects share it, and so keep it.
 struct frozen_part {
     std::shared_ptr<const void> owner;
-    const map_store::children_type* all = nullptr;
-    const conflict_index* ruled = nullptr; // null where no rule says how registers read
-    std::string prefix;
-    std::string end; // empty: up to the last one
     const keyspace* state = nullptr;
-    key_window window = {}; // `all` is the map of its entries
+    const conflict_index* ruled = nullptr; // null where no rule says how registers read
 };
 
-// An object of a frozen state. It keeps that state for as long as it lives.
+// An object of a frozen state. It keeps that state for as long as it lives. A packed map is decoded when it
+// is read, and by `field` only in part.
 class frozen_object {
 public:
     // The key lies in the frozen state, and is invalid once nothing keeps that state. Copy a key that is used
     // after a loop: std::string(user.key()).
     [[nodiscard]] std::string_view key() const WEFT_BORROWED {
-        return of_->window.decoded ? of_->state->keep_name(entry_->key.name()) : entry_->key.name();
+        return object_.is_packed() ? of_->state->keep_name(object_.key()) : object_.key();
     }
+    // The same key, valid only while this object lives. With packed keys, prefer it in long loops: there the
+    // frozen state keeps a copy of each key that `key` has given.
+    [[nodiscard]] std::string_view borrowed_key() const WEFT_BORROWED { return object_.key(); }
     // The type as it is stored: a remove_wins_map shows as a map.
-    [[nodiscard]] type_id type() const { return entry_->key.type(); }
+    [[nodiscard]] type_id type() const { return object_.type(); }
 
     // The content of a register as a T, of a counter as a number, of a flag as a bool, or of a map as a
     // struct with weft::fields. Nothing if the object holds something else, or one of its fields does.
@@ -60,18 +61,24 @@ public:
     template <class Visit>
     std::optional<unreadable_object>
     with_fields(Visit visit, std::optional<element_fragment>* left_out = nullptr) const {
-        std::optional<unreadable_object> failure;
-        std::string_view name = entry_->key.name();
-        bool is_map = std::holds_alternative<map_store>(entry_->value.data());
-        visit(stored_fields(is_map ? &entry_->value : nullptr, {&name, 1}, of_->ruled, failure,
-                            left_out));
-        return failure;
+        return visit_fields(object_.entry().value, visit, left_out);
+    }
+    // The same for a `visit` that reads only the field `name` and its former ones, and keeps no pointer.
+    template <class Visit>
+    std::optional<unreadable_object> with_field(std::string_view name, former_fields former,
+                                                Visit visit) const {
+        auto is_read = [&](std::string_view field) {
+            return same_name(field, name) ||
+                   std::ranges::any_of(former, [&](const auto* one) { return field == one->name; });
+        };
+        std::optional<object> made;
+        return visit_fields(object_.with(is_read, made), visit, nullptr);
     }
     // As `get`, for a field of a map.
     template <class T>
     [[nodiscard]] std::optional<T> field(std::string_view name) const {
         std::optional<T> out;
-        auto failure = with_fields([&](const stored_fields& all) {
+        auto failure = with_field(name, {}, [&](const stored_fields& all) {
             if constexpr (value_member<T>) {
                 value made;
                 if (const value* there = all.value_of(name, {}, made))
@@ -92,17 +99,27 @@ public:
 private:
     friend class frozen_range;
     friend class frozen_state;
-    using entry = map_store::children_type::entry;
+    friend class matches;
 
-    frozen_object(std::shared_ptr<const frozen_part> of, const entry* which)
-        : of_(std::move(of)), entry_(which) {}
+    frozen_object(std::shared_ptr<const frozen_part> of, scanned_object which)
+        : of_(std::move(of)), object_(std::move(which)) {}
 
+    template <class Visit>
+    std::optional<unreadable_object> visit_fields(const object& content, Visit& visit,
+                                                  std::optional<element_fragment>* left_out) const {
+        std::optional<unreadable_object> failure;
+        std::string_view name = object_.key();
+        bool is_map = std::holds_alternative<map_store>(content.data());
+        visit(
+            stored_fields(is_map ? &content : nullptr, {&name, 1}, of_->ruled, failure, left_out));
+        return failure;
+    }
     // The value of a register, counter or flag. Points into the state, or to `made`. Null if there is no
     // value.
     [[nodiscard]] const value* read_value(value& made) const;
 
     std::shared_ptr<const frozen_part> of_;
-    const entry* entry_;
+    scanned_object object_;
 };
 
 // Objects in the order of their keys, for a range-based `for`. A key that is used with several types has
@@ -117,36 +134,28 @@ public:
         using difference_type = std::ptrdiff_t;
         using iterator_concept = std::input_iterator_tag;
 
-        [[nodiscard]] frozen_object operator*() const { return {of_, &*at_}; }
-        iterator& operator++() {
-            ++at_;
-            pass_over(of_, at_);
-            return *this;
-        }
+        [[nodiscard]] frozen_object operator*() const { return {of_, *at_}; }
+        iterator& operator++();
         void operator++(int) { ++*this; }
-        bool operator==(std::default_sentinel_t /*end*/) const { return ends(*of_, at_); }
+        bool operator==(std::default_sentinel_t /*end*/) const { return !at_; }
 
     private:
-        friend class frozen_range;
-        using place = map_store::children_type::const_iterator;
-        iterator(std::shared_ptr<const frozen_part> of, place at) : of_(std::move(of)), at_(at) {}
+        friend class frozen_state;
+        // It stands at the first object that readers see, and whose key is greater than `after`.
+        iterator(std::shared_ptr<const frozen_part> of, std::string_view first, std::string end,
+                 std::string_view after);
 
         std::shared_ptr<const frozen_part> of_;
-        place at_;
+        scan_cursor at_;
     };
-    [[nodiscard]] iterator begin() const { return {of_, first_}; }
+    [[nodiscard]] iterator begin() const { return first_; }
     [[nodiscard]] static std::default_sentinel_t end() { return {}; }
 
 private:
     friend class frozen_state;
-    frozen_range(frozen_part of, std::string_view from, std::string_view after);
+    explicit frozen_range(iterator first) : first_(std::move(first)) {}
 
-    [[nodiscard]] static bool ends(const frozen_part& of, const iterator::place& at);
-    // Moves `at` past objects that readers do not see, and `of` to the window of that place.
-    static void pass_over(std::shared_ptr<const frozen_part>& of, iterator::place& at);
-
-    std::shared_ptr<const frozen_part> of_;
-    iterator::place first_;
+    iterator first_;
 };
 
 // The whole state as it was at one moment. Keep it as long as you like: reading it holds up nobody. Its
@@ -189,9 +198,10 @@ public:
 
 private:
     friend class replica;
+    friend class matches;
     struct content;
     explicit frozen_state(std::shared_ptr<content> of);
-    [[nodiscard]] frozen_part part(std::string_view prefix, std::string_view end) const;
+    [[nodiscard]] std::shared_ptr<const frozen_part> part() const;
 
     std::shared_ptr<content> content_;
 };

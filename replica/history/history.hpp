@@ -193,6 +193,7 @@ public:
     // The state without what is pending. Inside a step nothing is.
     [[nodiscard]] const keyspace& objects() const { return state_; }
     [[nodiscard]] std::vector<field_index>& indexes() { return state_.indexes(); }
+    void build_index(field_index& which, std::size_t count) { state_.build_index(which, count); }
     [[nodiscard]] std::uint64_t state_bytes() const { // as in status
         return state_.state_bytes() + arbiter_.conflicts().state_bytes();
     }

@@ -70,11 +70,9 @@ std::vector<index_status> indexes::status() const {
         for (const field_index& kept : history_.objects().indexes()) {
             if (one != named{kept.prefix(), kept.field()}) continue;
             reported.ready = kept.is_whole();
-            reported.finds_field =
-                !kept.keys().empty() && (kept.keys().last()->key.rank != value() ||
-                                         kept.keys().begin()->key.rank != value());
-            reported.entries = kept.keys().size();
-            reported.memory_bytes = reported.entries * field_index::entry_bytes;
+            reported.finds_field = kept.entries().has_ranks();
+            reported.entries = kept.entries().size();
+            reported.memory_bytes = kept.entries().memory_bytes();
         }
     }
     return out;
@@ -100,7 +98,7 @@ void indexes::tick() {
     if (next == kept.end()) {
         next_slice_ = instant::never();
     } else if (next_slice_ == instant::never() || step_.now >= next_slice_) {
-        next->build(history_.objects(), limits::keys_indexed_at_once);
+        history_.build_index(*next, limits::keys_indexed_at_once);
         next_slice_ = step_.now.after_ms(1);
     }
 }

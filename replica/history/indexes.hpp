@@ -8,7 +8,8 @@
 namespace weft {
 
 // Decides which indexes the state has, and builds them in slices. The list of indexes is replicated under
-// `indexes_key`. Their entries are not: each member makes them from its own state, also after each start.
+// `indexes_key`. Their entries are not: each member makes them from its own state.
+// Only a checkpoint keeps them over a start.
 class indexes {
 public:
     indexes(step_context& step, const arbiter& arbiter, history& history, local_changes& changes);

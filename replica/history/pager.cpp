@@ -43,7 +43,8 @@ void pager::keep_budget() {
         if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
     due_ = next_poll_;
-    evict_excess(before_bytes, now_ms);
+    if (counted_bytes_ > allowed_bytes())
+        cache_->time_packing([&] { evict_excess(before_bytes, now_ms); });
 }
 
 void pager::before_replay(const shared_bytes& run) {
@@ -61,10 +62,14 @@ void pager::before_replay(const shared_bytes& run) {
     evict_excess(before_bytes, eviction_time_ms(replayed_));
 }
 
-void pager::evict_excess(std::uint64_t before_bytes, std::int64_t now_ms) {
-    std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
+std::uint64_t pager::allowed_bytes() const {
+    const std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
     // A long snapshot keeps the keys that were hot when it began, while writers replace all of them here.
-    if (history_.objects().is_paged() && snapshots_.in_progress()) allowed /= 2;
+    return history_.objects().is_paged() && snapshots_.in_progress() ? allowed / 2 : allowed;
+}
+
+void pager::evict_excess(std::uint64_t before_bytes, std::int64_t now_ms) {
+    const std::uint64_t allowed = allowed_bytes();
     if (counted_bytes_ <= allowed) return;
     // A state that came whole is packed in slices.
     const std::uint64_t grown =

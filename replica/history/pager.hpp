@@ -30,6 +30,7 @@ public:
 private:
     void keep_budget();
     void count();
+    [[nodiscard]] std::uint64_t allowed_bytes() const;
     void evict_excess(std::uint64_t before_bytes, std::int64_t now_ms);
 
     std::shared_ptr<key_cache> cache_;

@@ -82,7 +82,7 @@ void checkpointer::before_step(core& locked) {
     }
     const keyspace& state = kept.objects();
     if (!state.is_paged() || now < not_before_ || !is_due(locked, is_idle_)) return;
-    if (!state.cold()->table().is_on_disk() || locked.data.pager.is_behind() ||
+    if (!checkpoint_codec::is_on_disk(state) || locked.data.pager.is_behind() ||
         locked.data.durability.disk_full())
         return;
     kept.seal();
@@ -207,7 +207,7 @@ void checkpointer::write_last(bool member_closes) try {
     keyspace& state = last->image.objects;
     state.evict(driver_.options().cache, quickly_loaded_bytes,
                 (member_closes ? 64 : 1) * quickly_loaded_bytes, driver_.now().ms_since({}));
-    if (!state.cold()->table().is_on_disk()) return;
+    if (!checkpoint_codec::is_on_disk(state)) return;
     checkpoint_writer out(store_, std::move(*last));
     result<void> done = driver_.storage().sync_audits_now();
     while (done && !out.is_written()) done = out.write_some();

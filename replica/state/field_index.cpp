@@ -1,10 +1,12 @@
 #include "replica/state/field_index.hpp"
 
 #include "base/reserved_key.hpp"
-#include "replica/state/keyspace.hpp"
+#include "replica/state/index_cursor.hpp"
+#include "replica/state/scan_cursor.hpp"
 
 #include <algorithm>
 #include <array>
+#include <mutex>
 
 namespace weft {
 namespace {
@@ -54,40 +56,62 @@ std::optional<ranked_key> field_index::entry_of(const map_store& root, std::stri
 void field_index::update(const map_store& root, std::string_view key) {
     std::optional<ranked_key> now = entry_of(root, key);
     std::optional<ranked_key> before = std::exchange(before_, std::nullopt);
+    whole_.is_current = false;
     if (!follows_) { // the field stayed as it was, so a key that went had none
-        const value null;
-        if (!now) keys_.erase(rank_probe{null, key});
+        if (!now) entries_.erase({value(), key});
     } else if (before) {
         if (now && std::is_eq(compare_as_sql(before->rank, now->rank))) return;
-        keys_.erase(*before);
+        entries_.erase(rank_less::probe(*before));
     }
-    if (now) (void)keys_.find_or_insert(*now, [] { return no_payload{}; });
+    if (now) entries_.insert(*now);
 }
 
 void field_index::build(const keyspace& state, std::size_t count) {
     if (!next_) return;
-    for (key_cursor at(state, *next_); at && at->key.name().starts_with(prefix_); at.next_key()) {
-        std::string_view key = at->key.name();
-        if (is_reserved(key)) continue;
+    whole_.is_current = false;
+    auto is_indexed = [this](std::string_view name) { return name == field_; };
+    std::string key;
+    for (scan_cursor at(state, *next_, prefix_ + '\xFF'); at; ++at) {
+        if (at->key() == key || is_reserved(at->key())) continue;
+        key = at->key();
         if (count-- == 0) {
             next_ = key;
             return;
         }
-        if (auto found = entry_of(at.around(), key))
-            (void)keys_.find_or_insert(*found, [] { return no_payload{}; });
+        if (at->is_record()) {
+            std::optional<object> made;
+            entries_.insert(
+                {rank_in(at->with(is_indexed, made).as<map_store>(), key), child_key({key, {}})});
+        } else if (const auto found = entry_of(at->around(), key)) {
+            entries_.insert(*found);
+        }
     }
     next_.reset();
 }
 
-bool field_index::release(std::size_t& left) {
-    return keys_.release(left, [](no_payload&, std::size_t&) { return true; });
+const ranked_keys& field_index::keys() const {
+    if (entries_.table() == nullptr) return entries_.unpacked();
+    static std::mutex making;
+    const std::lock_guard hold(making);
+    if (!whole_.is_current) {
+        whole_.keys.clear();
+        index_cursor at(entries_);
+        for (const ranked_key* one = at.first(); one != nullptr; one = at.next())
+            (void)whole_.keys.find_or_insert(*one, [] { return no_payload{}; });
+        whole_.is_current = true;
+    }
+    return whole_.keys;
 }
 
+bool field_index::release(std::size_t& left) { return entries_.release(left); }
+
 void field_index::check_invariants(const keyspace& state) const {
+    entries_.check_invariants();
     field_index again(prefix_, field_, ruled_by_);
     again.build(state, SIZE_MAX);
-    again.keys_.erase_if([this](const auto& one) { return !covers(one.key.key.name()); });
-    WEFT_CHECK(std::ranges::equal(keys_, again.keys_, [](const auto& a, const auto& b) {
+    ranked_keys wanted = again.keys();
+    wanted.erase_if([this](const auto& one) { return !covers(one.key.key.name()); });
+    WEFT_CHECK(std::ranges::equal(keys(), wanted, [](const auto& a, const auto& b) {
         return !rank_less()(a.key, b.key) && !rank_less()(b.key, a.key);
     }));
 }

@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/state/field_value.hpp"
+#include "replica/state/index_entries.hpp"
 #include "resolve/rules.hpp"
 
 #include <memory>
@@ -11,39 +11,6 @@ namespace weft {
 
 class keyspace;
 
-// A key with the value by which it is ordered. The key shares its bytes with the keyspace; its type means
-// nothing here.
-struct ranked_key {
-    value rank;
-    child_key key;
-    static constexpr bool trivially_relocatable = true;
-};
-// A place among ranked keys.
-struct rank_probe {
-    const value& rank;
-    std::string_view key = {};
-    bool behind_all_keys = false;
-};
-// The order of an index: by rank, as SQL compares, then by key.
-struct rank_less {
-    // `probe` gives either kind of key in the form that is compared.
-    static rank_probe probe(const ranked_key& of) { return {of.rank, of.key.name()}; }
-    // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): it is used only during a comparison
-    static const rank_probe& probe(const rank_probe& of) { return of; }
-    // See ordered_map.
-    static std::uint64_t head(const auto& of) { return head_as_sql(of.rank); }
-    bool operator()(const auto& one, const auto& other) const {
-        const rank_probe& a = probe(one);
-        const rank_probe& b = probe(other);
-        if (auto order = compare_as_sql(a.rank, b.rank); std::is_neq(order))
-            return std::is_lt(order);
-        if (a.behind_all_keys || b.behind_all_keys) return !a.behind_all_keys;
-        return a.key < b.key;
-    }
-};
-// The entries of an index, in order.
-using ranked_keys = ordered_map<ranked_key, no_payload, rank_less>;
-
 // The keys with a prefix, in the order of one field of their maps. A key without that field has the rank
 // null. Expired objects stay in the index until they are removed.
 //
@@ -52,7 +19,7 @@ using ranked_keys = ordered_map<ranked_key, no_payload, rank_less>;
 //   cost     a change of the field: O(log n). Copies share their memory, as those of a keyspace do
 class field_index {
 public:
-    static constexpr std::size_t entry_bytes = 40; // with the free room in its leaf
+    static constexpr std::size_t entry_bytes = index_entries::entry_bytes; // of one in memory
 
     // `ruled_by` is null if there are no rules.
     field_index(std::string prefix, std::string field, std::shared_ptr<const rules> ruled_by);
@@ -62,7 +29,11 @@ public:
     // The field by which the keys are ordered.
     [[nodiscard]] const std::string& field() const { return field_; }
     // Some keys are missing until is_whole.
-    [[nodiscard]] const ranked_keys& keys() const { return keys_; }
+    [[nodiscard]] const index_entries& entries() const { return entries_; }
+    [[nodiscard]] index_entries& entries() { return entries_; }
+    // The same, valid until the next write. If some entries are packed, this makes a whole copy in memory. So
+    // weft itself uses index_cursor.
+    [[nodiscard]] const ranked_keys& keys() const;
 
     // Adds the next `count` keys of the state. Until the index is whole, it follows the changes of the keys
     // that it has passed.
@@ -72,7 +43,9 @@ public:
 
     // Around each change of a key. An empty `field` stands for all fields.
     void before_change(const map_store& root, std::string_view key, std::string_view field) {
-        follows_ = (field.empty() || same_name(field, field_)) && covers(key);
+        // Packed entries are changed unread, so it must always be known what was there.
+        follows_ = (field.empty() || same_name(field, field_) || entries_.table() != nullptr) &&
+                   covers(key);
         if (follows_) before_ = entry_of(root, key);
     }
     // Follows each before_change. `came_or_went`: an object of the key appeared or vanished.
@@ -85,6 +58,23 @@ public:
     void check_invariants(const keyspace& state) const;
 
 private:
+    friend class checkpoint_codec;
+
+    // What `keys` has made. Another thread may be making it, so a copy of the index does not read it.
+    struct whole_copy {
+        whole_copy() = default;
+        whole_copy(const whole_copy& /*other*/) noexcept {}
+        // NOLINTNEXTLINE(bugprone-unhandled-self-assignment,cert-oop54-cpp): it copies nothing
+        whole_copy& operator=(const whole_copy& /*other*/) noexcept {
+            is_current = false;
+            return *this;
+        }
+        ~whole_copy() = default;
+
+        ranked_keys keys;
+        bool is_current = false;
+    };
+
     [[nodiscard]] bool covers(std::string_view key) const;
     [[nodiscard]] std::optional<ranked_key> entry_of(const map_store& root,
                                                      std::string_view key) const;
@@ -94,7 +84,8 @@ private:
     std::string prefix_;
     std::string field_;
     std::shared_ptr<const rules> ruled_by_;
-    ranked_keys keys_;
+    index_entries entries_;
+    mutable whole_copy whole_;
     std::optional<std::string> next_; // the first key that `build` has not passed
     bool follows_ = false;            // the change in progress may change the field
     std::optional<ranked_key> before_;

@@ -37,6 +37,39 @@ std::uint64_t ordered_bits(double number) {
     return number < 0 ? ~bits : bits | std::uint64_t{1} << 63U;
 }
 
+constexpr std::size_t ordered_number_bytes = 10;
+constexpr std::int64_t ordered_beyond_zero = 0x8000;
+
+std::optional<value> take_ordered_number(std::string_view& from) {
+    if (from.size() < ordered_number_bytes) return std::nullopt;
+    auto take = [&from](std::size_t size) {
+        std::uint64_t bits = 0;
+        for (char c : from.substr(0, size)) bits = bits << 8U | static_cast<unsigned char>(c);
+        from.remove_prefix(size);
+        return bits;
+    };
+    const std::uint64_t bits = take(8);
+    const auto nearest =
+        std::bit_cast<double>(bits >> 63U == 0 ? ~bits : bits ^ std::uint64_t{1} << 63U);
+    const std::int64_t beyond = static_cast<std::int64_t>(take(2)) - ordered_beyond_zero;
+    if (std::isnan(nearest)) return std::nullopt;
+    if (std::abs(nearest) > 0x1p63 || nearest != std::trunc(nearest)) return value(nearest);
+    const __int128 whole = static_cast<__int128>(nearest) + beyond;
+    if (whole < INT64_MIN || whole > INT64_MAX) return value(nearest);
+    return value(static_cast<std::int64_t>(whole));
+}
+
+std::optional<std::string> take_ordered_characters(std::string_view& from) {
+    for (std::string out;; out += '\0') {
+        const std::size_t zero = from.find('\0');
+        if (zero == from.npos || zero + 1 == from.size()) return std::nullopt;
+        out += from.substr(0, zero);
+        const bool ends = from[zero + 1] == '\0';
+        from.remove_prefix(zero + 2);
+        if (ends) return out;
+    }
+}
+
 } // namespace
 
 const child_entry* first_live(const map_store& in, std::string_view name) {
@@ -110,7 +143,7 @@ void append_in_order(std::string& to, const value& content) {
     if (kind == sql_class::number) {
         auto [nearest, beyond] = split_number(content);
         append(ordered_bits(nearest), 8);
-        append(static_cast<std::uint64_t>(beyond + 0x8000), 2);
+        append(static_cast<std::uint64_t>(beyond + ordered_beyond_zero), 2);
     } else if (kind > sql_class::number) {
         for (char c : characters_of(content)) {
             to += c;
@@ -118,6 +151,19 @@ void append_in_order(std::string& to, const value& content) {
         }
         append(0, 2);
     }
+}
+
+std::optional<value> take_in_order(std::string_view& from) {
+    if (from.empty()) return std::nullopt;
+    const auto kind = static_cast<sql_class>(from.front());
+    from.remove_prefix(1);
+    if (kind == sql_class::absent) return value::absent();
+    if (kind == sql_class::null) return value();
+    if (kind == sql_class::number) return take_ordered_number(from);
+    const auto characters =
+        kind <= sql_class::binary ? take_ordered_characters(from) : std::nullopt;
+    if (!characters) return std::nullopt;
+    return kind == sql_class::text ? value(*characters) : value::of_bytes(as_bytes(*characters));
 }
 
 } // namespace weft

@@ -2,6 +2,7 @@
 #include "crdt/object.hpp"
 
 #include <compare>
+#include <optional>
 #include <string_view>
 
 // A field of a map as one value that can be compared: what indexes, live results and SQL agree on.
@@ -28,5 +29,7 @@ using child_entry = map_store::children_type::entry;
 [[nodiscard]] std::uint64_t head_as_sql(const value& of);
 // Appends bytes that sort as compare_as_sql does. No value's bytes are a prefix of another value's.
 void append_in_order(std::string& to, const value& content);
+// Takes such bytes from the front, and gives a value that compares as theirs does. Nothing for other bytes.
+[[nodiscard]] std::optional<value> take_in_order(std::string_view& from);
 
 } // namespace weft

@@ -173,6 +173,8 @@ public:
     // exist. `load` and `put` drop them.
     [[nodiscard]] const std::vector<field_index>& indexes() const { return indexes_; }
     [[nodiscard]] std::vector<field_index>& indexes() { return indexes_; }
+    // Adds the next `count` keys to one of them.
+    void build_index(field_index& which, std::size_t count);
 
     // False if the state never held such a thing. These are the types of format level 4.
     [[nodiscard]] bool may_hold_expiries() const { return expiries_.was_used(); }

@@ -73,6 +73,11 @@ void keyspace::hide_upto(std::int64_t now_ms, const expiry_index::flip& flipped)
     expiries_.hide_upto(root_, weight_, now_ms, flipped);
 }
 
+void keyspace::build_index(field_index& which, std::size_t count) {
+    which.build(*this, count);
+    if (cold_) cold_->note_indexed(which, count);
+}
+
 bool keyspace::release(std::size_t entries) {
     for (field_index& one : indexes_) {
         if (!one.release(entries)) return false;

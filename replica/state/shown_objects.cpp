@@ -66,6 +66,16 @@ const child_entry* first_shown(const key_cursor& at, const conflict_index* rules
     return is_shown(*at, {}, rules) ? &*at : first_shown(at.around(), {}, at->key.name(), rules);
 }
 
+scanned_object map_or_first(const keyspace& state, std::string_view key,
+                            const conflict_index* rules) {
+    if (scanned_object record = scanned_object::record_at(state, key)) return record;
+    auto decoded = state.decoded(key);
+    const map_store& root = (decoded ? *decoded : state).resident();
+    const child_entry* map = root.children().find_entry(child_ref{key, {type_kind::map}});
+    return {state, std::move(decoded),
+            map != nullptr && is_shown(*map, {}, rules) ? map : first_shown(root, {}, key, rules)};
+}
+
 std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
                         const conflict_index* rules) {
     if (rules == nullptr || !rules->rules().any_keeps_removes()) return in.live_children();

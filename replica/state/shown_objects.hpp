@@ -2,6 +2,7 @@
 #include "crdt/sequence/list_content.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/field_value.hpp"
+#include "replica/state/scan_cursor.hpp"
 
 #include <span>
 #include <string_view>
@@ -27,6 +28,13 @@ namespace weft {
            (rules == nullptr || rules->rules().empty() ||
             !is_ruled_out(child.value, child.key.type(), above, child.key.name(), *rules));
 }
+// The same for a top-level object. No rule hides a packed record, because it has no concurrent writes.
+[[nodiscard]] inline bool is_shown(const scanned_object& one, const conflict_index* rules) {
+    return one.is_record() || is_shown(one.entry(), {}, rules);
+}
+// The map of a key, or else its first object that readers see. Empty if they see none.
+[[nodiscard]] scanned_object map_or_first(const keyspace& state, std::string_view key,
+                                          const conflict_index* rules);
 // The child of that name that a read without a type gives; null if readers see none.
 [[nodiscard]] const child_entry* first_shown(const map_store& in,
                                              std::span<const std::string_view> above,

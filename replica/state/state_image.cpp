@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/state/part_codec.hpp"
 #include "replica/state/path_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 
@@ -169,11 +170,6 @@ result<image_header> decode_image_header(byte_view data, image_format format) {
 
 // ---- writing
 
-// In the place of the type: a last-writer-wins register whose part has rows of increments.
-constexpr std::uint8_t summed_register_byte = 0x0B;
-// In the place of the type: an expiry with carried moments. Releases before format level 5 refuse it.
-constexpr std::uint8_t carried_expiry_byte = 0x7B;
-
 void encode_part_type(byte_writer& out, type_id type, const object* content) {
     const auto* moments =
         content == nullptr ? nullptr : std::get_if<expiry_store>(&content->data());
@@ -215,13 +211,38 @@ void image_chunks::enter(const keyspace& of, key_window next) {
     if (window_.at != window_.end) levels_.emplace_back(window_.at, window_.end);
 }
 
-void image_chunks::pack(const keyspace& of, key_window entries, byte_writer& out) {
+// Enters a map, or writes a part. False if the rest of its object has to wait for the next chunk.
+[[gnu::always_inline]] inline bool image_chunks::write_next(byte_writer& out) {
+    const level& here = levels_.back();
+    const object& one = here.at->value.unhidden();
+    if (const auto* map = std::get_if<map_store>(&one.data())) {
+        levels_.emplace_back(map->children().begin(), map->children().end());
+    } else {
+        encode_part_type(out, here.at->key.type(), &one);
+        write_path(out);
+        write_part(out, one);
+        if (!std::holds_alternative<std::monostate>(inside_)) return false;
+        step(out);
+    }
+    leave_what_is_done(out);
+    return true;
+}
+
+void image_chunks::pack(const keyspace& of, key_window entries, byte_writer& out,
+                        byte_writer* field_sizes) {
     constexpr std::size_t usual_depth = 4;
     image_chunks one;
     one.levels_.reserve(usual_depth);
     one.path_.reserve(usual_depth);
     one.enter(of, std::move(entries));
-    one.fill(out);
+    std::string_view field;
+    for (std::size_t begin = out.size(); !one.done(); (void)one.write_next(out)) {
+        if (field_sizes == nullptr || one.levels_.size() != 2) continue;
+        const std::string_view before = std::exchange(field, one.levels_[1].at->key.name());
+        if (!before.empty() && before != field)
+            field_sizes->varint(out.size() - std::exchange(begin, out.size()));
+    }
+    if (field_sizes != nullptr) field_sizes->varint(0);
 }
 
 bytes image_chunks::next() {
@@ -234,19 +255,7 @@ bytes image_chunks::next() {
 }
 
 void image_chunks::fill(byte_writer& out) {
-    while (!levels_.empty() && out.size() < bytes_target_) {
-        const level& here = levels_.back();
-        const object& one = here.at->value.unhidden();
-        if (const auto* map = std::get_if<map_store>(&one.data())) {
-            levels_.emplace_back(map->children().begin(), map->children().end());
-        } else {
-            encode_part_type(out, here.at->key.type(), &one);
-            write_path(out);
-            write_part(out, one);
-            if (!std::holds_alternative<std::monostate>(inside_)) break;
-            step(out);
-        }
-        leave_what_is_done(out);
+    while (!levels_.empty() && out.size() < bytes_target_ && write_next(out)) {
         if (!levels_.empty() || window_.next.empty()) continue;
         // Packed keys are copied as they are. Only one that may have to be split is decoded.
         enter(frozen_, frozen_.window(window_.next, [&](byte_view parts) {
@@ -380,12 +389,8 @@ result<void> read_image_chunk(byte_view chunk,
     while (in.good() && !in.at_end()) {
         image_part out;
         out.path.swap(spare);
-        bool summed = chunk[in.position()] == std::byte{summed_register_byte};
-        bool carries = chunk[in.position()] == std::byte{carried_expiry_byte};
-        if (summed || carries) (void)in.u8();
-        out.type = summed    ? type_id{type_kind::lww_register}
-                   : carries ? type_id{type_kind::expiry}
-                             : decode_type(in);
+        const part_type form = decode_part_type(in);
+        out.type = form.of;
         path_lead lead = decode_path_lead(in, path.size());
         path.resize(lead.kept);
         for (std::size_t i = lead.kept; i < lead.size; ++i) path.push_back(decode_path_name(in, i));
@@ -394,14 +399,9 @@ result<void> read_image_chunk(byte_view chunk,
             in.reject("bounded_counter in a map");
         if (!may_lie_at(out.type.kind, path)) in.reject("a part at a path where none can be");
         if (!in.good()) break;
-        if (summed) {
-            out.fragment.change_sums(
-                [&](summed_register& sums) { sums = summed_register::decode_from(in); });
-        } else {
-            out.fragment = object::decode_from(in, out.type.kind, 0);
-        }
+        out.fragment = decode_part_content(in, form);
         if (const auto* moments = std::get_if<expiry_store>(&out.fragment.data());
-            moments != nullptr && moments->has_carried() != carries)
+            moments != nullptr && moments->has_carried() != form.carries)
             in.reject("an expiry of another form than its type says");
         if (is_set(out.type.kind) && !out.fragment.is_partial())
             in.reject("a set that is not a part");

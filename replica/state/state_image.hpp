@@ -86,8 +86,10 @@ public:
     image_chunks& operator=(const image_chunks&) = delete;
     ~image_chunks() = default;
 
-    // Appends the parts of these hot entries, each object whole.
-    static void pack(const keyspace& of, key_window entries, byte_writer& out);
+    // Appends the parts of these hot entries, each object whole. If they are a record, `field_sizes` may
+    // be given: see packed_key.
+    static void pack(const keyspace& of, key_window entries, byte_writer& out,
+                     byte_writer* field_sizes);
 
     // Whether all chunks were given.
     [[nodiscard]] bool done() const { return levels_.empty(); }
@@ -117,6 +119,7 @@ private:
     image_chunks() = default;
     void enter(const keyspace& of, key_window next);
     void fill(byte_writer& out);
+    bool write_next(byte_writer& out);
     void step(byte_writer& out);
     void leave_what_is_done(byte_writer& out);
     void write_path(byte_writer& out);

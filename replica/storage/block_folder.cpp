@@ -43,17 +43,34 @@ block_folder::block_folder(result<std::unique_ptr<disk>> files, const std::strin
                            std::uint64_t seed)
     : place_(place + "/"), files_(std::move(files)), numbers_(seed) {
     if (!files_) return;
-    if (const auto names = (*files_)->list()) {
-        std::ranges::copy_if(*names, std::inserter(names_, names_.end()), is_block_file);
-    } else {
+    const auto names = (*files_)->list();
+    if (!names) {
         files_ = fail(names.error());
+        return;
     }
+    for (const std::string& name : *names) {
+        if (!is_block_file(name)) continue;
+        const auto opened = (*files_)->open(name); // whoever needs the file reports its faults
+        disk_bytes_ += sizes_[name] = opened ? (*opened)->size().value_or(0) : 0;
+    }
+}
+
+void block_folder::forget(const std::string& name) {
+    if (const auto gone = sizes_.extract(name)) disk_bytes_ -= gone.mapped();
+}
+
+void block_folder::note_appended(const std::string& name, std::uint64_t size) {
+    const std::lock_guard hold(mutex_);
+    const auto known = sizes_.find(name);
+    if (known == sizes_.end()) return;
+    known->second += size;
+    disk_bytes_ += size;
 }
 
 void block_folder::close() {
     const std::lock_guard hold(mutex_);
     files_ = fail(errc::closed, "the replica is closed");
-    names_.clear();
+    sizes_.clear();
     stoppers_.clear();
 }
 
@@ -72,13 +89,13 @@ std::uint64_t block_folder::draw_number() {
 result<std::unique_ptr<file>> block_folder::create(const std::string& name) {
     const std::lock_guard hold(mutex_);
     auto made = files_ ? (*files_)->create(name) : fail(files_.error());
-    if (made) names_.insert(name);
+    if (made) sizes_.try_emplace(name);
     return made;
 }
 
 result<std::unique_ptr<file>> block_folder::open(const std::string& name) {
     const std::lock_guard hold(mutex_);
-    if (!names_.contains(name)) return fail(errc::not_found, path_of(name) + " is missing");
+    if (!sizes_.contains(name)) return fail(errc::not_found, path_of(name) + " is missing");
     return (*files_)->open(name);
 }
 
@@ -87,21 +104,21 @@ result<void> block_folder::rename(const std::string& from, const std::string& to
     if (has_failed_) return fail(failure_);
     auto done = files_ ? (*files_)->rename(from, to) : fail(files_.error());
     if (!done) return done;
-    names_.erase(from);
-    names_.insert(to);
+    forget(to);
+    sizes_[to] = sizes_[from];
+    sizes_.erase(from);
     return {};
 }
 
 result<void> block_folder::remove(const std::string& prefix, const std::set<std::string>& kept) {
     const std::lock_guard hold(mutex_);
-    for (auto at = names_.lower_bound(prefix); at != names_.end() && at->starts_with(prefix);) {
-        if (kept.contains(*at)) {
-            ++at;
-            continue;
-        }
-        if (auto gone = (*files_)->remove(*at); !gone && gone.error().code != errc::not_found)
+    for (auto at = sizes_.lower_bound(prefix);
+         at != sizes_.end() && at->first.starts_with(prefix);) {
+        const std::string& name = (at++)->first;
+        if (kept.contains(name)) continue;
+        if (auto gone = (*files_)->remove(name); !gone && gone.error().code != errc::not_found)
             return gone;
-        at = names_.erase(at);
+        forget(name);
     }
     return {};
 }
@@ -116,7 +133,7 @@ result<void> block_folder::keep_only(const std::vector<std::string>& areas) {
     std::set<std::string> unknown;
     {
         const std::lock_guard hold(mutex_);
-        for (const std::string& name : names_)
+        for (const auto& [name, size] : sizes_)
             unknown.insert(name.substr(0, area_prefix_digits + 1));
     }
     unknown.erase(prefix_of(""));
@@ -160,8 +177,9 @@ void block_folder::note_failure(const std::string& prefix, const error& why) {
     const std::lock_guard hold(mutex_);
     if (!files_) return;
     // If this fails, the next start meets the same block, and tries again.
-    if (names_.erase(checkpoint_name(prefix)) > 0 && (*files_)->remove(checkpoint_name(prefix)))
+    if (sizes_.contains(checkpoint_name(prefix)) && (*files_)->remove(checkpoint_name(prefix)))
         (void)(*files_)->sync_directory();
+    forget(checkpoint_name(prefix));
     if (has_failed_) return;
     failure_ = why;
     for (const auto& [area, stop] : stoppers_) stop();

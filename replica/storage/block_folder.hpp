@@ -38,6 +38,8 @@ public:
 
     [[nodiscard]] result<std::unique_ptr<file>> create(const std::string& name);
     [[nodiscard]] result<std::unique_ptr<file>> open(const std::string& name);
+    void note_appended(const std::string& name, std::uint64_t size);
+    [[nodiscard]] std::uint64_t disk_bytes() const { return disk_bytes_; }
     // Refused after a failed read, so that no checkpoint names the bad block.
     [[nodiscard]] result<void> rename(const std::string& from, const std::string& to);
     // Removes the files with that prefix, except those that are `kept`.
@@ -60,11 +62,15 @@ public:
     [[nodiscard]] const error& failure() const { return failure_; }
 
 private:
+    using size_map = std::map<std::string, std::uint64_t>;
+    void forget(const std::string& name);
+
     home_process home_;
     std::string place_;
     mutable std::mutex mutex_;
     result<std::unique_ptr<disk>> files_;
-    std::set<std::string> names_; // of all files, so that opening an area lists no directory
+    size_map sizes_; // of all files, so that opening an area lists no directory
+    std::atomic<std::uint64_t> disk_bytes_{0};
     random_generator numbers_;
     std::map<std::string, std::function<void()>> stoppers_;
     error failure_{};

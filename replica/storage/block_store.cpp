@@ -145,6 +145,7 @@ result<block_place> block_store::append(byte_view block, bool frees_space,
         room_bytes_ = 0;
         return fail(written.error());
     }
+    folder()->note_appended(area_->name_of(appended), block.size());
     const std::uint64_t offset = last.content->size.fetch_add(block.size());
     // Files grow with the store, so that even a large one needs only some dozens of descriptors.
     std::uint64_t all_bytes = 0;

@@ -12,13 +12,7 @@ namespace weft {
 namespace {
 
 // Raise it with each change to the records, to blocks, or to which keys are resident.
-constexpr std::uint32_t checkpoint_layout = 1;
-
-block_store::file_list files_of(const keyspace& state) {
-    block_store::file_list out;
-    for (const auto& one : state.cold()->table().files()) out.push_back(one.file);
-    return out;
-}
+constexpr std::uint32_t checkpoint_layout = 2;
 
 bytes first_record_of(const checkpoint& content, const block_store::file_list& files) {
     byte_writer out;
@@ -82,7 +76,7 @@ struct checkpoint_records {
 } // namespace
 
 result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
-                                   std::shared_ptr<key_cache> cache) try {
+                                   std::shared_ptr<key_cache> cache, const rules& ruled_by) try {
     const std::string name = block_folder::checkpoint_name(store->prefix());
     auto opened = store->folder()->open(name);
     if (!opened) return fail(opened.error());
@@ -91,7 +85,7 @@ result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
     const auto first = in.next();
     auto files = first ? read_first_record(*first, *store, out) : fail(first.error());
     if (!files) return fail(files.error());
-    checkpoint_codec::decoder state(cold_keys(std::move(cache), store), *files);
+    checkpoint_codec::decoder state(cold_keys(std::move(cache), store), *files, ruled_by);
     while (!state.done()) {
         const auto record = in.next();
         if (auto added = record ? state.add(*record) : fail(record.error()); !added)
@@ -107,7 +101,7 @@ result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
 }
 
 checkpoint_writer::checkpoint_writer(block_store& store, checkpoint content)
-    : store_(store), files_(files_of(content.image.objects)),
+    : store_(store), files_(checkpoint_codec::files_of(content.image.objects)),
       header_(first_record_of(content, files_)), records_(std::move(content.image.objects)) {}
 
 checkpoint_writer::~checkpoint_writer() {
@@ -141,7 +135,9 @@ result<void> checkpoint_writer::append(byte_view record) {
     crc_ = crc32c(out.view(), crc_);
     out.u32(crc_);
     auto room = store_.folder()->check_room(out.size(), true);
-    return room ? out_->append(out.view()) : room;
+    auto written = room ? out_->append(out.view()) : room;
+    if (written) store_.folder()->note_appended(fresh_name(), out.size());
+    return written;
 }
 
 file* checkpoint_writer::next_to_sync() {

@@ -15,7 +15,8 @@ struct checkpoint {
 
 // Checks the file, and the end of each block file. The caller checks that it fits the log. On the loop.
 [[nodiscard]] result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
-                                                 std::shared_ptr<key_cache> cache);
+                                                 std::shared_ptr<key_cache> cache,
+                                                 const rules& ruled_by);
 
 // Writes a checkpoint beside the old one. Destroying it before `commit` leaves the old one. Loop thread only.
 class checkpoint_writer {

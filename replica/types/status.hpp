@@ -4,6 +4,7 @@
 #include "clock/member_clocks.hpp"
 #include "clock/version_vector.hpp"
 #include "replica/types/area_status.hpp"
+#include "replica/types/cache_status.hpp"
 #include "replica/types/devices.hpp"
 #include "replica/types/options.hpp"
 #include "replica/types/pending.hpp"
@@ -370,6 +371,7 @@ struct replica_status {
     attachment_traffic attachments = {};          // of all areas, in the status of the common one
     // Damage in a file that was found after the start, with its place and the remedy; else empty.
     std::string damage = {};
+    std::optional<cache_status> cache = {}; // with replica_options::cache_bytes
 };
 
 } // namespace weft

@@ -154,6 +154,16 @@ json::object json_of(const peer_verification& one) {
     return out;
 }
 
+json::object json_of(const cache_status& cache) {
+    return {{"budget_bytes", cache.budget_bytes},
+            {"hot_bytes", cache.hot_bytes},
+            {"disk_bytes", cache.disk_bytes},
+            {"hits", cache.hits},
+            {"misses", cache.misses},
+            {"hit_share", cache.hit_share()},
+            {"writers_waited_us", cache.writers_waited_us}};
+}
+
 json::object json_of(const transfer_status& transfer) {
     return {{"peer", transfer.peer},
             {"phase", to_string(transfer.phase)},
@@ -257,6 +267,7 @@ json::object json_of(const replica_status& status) {
         {"state_bytes_max", status.state_bytes_max},
         {"memory_bytes", status.memory_bytes},
         {"memory_bytes_max", status.memory_bytes_max},
+        {"cache", status.cache ? json::value(json_of(*status.cache)) : nullptr},
         {"expiry_waits", status.expiry_waits},
         {"held_back_runs", status.held_back_runs},
         {"held_back_bytes", status.held_back_bytes},

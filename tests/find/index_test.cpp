@@ -1,4 +1,5 @@
 #include "replica/api/replica.hpp"
+#include "replica/state/index_cursor.hpp"
 #include "tests/replica/operations.hpp"
 #include "tests/replica/place.hpp"
 
@@ -71,6 +72,10 @@ BOOST_AUTO_TEST_CASE(values_have_one_order_as_values_heads_and_bytes) {
                 BOOST_TEST((compare_as_sql(a, b) == (i <=> k)));
                 BOOST_TEST(((bytes_of(a) <=> bytes_of(b)) == (i <=> k)));
                 BOOST_TEST((i == k || !bytes_of(a).starts_with(bytes_of(b))));
+                const std::string with_key = bytes_of(a) + "key";
+                std::string_view rest = with_key;
+                BOOST_TEST(
+                    (compare_as_sql(take_in_order(rest).value(), b) == (i <=> k) && rest == "key"));
                 BOOST_TEST((i > k || head_as_sql(a) <= head_as_sql(b)));
             }
         }
@@ -97,6 +102,46 @@ BOOST_AUTO_TEST_CASE(the_last_entry_below_a_key_is_found_across_leaves) {
         const auto* found = tree.last_below(key);
         BOOST_REQUIRE_EQUAL(found == nullptr, above == model.begin());
         if (found != nullptr) BOOST_REQUIRE_EQUAL(found->key, *std::prev(above));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(packed_entries_read_as_a_set_in_memory_does) {
+    using namespace std::string_literals;
+    const std::vector<value> ranks{value::absent(),      value(), -1.5, 3, "", "a", "a\0"s,
+                                   std::string(300, 'z')};
+    for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+        random_generator dice(seed);
+        auto any_entry = [&] {
+            return ranked_key{ranks[dice.below(ranks.size())],
+                              child_key({std::to_string(dice.below(30)), {}})};
+        };
+        const block_table keys(std::size_t{32} << seed % 4, nullptr);
+        index_entries entries;
+        std::set<ranked_key, rank_less> model;
+        auto is_at = [&](const ranked_key* got, auto wanted) {
+            if (got == nullptr || wanted == model.end())
+                return got == nullptr && wanted == model.end();
+            return !rank_less()(*got, *wanted) && !rank_less()(*wanted, *got);
+        };
+        auto before = [&](auto at) { return at == model.begin() ? model.end() : std::prev(at); };
+        for (int round = 0; round < 600; ++round) {
+            if (const ranked_key one = any_entry(); model.erase(one) > 0) {
+                entries.erase(rank_less::probe(one));
+            } else if (round < 400) {
+                entries.insert(*model.insert(one).first);
+            }
+            if (dice.chance(0.1)) (void)entries.pack(keys, dice.below(1'000), dice.below(2'000));
+            const ranked_key from = any_entry();
+            index_cursor at(entries);
+            auto wanted = model.lower_bound(from);
+            BOOST_REQUIRE(is_at(at.last(), before(model.end())));
+            BOOST_REQUIRE(is_at(at.last_below(rank_less::probe(from)), before(wanted)));
+            BOOST_REQUIRE(is_at(at.first_from(rank_less::probe(from)), wanted));
+            for (int left = 9; left > 0 && wanted != model.end(); --left)
+                BOOST_REQUIRE(is_at(at.next(), ++wanted));
+            if (round % 50 == 0) entries.check_invariants();
+        }
+        BOOST_TEST((entries.size() == model.size() && entries.unpacked().size() < model.size()));
     }
 }
 
@@ -134,7 +179,8 @@ BOOST_AUTO_TEST_CASE(every_member_builds_an_index_from_its_own_state) {
     BOOST_TEST((*a)->keys()->size() == 2'501U, "the list of indexes is no object of users");
 
     auto b = here.open("b", {}, {here.socket("a")});
-    BOOST_TEST(ready_index(*b).memory_bytes == 100'000U);
+    const std::uint64_t memory_bytes = ready_index(*b).memory_bytes;
+    if (!sim::given_cache_bytes()) BOOST_TEST(memory_bytes == 100'000U);
     BOOST_REQUIRE((*a)->snapshot());
     a.reset();
     a = here.open("a", {here.socket("a")});

@@ -107,7 +107,7 @@ void decode_checkpoint_records(byte_view data) {
     };
     auto fresh = [] {
         return checkpoint_codec::decoder(cold_keys(std::make_shared<key_cache>(0), nullptr),
-                                         {std::make_shared<unread_file>()});
+                                         {std::make_shared<unread_file>()}, {});
     };
     auto first = fresh();
     for (byte_reader in(data); !first.done();) {

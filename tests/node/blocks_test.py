@@ -4,6 +4,7 @@
 usage: tests/node/blocks_test.py PATH_TO_WEFT [unittest arguments]"""
 import shutil
 
+from areas_test import metrics
 from program import Case, Node, eventually, main, run
 from redis_wire import Door
 
@@ -38,6 +39,34 @@ class Blocks(Case):
             self.assertRegex(str(door()), r"io_failed.*blocks/.* at byte \d+ is damaged")
             self.assertGreater(node.reap(), 0)
             self.assertIn(MARK, node.start().value("k:4", "--area", "shop"))
+
+    def test_a_damaged_block_of_an_index_is_an_error_and_the_next_start_rebuilds_it(self):
+        node = Node(self, "a", *BUDGET)
+        node.do("index add", "t:", "n")
+        for number in range(9):
+            node.ops({"op": "put", "key": f"t:{number}", "field": "n", "value": MARK if number == 4 else "x"})
+        node.stop()
+        query = ("sql", f"select key from t where n = '{MARK}'")
+        (file,) = [one for one in self.marked(node) if MARK.encode() + b"\0\0t:4" in one.read_bytes()
+                   and "checkpoint" not in one.name]
+        file.write_bytes(file.read_bytes().replace(MARK.encode(), MARK.upper().encode()))
+        node.start()
+        if "blocks.rebuilding" not in node.events():  # a start checks the last block of each file
+            self.assertRegex(node.weft(*query).err, r"io_failed.*blocks/.* is damaged")
+            self.assertGreater(node.reap(), 0)
+            node.start()
+        self.assertIn("t:4", node.weft(*query).out)
+
+    def test_status_and_metrics_show_the_cache(self):
+        node = Node(self, "a", *BUDGET)
+        self.fill(node)
+        node.value("k:4")
+        cache = node.status()["cache"]
+        self.assertTrue(cache["misses"] and cache["disk_bytes"] and cache["writers_waited_us"], cache)
+        self.assertLess(cache["hit_share"], 1)
+        self.assertRegex(node.weft("status").out, r"hot, with a budget of 0 B.*\n.* % of reads hit")
+        self.assertGreater(float(metrics(node)["weft_cache_misses_total"]), 0)
+        self.assertIsNone(Node(self, "b").status()["cache"])
 
     def test_no_plain_block_stays_in_an_encrypted_directory(self):
         node = Node(self, "a", *BUDGET)

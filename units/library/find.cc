@@ -1,4 +1,5 @@
 #include "find/collection.cpp"
+#include "find/index_walk.cpp"
 #include "find/matches.cpp"
 #include "find/query.cpp"
 #include "find/shape_query.cpp"

@@ -47,3 +47,7 @@
 #include "replica/storage/checkpoint.cpp"
 #include "replica/state/paging/job_pager.cpp"
 #include "replica/state/paging/key_cache.cpp"
+#include "replica/state/paging/packed_key.cpp"
+#include "replica/state/index_cursor.cpp"
+#include "replica/state/index_entries.cpp"
+#include "replica/state/scan_cursor.cpp"

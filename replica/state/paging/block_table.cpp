@@ -58,6 +58,14 @@ std::shared_ptr<bytes> raw_content_of(const key_block& block) {
 
 } // namespace
 
+bytes parts_of_name(std::string_view name) {
+    byte_writer out;
+    out.u8(0);
+    out.varint(0);
+    out.text(name);
+    return out.take();
+}
+
 block_reader::block_reader(const key_block& of) : raw_(raw_content_of(of)), in_(*raw_) {}
 
 std::optional<packed_key> block_reader::next() {
@@ -66,6 +74,7 @@ std::optional<packed_key> block_reader::next() {
     if (const std::uint64_t moment = in_.varint())
         out.moment_ms = static_cast<std::int64_t>(moment);
     out.state_bytes = in_.varint();
+    out.field_sizes = in_.raw(in_.varint());
     out.parts = in_.raw(in_.varint());
     byte_reader first_part(out.parts); // its type, the lead of its path, and then the key
     (void)first_part.u8();
@@ -166,6 +175,7 @@ void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_m
     for (const packed_key& one : keys) {
         raw.varint(one.moment_ms == never_ms ? 0 : static_cast<std::uint64_t>(one.moment_ms));
         raw.varint(one.state_bytes);
+        raw.text(as_text(one.field_sizes));
         raw.text(as_text(one.parts));
         if (one.moment_ms > now_ms) due_ms = std::min(due_ms, one.moment_ms);
     }

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/state/expiry_index.hpp"
 #include "replica/state/paging/block_source.hpp"
+#include "replica/state/paging/packed_key.hpp"
 
 #include <functional>
 #include <memory>
@@ -8,14 +9,6 @@
 #include <string>
 
 namespace weft {
-
-// All objects and moments of one key. It borrows its bytes.
-struct packed_key {
-    std::string_view key;
-    byte_view parts = {}; // as a state image has them; empty if the key is gone
-    std::int64_t moment_ms = never_ms;
-    std::uint64_t state_bytes = 0; // when it was hot
-};
 
 // Packed keys in order, compressed. Its content never changes.
 struct key_block {
@@ -25,6 +18,9 @@ struct key_block {
     std::int64_t due_ms = never_ms; // the next moment of its keys
     std::uint64_t serial = 0;       // unique in the process, so that caches can name the block
 };
+
+// The parts of a packed key that is only a name, as the entries of an index are.
+[[nodiscard]] bytes parts_of_name(std::string_view name);
 
 // Reads the keys of a block. They stay valid while it lives. A thread keeps the last small block that it has
 // decompressed, because one write asks for its key several times.
@@ -78,7 +74,8 @@ public:
 
     [[nodiscard]] const block_map& blocks() const { return blocks_; }
     [[nodiscard]] const std::vector<file_usage>& files() const { return files_; }
-    [[nodiscard]] const block_sink* sink() const { return sink_.get(); }
+    [[nodiscard]] std::size_t block_bytes() const { return block_bytes_; }
+    [[nodiscard]] block_sink* sink() const { return sink_.get(); }
     void set_sink(std::shared_ptr<block_sink> sink) { sink_ = std::move(sink); }
     [[nodiscard]] bool is_on_disk() const { return unsaved_bytes_ == 0; }
     [[nodiscard]] std::uint64_t memory_bytes() const { return listing_bytes_ + unsaved_bytes_; }

@@ -3,11 +3,48 @@
 namespace weft {
 namespace {
 
-enum class checkpoint_record : std::uint8_t { hot_keys, written_names, blocks, totals };
+enum class checkpoint_record : std::uint8_t {
+    hot_keys,
+    written_names,
+    blocks, // of the last index before it, or else of the keys
+    totals,
+    index,
+    added_entries,
+    removed_entries,
+};
 
 constexpr std::size_t checkpoint_record_bytes = 128U << 10U;
 
+std::vector<const block_table*> tables_of(const keyspace& state) {
+    std::vector<const block_table*> out;
+    for (const field_index& one : state.indexes()) {
+        if (one.entries().table() != nullptr) out.push_back(one.entries().table());
+    }
+    out.push_back(&state.cold()->table());
+    return out;
+}
+
+std::uint64_t version_of(const std::shared_ptr<const rules>& all) {
+    return all ? all->version() : 0;
+}
+
 } // namespace
+
+bool checkpoint_codec::is_on_disk(const keyspace& state) {
+    return std::ranges::all_of(tables_of(state), &block_table::is_on_disk);
+}
+
+checkpoint_codec::file_list checkpoint_codec::files_of(const keyspace& state) {
+    file_list out;
+    for (const block_table* table : tables_of(state)) {
+        for (const auto& one : table->files()) {
+            std::erase(out, one.file);
+            out.push_back(one.file);
+        }
+    }
+    WEFT_CHECK(is_on_disk(state));
+    return out;
+}
 
 std::array<bool*, 4> checkpoint_codec::flags_of(keyspace& state) {
     return {&state.had_sums_, &state.had_documents_, &state.expiries_.was_used_,
@@ -26,11 +63,9 @@ bytes checkpoint_codec::totals_of(keyspace& state) {
 }
 
 checkpoint_codec::encoder::encoder(keyspace frozen)
-    : totals_(totals_of(frozen)), cold_(std::move(frozen.cold_)),
-      hot_(std::move(frozen), checkpoint_record_bytes), name_(cold_->written_.begin()),
-      block_(cold_->table_.blocks().begin()) {
-    WEFT_CHECK(cold_->table_.is_on_disk());
-}
+    : totals_(totals_of(frozen)), files_(files_of(frozen)), indexes_(std::move(frozen.indexes_)),
+      cold_(std::move(frozen.cold_)), hot_(std::move(frozen), checkpoint_record_bytes),
+      name_(cold_->written_.begin()), block_(cold_->table_.blocks().begin()) {}
 
 bytes checkpoint_codec::encoder::next() {
     WEFT_CHECK(!is_done_);
@@ -43,9 +78,18 @@ bytes checkpoint_codec::encoder::next() {
         begin(checkpoint_record::written_names);
         for (; name_ != cold_->written_.end() && out.size() < checkpoint_record_bytes; ++name_)
             out.text(name_->key.name());
-    } else if (block_ != cold_->table_.blocks().end()) {
+    } else if (block_ != decltype(block_)()) {
         begin(checkpoint_record::blocks);
         write_blocks(out);
+    } else if (added_ != ranked_keys::const_iterator()) {
+        begin(checkpoint_record::added_entries);
+        write_entries(out, added_);
+    } else if (removed_ != ranked_keys::const_iterator()) {
+        begin(checkpoint_record::removed_entries);
+        write_entries(out, removed_);
+    } else if (written_indexes_ < indexes_.size()) {
+        begin(checkpoint_record::index);
+        write_index(out);
     } else {
         begin(checkpoint_record::totals);
         out.raw(totals_);
@@ -55,13 +99,11 @@ bytes checkpoint_codec::encoder::next() {
 }
 
 void checkpoint_codec::encoder::write_blocks(byte_writer& out) {
-    const block_table& table = cold_->table_;
-    for (; block_ != table.blocks().end() && out.size() < checkpoint_record_bytes; ++block_) {
+    for (; block_ != decltype(block_)() && out.size() < checkpoint_record_bytes; ++block_) {
         const key_block& one = block_->value;
-        const auto file =
-            std::ranges::find(table.files(), one.stored.source, &block_table::file_usage::file);
         out.text(block_->key.name());
-        out.varint(static_cast<std::uint64_t>(file - table.files().begin()));
+        out.varint(static_cast<std::uint64_t>(std::ranges::find(files_, one.stored.source) -
+                                              files_.begin()));
         out.varint(one.stored.offset);
         out.u32(one.stored.crc);
         out.u32(one.stored.size);
@@ -71,9 +113,31 @@ void checkpoint_codec::encoder::write_blocks(byte_writer& out) {
     }
 }
 
-checkpoint_codec::decoder::decoder(cold_keys empty,
-                                   std::vector<std::shared_ptr<const block_source>> files)
-    : cold_(std::move(empty)) {
+void checkpoint_codec::encoder::write_index(byte_writer& out) {
+    const field_index& index = indexes_[written_indexes_++];
+    const index_entries& entries = index.entries_;
+    out.text(index.prefix_);
+    out.text(index.field_);
+    out.u64(version_of(index.ruled_by_));
+    out.u8(index.next_ ? 1 : 0);
+    if (index.next_) out.text(*index.next_);
+    out.varint(entries.size_);
+    out.varint(entries.null_ranks_);
+    out.text(entries.hand_);
+    out.u8(entries.table_ ? 1 : 0);
+    if (entries.table_) block_ = entries.table_->blocks().begin();
+    added_ = entries.added_.begin();
+    removed_ = entries.removed_.begin();
+}
+
+void checkpoint_codec::encoder::write_entries(byte_writer& out, ranked_keys::const_iterator& at) {
+    for (; at != ranked_keys::const_iterator() && out.size() < checkpoint_record_bytes; ++at)
+        out.text(index_entries::name_of(rank_less::probe(at->key)));
+}
+
+checkpoint_codec::decoder::decoder(cold_keys empty, file_list files, const rules& ruled_by)
+    : cold_(std::move(empty)),
+      ruled_by_(ruled_by.empty() ? nullptr : std::make_shared<const rules>(ruled_by)) {
     for (auto& one : files) last_blocks_.push_back({std::move(one)});
 }
 
@@ -94,6 +158,13 @@ result<void> checkpoint_codec::decoder::add(byte_view record) {
         case checkpoint_record::blocks:
             while (!in.at_end()) read_block(in);
             break;
+        case checkpoint_record::index: read_index(in); break;
+        case checkpoint_record::added_entries:
+            while (!in.at_end()) read_entry(in, true);
+            break;
+        case checkpoint_record::removed_entries:
+            while (!in.at_end()) read_entry(in, false);
+            break;
         case checkpoint_record::totals: read_totals(in); break;
         default: in.reject("a record of an unknown kind");
     }
@@ -110,14 +181,42 @@ void checkpoint_codec::decoder::read_block(byte_reader& in) {
     one.raw_bytes = in.u32();
     one.has_one_key = in.u8() != 0;
     if (const std::int64_t due_ms = in.zigzag()) one.due_ms = due_ms;
-    if (key <= last_key_ || file >= last_blocks_.size() || one.stored.size == 0)
+    if (key <= last_key_ || file >= last_blocks_.size() || one.stored.size == 0 ||
+        (index_ && !index_table_))
         in.reject("an impossible block");
     if (!in.good()) return;
     last_key_ = key;
     block_place& last = last_blocks_[file];
     one.stored.source = last.source;
     if (one.stored.offset >= last.offset) last = one.stored;
-    cold_.table_.add(key, std::move(one));
+    (index_ ? *index_table_ : cold_.table_).add(key, std::move(one));
+}
+
+void checkpoint_codec::decoder::end_index() {
+    if (index_ && keeps_index_) indexes_.push_back(std::move(*index_));
+    index_.reset();
+}
+
+void checkpoint_codec::decoder::read_index(byte_reader& in) {
+    auto text = [&in] { return std::string(as_text(in.raw(in.varint()))); };
+    end_index();
+    std::string prefix = text();
+    field_index& index = index_.emplace(std::move(prefix), text(), ruled_by_);
+    keeps_index_ = in.u64() == version_of(ruled_by_);
+    index.next_ = in.u8() != 0 ? std::optional(text()) : std::nullopt;
+    index.entries_.size_ = in.varint();
+    index.entries_.null_ranks_ = in.varint();
+    index.entries_.hand_ = text();
+    index.entries_.table_ = index_table_ =
+        in.u8() != 0 ? std::make_shared<block_table>(cold_.table_.block_bytes(), nullptr) : nullptr;
+    last_key_.clear();
+}
+
+void checkpoint_codec::decoder::read_entry(byte_reader& in, bool is_added) {
+    const auto entry = index_entries::entry_named(as_text(in.raw(in.varint())));
+    if (!entry || !index_) return in.reject("an impossible entry of an index");
+    index_entries& entries = index_->entries_;
+    entries.add(is_added ? entries.added_ : entries.removed_, *entry);
 }
 
 void checkpoint_codec::decoder::read_totals(byte_reader& in) {
@@ -129,6 +228,8 @@ void checkpoint_codec::decoder::read_totals(byte_reader& in) {
     for (std::uint64_t& word : cold_.weight_.digest.words) word = in.u64();
     state_.weight_.add(cold_.weight_);
     state_.expiries_.count_cold(cold_.expiring_, cold_.table_.next_ms());
+    end_index();
+    state_.indexes_ = std::move(indexes_);
     state_.cold_.reset(new cold_keys(std::move(cold_)));
 }
 

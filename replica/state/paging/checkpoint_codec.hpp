@@ -4,10 +4,17 @@
 
 namespace weft {
 
-// A paged keyspace as a series of records: its hot keys, the names that hide packed forms, the table, and the
-// sums of the cold keys. No block is read or written.
+// A paged keyspace as a series of records: its hot keys, the names that hide packed forms, the table, the
+// indexes with their tables, and the sums of the cold keys. No block is read or written.
 class checkpoint_codec {
 public:
+    using file_list = std::vector<std::shared_ptr<const block_source>>;
+
+    // Whether no block of a paged state lies in memory.
+    [[nodiscard]] static bool is_on_disk(const keyspace& state);
+    // The files with its blocks. Those of keys come last.
+    [[nodiscard]] static file_list files_of(const keyspace& state);
+
     class encoder {
     public:
         // All blocks of `frozen` must be on disk.
@@ -19,19 +26,26 @@ public:
 
     private:
         void write_blocks(byte_writer& out);
+        void write_index(byte_writer& out);
+        static void write_entries(byte_writer& out, ranked_keys::const_iterator& at);
 
         bytes totals_;
+        file_list files_;
+        std::vector<field_index> indexes_;
         keyspace::cold_pointer cold_;
         image_chunks hot_;
         decltype(cold_keys::written_)::const_iterator name_;
         block_table::block_map::const_iterator block_;
+        std::size_t written_indexes_ = 0;
+        ranked_keys::const_iterator added_;
+        ranked_keys::const_iterator removed_;
         bool is_done_ = false;
     };
 
     class decoder {
     public:
-        // `files` stand for block_table::files of the encoded state, in that order.
-        decoder(cold_keys empty, std::vector<std::shared_ptr<const block_source>> files);
+        // `files` stand for `files_of` the encoded state, in that order. Indexes of other rules are left out.
+        decoder(cold_keys empty, file_list files, const rules& ruled_by);
         // After an error, the decoder must not be used.
         [[nodiscard]] result<void> add(byte_view record);
         [[nodiscard]] bool done() const { return state_.is_paged(); }
@@ -41,12 +55,20 @@ public:
 
     private:
         void read_block(byte_reader& in);
+        void end_index();
+        void read_index(byte_reader& in);
+        void read_entry(byte_reader& in, bool is_added);
         void read_totals(byte_reader& in);
 
         keyspace state_;
         cold_keys cold_;
         std::vector<block_place> last_blocks_;
         std::string last_key_;
+        std::shared_ptr<const rules> ruled_by_;
+        std::vector<field_index> indexes_;
+        std::optional<field_index> index_;         // that is being read
+        std::shared_ptr<block_table> index_table_; // null if it has none
+        bool keeps_index_ = false;
     };
 
 private:

@@ -16,6 +16,8 @@ constexpr std::uint64_t written_key_bytes = 48; // in `written_`
 constexpr std::uint64_t operation_work = 2;
 constexpr std::uint64_t thaw_work = 64;
 constexpr std::uint64_t moved_block_work = 16;
+constexpr std::uint64_t indexed_key_work = 4;
+constexpr std::uint64_t finished_index_work = UINT32_MAX; // so that the next start has it
 
 key_window entries_of(const map_store& root, std::string_view key) {
     key_window out{nullptr, root.children().lower_bound(child_ref{key, before_all_types})};
@@ -60,6 +62,25 @@ bool is_resident(const keyspace& in, std::string_view key, const key_window& ent
     return is_reserved(key) || in.is_hidden(key) || has_resident_content(entries.at, entries.end);
 }
 
+bool is_record(key_window entries) {
+    if (entries.at == entries.end || entries.at->key.type().kind != type_kind::map ||
+        !entries.at->value.live())
+        return false;
+    if (++entries.at != entries.end && entries.at->key.type().kind == type_kind::expiry)
+        ++entries.at;
+    return entries.at == entries.end;
+}
+
+std::uint64_t unpacked_bytes_of(const field_index& index) {
+    return index.entries().unpacked_bytes();
+}
+
+std::uint64_t unpacked_index_bytes(const keyspace& of) {
+    std::uint64_t out = 0;
+    for (const field_index& one : of.indexes()) out += unpacked_bytes_of(one);
+    return out;
+}
+
 object_weight weigh_entry(const child_entry& one) {
     const path_hash path = path_hash{}.child(one.key.name(), one.key.type());
     object_weight out = weigh(path, one.value);
@@ -74,6 +95,7 @@ struct cold_keys::batch {
     std::deque<std::pair<std::string, bytes>> contents;
     std::vector<packed_key> keys;
     byte_writer scratch;
+    byte_writer field_sizes;
     int sweeps = 0; // that have ended
 };
 
@@ -82,6 +104,10 @@ std::uint64_t cold_keys::hot_bytes(const keyspace& of) const {
 }
 
 std::uint64_t cold_keys::evictable_bytes(const keyspace& of) const {
+    return evictable_key_bytes(of) + unpacked_index_bytes(of);
+}
+
+std::uint64_t cold_keys::evictable_key_bytes(const keyspace& of) const {
     std::uint64_t staying = sweep_.staying_bytes;
     if (!sweep_.growing_key.empty()) {
         staying += of.state_bytes();
@@ -108,13 +134,15 @@ void cold_keys::end_growth(const keyspace& of) {
 
 // Lets the hand judge some staying keys again, because time alone can end their reason. Also goes on with a
 // compaction that writes have begun.
-void cold_keys::review(std::int64_t now_ms) {
+void cold_keys::review(keyspace& of, std::int64_t now_ms) {
     constexpr std::int64_t review_ms = 1'000;
     constexpr std::size_t compacted_at_once = 500;
     constexpr std::size_t reviewed_at_once = 10'000;
     if (now_ms < sweep_.next_review_ms) return;
     sweep_.next_review_ms = now_ms + review_ms;
     work_ += moved_block_work * table_.compact(compacted_at_once);
+    for (field_index& one : of.indexes_)
+        work_ += moved_block_work * one.entries().compact(table_, compacted_at_once);
     std::vector<child_key> due;
     auto at = written_.lower_bound(child_ref{sweep_.review_hand, {}});
     for (std::size_t left = reviewed_at_once; left > 0 && at != written_.end(); --left, ++at) {
@@ -226,12 +254,28 @@ std::optional<std::string> cold_keys::next_hot(const keyspace& of) const {
     return out;
 }
 
+void cold_keys::note_indexed(const field_index& built, std::size_t keys) {
+    work_ += built.is_whole() ? finished_index_work : keys * indexed_key_work;
+}
+
+// The largest first, so that a small index gets no file.
+void cold_keys::pack_indexes(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes) {
+    for (std::uint64_t done = 0, all = unpacked_index_bytes(of);
+         all > bytes_max && done < work_bytes; all = unpacked_index_bytes(of)) {
+        field_index& largest = *std::ranges::max_element(of.indexes_, {}, unpacked_bytes_of);
+        done += largest.entries().pack(table_, all - bytes_max, work_bytes - done);
+    }
+}
+
 void cold_keys::evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                       std::int64_t now_ms) {
     drop_removed(of);
-    review(now_ms);
+    review(of, now_ms);
+    const std::uint64_t index_bytes_max = bytes_max / 8;
+    pack_indexes(of, index_bytes_max, work_bytes);
+    bytes_max -= std::min(index_bytes_max, unpacked_index_bytes(of));
     batch packed;
-    for (std::uint64_t done = 0; evictable_bytes(of) > bytes_max && done < work_bytes;
+    for (std::uint64_t done = 0; evictable_key_bytes(of) > bytes_max && done < work_bytes;
          done += written_key_bytes) {
         if (const auto key = next_hot(of)) {
             done += visit(of, *key, now_ms, packed);
@@ -277,7 +321,9 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
 void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& of_objects,
                      batch& into) {
     into.scratch.clear();
-    image_chunks::pack(of, entries_of(of.root_, key), into.scratch);
+    into.field_sizes.clear();
+    const key_window entries = entries_of(of.root_, key);
+    image_chunks::pack(of, entries, into.scratch, is_record(entries) ? &into.field_sizes : nullptr);
     const std::int64_t moment_ms = of.moment_of(key);
     if (moment_ms != never_ms) ++expiring_;
 
@@ -297,10 +343,13 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
     }
     written_.erase(child_ref{key, {}});
 
-    const byte_view parts = into.scratch.view();
-    if (parts.empty() && table_.block_of(key) == nullptr) return;
-    const auto& kept = into.contents.emplace_back(key, bytes(parts.begin(), parts.end()));
-    into.keys.push_back({kept.first, kept.second, moment_ms, moved.state_bytes});
+    const std::size_t parts_size = into.scratch.size();
+    if (parts_size == 0 && table_.block_of(key) == nullptr) return;
+    into.scratch.raw(into.field_sizes.view());
+    const byte_view both = into.scratch.view();
+    const auto& kept = into.contents.emplace_back(key, bytes(both.begin(), both.end()));
+    into.keys.push_back({kept.first, byte_view(kept.second).first(parts_size), moment_ms,
+                         moved.state_bytes, byte_view(kept.second).subspan(parts_size)});
 }
 
 void cold_keys::flush(keyspace& of, batch& packed) {
@@ -326,6 +375,11 @@ void cold_keys::check_invariants(const keyspace& of) const {
         WEFT_CHECK(hot.at == hot.end && !is_resident(all, one.key, entries_of(all.root_, one.key)));
         WEFT_CHECK(one.moment_ms == all.moment_of(one.key) &&
                    one.moment_ms >= of.expiries_.next_ms());
+        WEFT_CHECK(one.is_record() == is_record(entries_of(all.root_, one.key)));
+        if (one.is_record()) {
+            WEFT_CHECK(one.decode_fields([](std::string_view) { return true; }) ==
+                       *all.root_.find({one.key, {type_kind::map}}));
+        }
         return true;
     });
 }

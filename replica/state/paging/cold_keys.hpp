@@ -13,6 +13,7 @@
 //   write    first *thaws* its key, which moves the whole key to the tree. Its packed form is then stale
 //   read     of a cold key decodes it into a keyspace of its own. That is cached, and *pinned* for the reader
 //   walk     takes *windows*: stretches of the tree, or a few decoded keys
+//   scan     takes windows, too, but leaves records packed until a field is read: scan_cursor.hpp
 //   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass
 //   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
 //
@@ -26,6 +27,18 @@
 //   6  An unreadable key is never taken for an absent one: unreadable_block is thrown, and the replica stops.
 namespace weft {
 
+// Packed records that follow one another.
+struct record_run {
+    block_reader block; // has their bytes
+    std::vector<packed_key> records = {};
+};
+
+// Either part may be empty, also before the last window.
+struct scan_window {
+    key_window entries;
+    std::shared_ptr<const record_run> run = {};
+};
+
 // The cold part of one keyspace, which each function takes as `of`. Const functions: from any thread.
 class cold_keys {
 public:
@@ -38,8 +51,15 @@ public:
     [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key) const;
     // As in keyspace.
     [[nodiscard]] const keyspace& holder_of(const keyspace& of, std::string_view key) const;
+    // `ends` may end the window before a key.
     [[nodiscard]] key_window window(const keyspace& of, std::string_view first,
-                                    const keyspace::packed_taker& takes) const;
+                                    const keyspace::packed_taker& takes,
+                                    const block_table::visitor& ends = {}) const;
+    // The first window from that key on. It may have hot keys behind `end`.
+    [[nodiscard]] scan_window scan(const keyspace& of, std::string_view first,
+                                   std::string_view end) const;
+    // Null unless the key is a packed record, and `decoded` would cost more.
+    [[nodiscard]] std::shared_ptr<const record_run> record(std::string_view key) const;
     [[nodiscard]] const keyspace& whole(const keyspace& of) const;
     [[nodiscard]] std::vector<std::string> keys_from(std::string_view first,
                                                      std::size_t count) const;
@@ -58,6 +78,7 @@ public:
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
+    // Of the hot keys, and of what the indexes have in memory.
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
         return hot_bytes(of) + table_.memory_bytes();
@@ -70,6 +91,7 @@ public:
     [[nodiscard]] const block_table& table() const { return table_; }
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
     [[nodiscard]] std::uint64_t work() const { return work_; }
+    void note_indexed(const field_index& built, std::size_t keys);
     bool release(std::size_t& left) { return table_.release(left); }
     void check_invariants(const keyspace& of) const;
 
@@ -116,7 +138,9 @@ private:
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const;
     void set_staying(usage& used, std::uint64_t size);
     void end_growth(const keyspace& of);
-    void review(std::int64_t now_ms);
+    [[nodiscard]] std::uint64_t evictable_key_bytes(const keyspace& of) const;
+    void review(keyspace& of, std::int64_t now_ms);
+    void pack_indexes(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes);
     void drop_removed(const keyspace& of);
     [[nodiscard]] block_reader read_for_thaw(const key_block& block, std::string_view key);
     void adopt(keyspace& of, const packed_key& packed, const keyspace& decoded);

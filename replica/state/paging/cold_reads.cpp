@@ -1,55 +1,8 @@
 // How cold keys are read, and for how long they stay decoded.
 #include "replica/state/paging/cold_keys.hpp"
-#include "replica/state/path_codec.hpp"
-#include "replica/state/state_image.hpp"
 
 namespace weft {
 namespace {
-
-// Puts the parts of one key into a map. They come in order, so it keeps its place among the nested maps.
-class part_inserter {
-public:
-    explicit part_inserter(map_store& root) : root_(root) {}
-
-    void add(image_part& part) {
-        auto name_at = [&](std::size_t at) {
-            return child_ref{part.path[at], container_of(part.path[at + 1])};
-        };
-        const std::size_t maps = part.path.size() - 1;
-        std::size_t kept = 0;
-        while (kept < std::min(depth_, maps) && child_less::equal(open_[kept].name, name_at(kept)))
-            ++kept;
-        for (close_to(kept); depth_ < maps; ++depth_)
-            open_[depth_] = {name_at(depth_), &innermost().find_or_insert(name_at(depth_))};
-        const child_ref name{part.path.back(), part.type};
-        object& leaf = innermost().find_or_insert(name);
-        if (is_set(part.type.kind)) { // its fragment is partial
-            leaf.join(part.fragment, nothing_seen{}, nothing_seen{});
-        } else {
-            leaf = std::move(part.fragment);
-        }
-        innermost().settle(name, leaf, false);
-    }
-    void close_to(std::size_t depth) {
-        while (depth_ > depth) {
-            const open_map& last = open_[--depth_];
-            innermost().settle(last.name, *last.content, false);
-        }
-    }
-
-private:
-    struct open_map {
-        child_ref name;
-        object* content = nullptr;
-    };
-    map_store& innermost() {
-        return depth_ == 0 ? root_ : open_[depth_ - 1].content->as<map_store>();
-    }
-
-    map_store& root_;
-    std::array<open_map, path_parts_max> open_;
-    std::size_t depth_ = 0;
-};
 
 read_scope*& innermost_scope() {
     thread_local read_scope* scope = nullptr;
@@ -82,24 +35,15 @@ cold_keys::pins::pins(const pins& other) {
 }
 
 void cold_keys::decode(const packed_key& packed, keyspace& into) {
-    part_inserter objects(into.root_);
-    expiry_store moments;
-    read_image_chunk(packed.parts, [&](image_part&& part) {
-        if (part.type.kind == type_kind::expiry) {
-            moments = std::move(part.fragment.as<expiry_store>());
-        } else {
-            objects.add(part);
-        }
-        return result<void>();
-    }).value();
-    objects.close_to(0);
+    expiry_store moments = packed.decode(into.root_);
     if (!moments.empty()) into.put_moments(packed.key, std::move(moments));
 }
 
 std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key) const {
     const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
-    if (block == nullptr) return nullptr;
-    if (auto known = cache_->find(*block, key, false)) return known;
+    auto known = block == nullptr ? nullptr : cache_->find(*block, key, false);
+    if (!is_reserved(key)) cache_->count_read(block == nullptr || known);
+    if (block == nullptr || known) return known;
     block_reader in(*block);
     const auto packed = in.find(key);
     if (!packed) return nullptr;
@@ -109,6 +53,19 @@ std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key) const {
         out->orders_.after_change(out->root_, {&key, 1});
     cache_->add(*block, *packed, out);
     return out;
+}
+
+std::shared_ptr<const record_run> cold_keys::record(std::string_view key) const {
+    const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
+    if (block == nullptr || block->raw_bytes >= large_key_bytes / 4 ||
+        cache_->find(*block, key, false))
+        return nullptr;
+    record_run out{block_reader(*block)};
+    const auto packed = out.block.find(key);
+    if (!packed || !packed->is_record()) return nullptr;
+    cache_->count_read(false);
+    out.records = {*packed};
+    return std::make_shared<const record_run>(std::move(out));
 }
 
 read_scope* cold_keys::scope_of(const keyspace& of) {
@@ -132,14 +89,16 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
 }
 
 key_window cold_keys::window(const keyspace& of, std::string_view first,
-                             const keyspace::packed_taker& takes) const {
+                             const keyspace::packed_taker& takes,
+                             const block_table::visitor& ends) const {
     constexpr std::uint64_t window_bytes = 16U << 10U;
     const auto& tree = of.root_.children();
     key_window out{nullptr, tree.lower_bound(child_ref{first, before_all_types})};
     std::shared_ptr<keyspace> some;
     std::uint64_t size = 0;
     table_.for_each(first, [&](const packed_key& one) {
-        if (size >= window_bytes || (out.at != tree.end() && out.at->key.name() < one.key)) {
+        if (size >= window_bytes || (out.at != tree.end() && out.at->key.name() < one.key) ||
+            (ends && ends(one))) {
             out.next = one.key;
             return false;
         }
@@ -157,6 +116,38 @@ key_window cold_keys::window(const keyspace& of, std::string_view first,
         out.next = out.at->key.name();
     out.at = some->root_.children().begin();
     out.decoded = std::move(some);
+    return out;
+}
+
+scan_window cold_keys::scan(const keyspace& of, std::string_view first,
+                            std::string_view end) const {
+    constexpr std::size_t usual_records = 16;
+    const auto hot = of.root_.children().lower_bound(child_ref{first, before_all_types});
+    const std::string_view cold_end =
+        hot == key_window::place() ? end : std::min(end, hot->key.name());
+    scan_window out;
+    if (const auto block = table_.blocks().lower_bound(child_ref{first, {}});
+        block != table_.blocks().end() && first < cold_end) {
+        record_run run{block_reader(block->value)};
+        run.records.reserve(usual_records);
+        std::optional<packed_key> one;
+        while ((one = run.block.next()) && one->key < cold_end) {
+            if (one->key < first || is_written(one->key)) continue;
+            if (!one->is_record()) break;
+            run.records.push_back(*one);
+        }
+        if (!run.records.empty()) {
+            out.entries.next = one ? std::min(one->key, cold_end) : block->key.name();
+            if (!one) out.entries.next += '\0';
+            out.run = std::make_shared<const record_run>(std::move(run));
+        }
+    }
+    if (!out.run) {
+        out.entries = window(of, first, {}, [&](const packed_key& one) {
+            return one.key >= end || (one.is_record() && !is_written(one.key));
+        });
+    }
+    if (out.entries.next >= end) out.entries.next.clear();
     return out;
 }
 

@@ -72,6 +72,30 @@ void key_cache::tick(std::int64_t now_ms) {
     }
 }
 
+void key_cache::count_read(bool is_hit) {
+    static std::atomic<std::size_t> threads{0};
+    thread_local const std::size_t thread = threads++;
+    read_counts& mine = reads_[thread % reads_.size()];
+    (is_hit ? mine.hits : mine.misses).fetch_add(1, std::memory_order_relaxed);
+}
+
+void key_cache::time_packing(const std::function<void()>& pack) {
+    const instant began = clock_ != nullptr ? clock_->now() : instant();
+    pack();
+    if (clock_ != nullptr) packing_ns_ += clock_->now().ns - began.ns;
+}
+
+cache_status key_cache::status() const {
+    cache_status out{.budget_bytes = budget_bytes_,
+                     .hot_bytes = hot_bytes_,
+                     .writers_waited_us = static_cast<std::uint64_t>(packing_ns_ / 1'000)};
+    for (const read_counts& one : reads_) {
+        out.hits += one.hits;
+        out.misses += one.misses;
+    }
+    return out;
+}
+
 void key_cache::check_invariants() {
     for (shard& part : shards_) {
         const std::lock_guard hold(part.mutex);

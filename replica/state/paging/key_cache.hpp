@@ -1,6 +1,8 @@
 #pragma once
+#include "base/env.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/paging/block_table.hpp"
+#include "replica/types/cache_status.hpp"
 
 #include <atomic>
 #include <list>
@@ -21,7 +23,9 @@ inline constexpr std::uint64_t evicted_at_once_bytes = 256U << 10U;
 // thread.
 class key_cache {
 public:
-    explicit key_cache(std::uint64_t budget_bytes) : budget_bytes_(budget_bytes) {}
+    // `clock` only measures: see `time_packing`.
+    explicit key_cache(std::uint64_t budget_bytes, time_source* clock = nullptr)
+        : budget_bytes_(budget_bytes), clock_(clock) {}
 
     [[nodiscard]] std::uint64_t budget_bytes() const { return budget_bytes_; }
     // Tiny budgets get tiny blocks, so that tests meet many.
@@ -47,6 +51,13 @@ public:
     void tick(std::int64_t now_ms);
     void check_invariants();
 
+    // A read of one key. It is a hit if it needed no block.
+    void count_read(bool is_hit);
+    // Calls `pack`, during which the writers of an open area wait.
+    void time_packing(const std::function<void()>& pack);
+    // All but `disk_bytes`.
+    [[nodiscard]] cache_status status() const;
+
 private:
     struct entry {
         std::uint64_t block;
@@ -68,7 +79,16 @@ private:
         void drop(std::list<entry>::iterator one);
     };
 
+    // Threads use different ones, so that readers do not hold each other up.
+    struct alignas(64) read_counts {
+        std::atomic<std::uint64_t> hits{0};
+        std::atomic<std::uint64_t> misses{0};
+    };
+
+    std::array<read_counts, 8> reads_;
     const std::uint64_t budget_bytes_;
+    time_source* const clock_;
+    std::atomic<std::int64_t> packing_ns_{0};
     std::atomic<std::uint64_t> hot_bytes_{0};
     std::atomic<std::uint64_t> areas_{0}; // that have some of them
     std::atomic<std::int64_t> now_ms_{0};

@@ -117,6 +117,7 @@ BOOST_AUTO_TEST_CASE(each_crash_image_opens_to_the_same_state_without_its_checkp
         paged_member one(is_encrypted);
         one.live(20);
         one.a.start().value();
+        one.a->add_index("key", "text").value();
         crash_images images{random_generator(1), 2};
         std::size_t quick = 0;
         std::size_t slow = 0;
@@ -333,12 +334,14 @@ BOOST_FIXTURE_TEST_CASE(deleting_frees_blocks_on_a_nearly_full_disk, paged_membe
     BOOST_TEST(block_bytes() < before / 3);
 }
 
-// The first step of each area reads blocks, for its index.
+// The first step of each area reads blocks, because other rules need another index.
 BOOST_FIXTURE_TEST_CASE(each_read_of_a_start_may_fail, paged_member) {
     a.start().value();
     for (const char* area : both_areas) a->area(area).add_index("key", "text").value();
     write(100);
     a.kill(false);
+    a.options().conflict_rules =
+        rules::make({{.key = "other", .how = parse_resolver("max").value()}}).value();
     const auto before = copy();
     for (std::uint64_t at = 0; at < 80; ++at) {
         a.directory().restore_in_place(*before);

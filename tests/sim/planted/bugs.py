@@ -533,19 +533,22 @@ PAGING_BUGS = [
     ("cold_keys_do_not_expire", "replica/state/keyspace_paging.cpp",
      "if (cold_) cold_->thaw_due", "if (cold_ && !PLANTED) cold_->thaw_due"),
     ("eviction_compares_digests", "replica/state/paging/cold_keys.cpp",
-     "    const byte_view parts = into.scratch.view();",
+     "    const std::size_t parts_size = into.scratch.size();",
      """    const key_block* block = PLANTED ? table_.block_of(key) : nullptr;
     if (block != nullptr && into.scratch.size() > 0 && block_reader(*block).find(key)) {
         block_reader in(*block);
-        const byte_view old = in.find(key)->parts;
+        const packed_key old = *in.find(key);
         keyspace was;
-        (void)read_image_chunk(old, [&](image_part&& part) {
+        (void)read_image_chunk(old.parts, [&](image_part&& part) {
             was.load(part.path, part.type, std::move(part.fragment));
             return result<void>();
         });
-        if (was.digest() == moved.digest) into.scratch.clear(), into.scratch.raw(old);
+        if (was.digest() == moved.digest) {
+            into.scratch.clear(), into.scratch.raw(old.parts);
+            into.field_sizes.clear(), into.field_sizes.raw(old.field_sizes);
+        }
     }
-    const byte_view parts = into.scratch.view();"""),
+    const std::size_t parts_size = into.scratch.size();"""),
     ("eviction_keeps_the_old_form", "replica/state/paging/block_table.cpp",
      "set_union(changes, kept,",
      "set_union(PLANTED ? decltype(changes)(kept) : changes, PLANTED ? changes : decltype(changes)(kept),"),

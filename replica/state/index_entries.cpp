@@ -1,0 +1,154 @@
+#include "replica/state/index_entries.hpp"
+
+#include "replica/state/index_cursor.hpp"
+
+namespace weft {
+namespace {
+
+std::uint64_t unpacked_size_of(const rank_probe& entry) {
+    return index_entries::entry_bytes + entry.rank.allocated_bytes() +
+           value::allocated_bytes_of_text(entry.key.size());
+}
+
+} // namespace
+
+// No key has the byte 0xFF.
+std::string index_entries::name_of(const rank_probe& entry) {
+    std::string out;
+    append_in_order(out, entry.rank);
+    return out.append(entry.behind_all_keys ? "\xFF" : entry.key);
+}
+
+std::optional<ranked_key> index_entries::entry_named(std::string_view name) {
+    std::optional<value> rank = take_in_order(name);
+    if (!rank) return std::nullopt;
+    return ranked_key{std::move(*rank), child_key({name, {}})};
+}
+
+bool index_entries::add(ranked_keys& to, const ranked_key& entry) {
+    const std::size_t before = to.size();
+    (void)to.find_or_insert(entry, [] { return no_payload{}; });
+    if (to.size() > before) unpacked_bytes_ += unpacked_size_of(rank_less::probe(entry));
+    return to.size() > before;
+}
+
+bool index_entries::drop(ranked_keys& from, const rank_probe& entry) {
+    const std::size_t before = from.size();
+    if (before > 0) from.erase(entry);
+    if (from.size() < before) unpacked_bytes_ -= unpacked_size_of(entry);
+    return from.size() < before;
+}
+
+void index_entries::insert(const ranked_key& entry) {
+    if (!drop(removed_, rank_less::probe(entry)) && !add(added_, entry)) return;
+    ++size_;
+    if (entry.rank.kind() == value_kind::null) ++null_ranks_;
+}
+
+void index_entries::erase(const rank_probe& entry) {
+    if (!drop(added_, entry) &&
+        !(table_ && add(removed_, {entry.rank, child_key({entry.key, {}})})))
+        return;
+    --size_;
+    if (entry.rank.kind() == value_kind::null) --null_ranks_;
+}
+
+std::uint64_t index_entries::memory_bytes() const {
+    return (added_.size() + removed_.size()) * entry_bytes + (table_ ? table_->memory_bytes() : 0);
+}
+
+std::shared_ptr<block_table> index_entries::writable_table(const block_table& keys) const {
+    auto out = table_ ? std::make_shared<block_table>(*table_)
+                      : std::make_shared<block_table>(keys.block_bytes(), nullptr);
+    if (out->sink() == nullptr && keys.sink() != nullptr) out->set_sink(keys.sink()->branch());
+    return out;
+}
+
+std::uint64_t index_entries::pack(const block_table& keys, std::uint64_t wanted_bytes,
+                                  std::uint64_t work_bytes) {
+    const std::uint64_t goal_bytes = unpacked_bytes_ - std::min(unpacked_bytes_, wanted_bytes);
+    const auto table = writable_table(keys);
+    table_ = table;
+    std::uint64_t done = 0;
+    while (unpacked_bytes_ > goal_bytes && done < work_bytes) done += pack_next(*table);
+    (void)table->compact(static_cast<std::size_t>(done / table->block_bytes()));
+    return done;
+}
+
+// Packs the changes of the first block behind the hand that has any.
+std::uint64_t index_entries::pack_next(block_table& into) {
+    constexpr std::size_t changes_max = 2'000;
+    const ranked_key from = entry_named(hand_).value_or(ranked_key{value::absent(), child_key({})});
+    auto added = added_.lower_bound(from);
+    auto removed = removed_.lower_bound(from);
+    std::vector<std::pair<std::string, bytes>> changes; // a removal has no parts
+    std::optional<std::string> last_name;
+    while (changes.size() < changes_max && (added != added_.end() || removed != removed_.end())) {
+        const bool is_added = removed == removed_.end() ||
+                              (added != added_.end() && rank_less()(added->key, removed->key));
+        auto& next = is_added ? added : removed;
+        std::string name = name_of(rank_less::probe(next->key));
+        if (changes.empty()) {
+            const auto block = into.blocks().lower_bound(child_ref{name, {}});
+            if (block != into.blocks().end()) last_name = block->key.name();
+        }
+        if (last_name && name > *last_name) break;
+        bytes parts = is_added ? parts_of_name(name) : bytes();
+        changes.emplace_back(std::move(name), std::move(parts));
+        ++next;
+    }
+    hand_ = changes.empty() ? "" : changes.back().first;
+    if (changes.empty()) return 0;
+
+    std::vector<packed_key> packed;
+    packed.reserve(changes.size());
+    for (const auto& [name, parts] : changes) packed.push_back({name, parts});
+    block_table next = into; // a failed read leaves all as it was
+    next.update(packed, 0);
+    into = std::move(next);
+    const std::uint64_t before_bytes = unpacked_bytes_;
+    for (const auto& [name, parts] : changes) {
+        const ranked_key entry = entry_named(name).value();
+        WEFT_CHECK(drop(parts.empty() ? removed_ : added_, rank_less::probe(entry)));
+    }
+    return into.block_bytes() + before_bytes - unpacked_bytes_;
+}
+
+std::size_t index_entries::compact(const block_table& keys, std::size_t blocks_max) {
+    if (!table_) return 0;
+    auto table = writable_table(keys);
+    const std::size_t moved = table->compact(blocks_max);
+    table_ = std::move(table);
+    return moved;
+}
+
+bool index_entries::release(std::size_t& left) {
+    auto nothing = [](no_payload&, std::size_t&) { return true; };
+    return added_.release(left, nothing) && removed_.release(left, nothing);
+}
+
+void index_entries::check_invariants() const {
+    std::size_t packed = 0;
+    std::size_t removed = 0;
+    if (table_) {
+        table_->check_invariants();
+        table_->for_each({}, [&](const packed_key& one) {
+            const ranked_key entry = entry_named(one.key).value();
+            WEFT_CHECK(added_.find(entry) == nullptr);
+            ++(removed_.find(entry) == nullptr ? packed : removed);
+            return true;
+        });
+    }
+    WEFT_CHECK(size_ == packed + added_.size() && removed == removed_.size());
+    std::uint64_t bytes_again = 0;
+    for (const ranked_keys* changes : {&added_, &removed_}) {
+        for (const auto& one : *changes) bytes_again += unpacked_size_of(rank_less::probe(one.key));
+    }
+    std::size_t nulls = 0;
+    index_cursor at(*this);
+    for (const ranked_key* one = at.first(); one != nullptr; one = at.next())
+        nulls += one->rank.kind() == value_kind::null ? 1 : 0;
+    WEFT_CHECK(bytes_again == unpacked_bytes_ && nulls == null_ranks_);
+}
+
+} // namespace weft

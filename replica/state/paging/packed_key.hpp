@@ -1,0 +1,29 @@
+#pragma once
+#include "crdt/object.hpp"
+
+#include <functional>
+#include <string_view>
+
+namespace weft {
+
+// Selects fields of a map by their names.
+using field_filter = std::function<bool(std::string_view name)>;
+
+// All objects and moments of one key. It borrows its bytes.
+struct packed_key {
+    std::string_view key;
+    byte_view parts = {}; // as a state image has them; empty if the key is gone
+    std::int64_t moment_ms = never_ms;
+    std::uint64_t state_bytes = 0; // when it was hot
+    // Of a record, for each field but the last: the size of its parts, as a varint. Then a 0.
+    byte_view field_sizes = {};
+
+    // Whether its only object is a map that readers see.
+    [[nodiscard]] bool is_record() const { return !field_sizes.empty(); }
+    // Adds its objects to the root of a keyspace, and gives its moments.
+    expiry_store decode(map_store& root) const;
+    // The map of a record, with only the wanted fields.
+    [[nodiscard]] object decode_fields(const field_filter& wanted) const;
+};
+
+} // namespace weft

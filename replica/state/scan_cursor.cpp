@@ -1,0 +1,66 @@
+#include "replica/state/scan_cursor.hpp"
+
+#include "replica/state/paging/cold_keys.hpp"
+
+namespace weft {
+
+scanned_object scanned_object::record_at(const keyspace& state, std::string_view key) {
+    scanned_object out;
+    if (auto run = state.is_paged() ? state.cold()->record(key) : nullptr) {
+        out.record_ = run->records.data();
+        out.kept_ = std::move(run);
+    }
+    return out;
+}
+
+void scanned_object::unpack() const {
+    auto root = std::make_shared<map_store>();
+    (void)record_->decode(*root);
+    unpacked_ = std::move(root);
+    around_ = unpacked_.get();
+    entry_ = &*unpacked_->children().begin();
+}
+
+void scan_cursor::enter(std::string_view first) {
+    now_ = {}; // first, so that the next block can have the memory of the last one
+    scan_window next =
+        of_->is_paged() ? of_->cold()->scan(*of_, first, end_) : scan_window{of_->window(first)};
+    window_ = std::move(next.entries);
+    now_ = {*of_, std::move(window_.decoded), nullptr};
+    if (!next.run) return;
+    records_ = next.run->records;
+    now_.kept_ = std::move(next.run);
+}
+
+[[gnu::always_inline]] inline void scan_cursor::settle() {
+    while (records_.empty() && window_.at == window_.end) {
+        if (window_.next.empty()) return void(now_ = {});
+        enter(std::exchange(window_.next, {}));
+    }
+    if (!records_.empty()) {
+        now_.record_ = records_.data();
+        now_.entry_ = nullptr;
+        now_.unpacked_.reset();
+    } else {
+        now_.entry_ = compare_names(window_.at->key.name(), end_) < 0 ? &*window_.at : nullptr;
+    }
+}
+
+scan_cursor::scan_cursor(const keyspace& of, std::string_view first, std::string end)
+    : of_(&of), end_(std::move(end)) {
+    if (first >= end_) return;
+    enter(first);
+    settle();
+}
+
+scan_cursor& scan_cursor::operator++() {
+    if (records_.empty()) {
+        ++window_.at;
+    } else {
+        records_ = records_.subspan(1);
+    }
+    settle();
+    return *this;
+}
+
+} // namespace weft

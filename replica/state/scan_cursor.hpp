@@ -1,0 +1,91 @@
+#pragma once
+#include "replica/state/keyspace.hpp"
+#include "replica/state/paging/packed_key.hpp"
+
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+
+namespace weft {
+
+// A top-level object of a keyspace that does not change meanwhile. A packed record is decoded only as far as
+// it is read. What it gives is valid while it lives. One thread at a time.
+class scanned_object {
+public:
+    scanned_object() = default;
+    // `entry` lies in `decoded`, or in `state` if that is null. It may be null itself.
+    scanned_object(const keyspace& state, std::shared_ptr<const keyspace> decoded,
+                   const child_entry* entry)
+        : entry_(entry), around_(&(decoded ? *decoded : state).resident()),
+          kept_(std::move(decoded)) {}
+    // Empty unless that key is a packed record, and decoding it whole would cost more.
+    [[nodiscard]] static scanned_object record_at(const keyspace& state, std::string_view key);
+
+    explicit operator bool() const { return entry_ != nullptr || record_ != nullptr; }
+    // `key` and `type` decode nothing.
+    [[nodiscard]] std::string_view key() const {
+        return record_ != nullptr ? record_->key : entry_->key.name();
+    }
+    [[nodiscard]] type_id type() const {
+        return record_ != nullptr ? type_id{type_kind::map} : entry_->key.type();
+    }
+    // If not, what it gives lies in the keyspace itself.
+    [[nodiscard]] bool is_packed() const { return kept_ != nullptr; }
+    // As packed_key::is_record. False for a key that is not packed.
+    [[nodiscard]] bool is_record() const { return record_ != nullptr; }
+
+    // The object. Of a map it has at least the fields whose names are `wanted`, and may lie in `made`.
+    template <class Filter>
+    [[nodiscard]] const object& with(const Filter& wanted, std::optional<object>& made) const {
+        if (entry_ != nullptr) [[likely]]
+            return entry_->value;
+        return made.emplace(record_->decode_fields(std::cref(wanted)));
+    }
+    // The whole object.
+    [[nodiscard]] const child_entry& entry() const {
+        if (entry_ == nullptr) [[unlikely]]
+            unpack();
+        return *entry_;
+    }
+    // A map with all objects of its key.
+    [[nodiscard]] const map_store& around() const {
+        (void)entry();
+        return *around_;
+    }
+
+private:
+    friend class scan_cursor;
+    void unpack() const;
+
+    mutable const child_entry* entry_ = nullptr;
+    mutable const map_store* around_ = nullptr;
+    const packed_key* record_ = nullptr;
+    std::shared_ptr<const void> kept_;
+    mutable std::shared_ptr<const map_store> unpacked_; // of the record
+};
+
+// Walks the top-level objects with keys from `first` up to, and without, `end`. That includes those that
+// readers do not see. Unlike key_cursor, it leaves records packed, and says nothing about moments.
+class scan_cursor {
+public:
+    scan_cursor(const keyspace& of, std::string_view first, std::string end);
+
+    explicit operator bool() const { return static_cast<bool>(now_); }
+    // Valid until the next step. A copy stays valid.
+    const scanned_object& operator*() const { return now_; }
+    const scanned_object* operator->() const { return &now_; }
+    scan_cursor& operator++();
+
+private:
+    void enter(std::string_view first);
+    void settle();
+
+    const keyspace* of_;
+    std::string end_;
+    key_window window_;
+    std::span<const packed_key> records_;
+    scanned_object now_;
+};
+
+} // namespace weft
