@@ -576,7 +576,11 @@ int main(int argc, char** argv) {
             puts(weft_code_name(code));
         return 0;
     }
-    OK(weft_open("a", "name = 'a' \n cluster = 'c'", &r));
+    const char* budget = getenv("WEFT_CACHE_BYTES"); // so that each case can run on packed keys
+    char options[100];
+    snprintf(options, sizeof options, "name = 'a' \n cluster = 'c' \n %s%.20s",
+             budget != NULL ? "cache_bytes = " : "", budget != NULL ? budget : "");
+    OK(weft_open("a", options, &r));
     OK(weft_batch_new(&b));
     for (size_t i = 0; i < sizeof cases / sizeof *cases; ++i) {
         if (strcmp(argv[1], cases[i].name) != 0) continue;

@@ -45,17 +45,15 @@ class Blocks(Case):
         node.do("index add", "t:", "n")
         for number in range(9):
             node.ops({"op": "put", "key": f"t:{number}", "field": "n", "value": MARK if number == 4 else "x"})
+        self.fill(node)
         node.stop()
         query = ("sql", f"select key from t where n = '{MARK}'")
         (file,) = [one for one in self.marked(node) if MARK.encode() + b"\0\0t:4" in one.read_bytes()
                    and "checkpoint" not in one.name]
         file.write_bytes(file.read_bytes().replace(MARK.encode(), MARK.upper().encode()))
-        node.start()
-        if "blocks.rebuilding" not in node.events():  # a start checks the last block of each file
-            self.assertRegex(node.weft(*query).err, r"io_failed.*blocks/.* is damaged")
-            self.assertGreater(node.reap(), 0)
-            node.start()
-        self.assertIn("t:4", node.weft(*query).out)
+        self.assertRegex(node.start().weft(*query).err, r"io_failed.*blocks/.* is damaged")
+        self.assertGreater(node.reap(), 0)
+        self.assertIn("t:4", node.start().weft(*query).out)
 
     def test_status_and_metrics_show_the_cache(self):
         node = Node(self, "a", *BUDGET)
