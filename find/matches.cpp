@@ -3,7 +3,6 @@
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 namespace weft {
 namespace {
@@ -12,6 +11,7 @@ constexpr type_id of_map{type_kind::map};
 
 // A scan that sorts keeps so many more than it needs, so that some unreadable objects do not repeat it.
 constexpr std::size_t spare_matches = 1'000;
+constexpr std::size_t cached_matches = 256;
 
 struct object_rank {
     value all;
@@ -101,7 +101,13 @@ bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
         return index_for(now.objects.indexes(), asked_.prefix, field);
     };
     const auto part = state.part();
+    bool is_mostly_shown = asked_.test.fields.empty();
     auto take = [&](std::string_view key) {
+        // `show` finds such an object in the cache, and so its block is read once.
+        if (is_mostly_shown && order_.size() < cached_matches) {
+            const auto found = state.find_map(key);
+            return found ? add(*found) : walk_on::next_key;
+        }
         scanned_object found = map_or_first(now.objects, key, &now.conflicts);
         return found ? add({part, std::move(found)}) : walk_on::next_key;
     };
@@ -114,24 +120,32 @@ bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
             ? nullptr
             : index_of_field(asked_.order[0].member.field);
 
-    if (by_order != nullptr && wanted < by_order->entries().size()) {
-        // An object takes up to two steps. A live result must not pay for a long walk again and again.
-        const std::size_t all = by_order->entries().size();
-        std::size_t steps = 4 * wanted + 1'000 + (is_live_ ? 0 : all / 8);
-        if (by_value != nullptr) {
-            // If the condition leaves m objects, the walk takes about wanted * all / m steps.
-            const auto even = static_cast<std::size_t>(
-                std::sqrt(static_cast<double>(wanted) * static_cast<double>(all)));
-            index_walk counted(*by_value, asked_.prefix, even,
-                               [](std::string_view) { return walk_on::next_key; });
-            steps = counted.with_value(equal->second) ? 0 : std::min(steps, 4 * even);
-        }
-        keep_at_most(wanted);
-        if (steps > 0 &&
-            index_walk(*by_order, asked_.prefix, steps, take).in_order(asked_.order[0]))
+    // Whether another way reads at most so many objects.
+    auto is_few = [&](std::size_t count) {
+        if (by_value != nullptr &&
+            index_walk(*by_value, asked_.prefix, count, [](std::string_view) {
+                return walk_on::next_key;
+            }).with_value(equal->second))
             return true;
+        if (asked_.prefix == by_order->prefix()) return by_order->entries().size() <= count;
+        scan_cursor at(now.objects, asked_.prefix, asked_.prefix + '\xFF');
+        for (; at && count > 0; --count) ++at;
+        return !at;
+    };
+    if (by_order != nullptr && wanted < by_order->entries().size()) {
+        // Nobody knows how many entries the prefix and the condition reject. So both ways get a growing
+        // number of steps in turn. A live result must not pay for a long walk again and again.
+        const std::size_t steps_max =
+            8 * wanted + 1'000 + (is_live_ ? 0 : by_order->entries().size() / 8);
+        keep_at_most(wanted);
+        for (std::size_t steps = 2 * wanted + 8; steps <= steps_max && !is_few(steps / 2);
+             steps *= 4) {
+            if (index_walk(*by_order, asked_.prefix, steps, take).in_order(asked_.order[0]))
+                return true;
+        }
     }
     if (by_value == nullptr) return false;
+    is_mostly_shown = asked_.test.fields.size() == 1;
     keep_at_most(is_live_ ? SIZE_MAX
                           : capped_sum(wanted, asked_.order.empty() ? 0 : spare_matches));
     return index_walk(*by_value, asked_.prefix, SIZE_MAX,
@@ -195,10 +209,11 @@ void matches::show(const frozen_state& state) {
             unreadable_.push_back(std::move(*failure));
             continue;
         }
+        shown_row& row =
+            rows.emplace_back(shown_row{at->key, stays ? old->content : state_digest()});
+        if (stays || !is_live_) continue;
         const read_scope pins(objects);
-        rows.push_back(
-            {at->key,
-             stays ? old->content : weigh({}, *objects.root_of(key).find({key, of_map})).digest});
+        row.content = weigh({}, *objects.root_of(key).find({key, of_map})).digest;
     }
     shown_ = std::make_shared<const shown_rows>(std::move(rows));
     stale_.clear();

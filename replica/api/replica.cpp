@@ -204,7 +204,9 @@ result<void> replica::read(const std::function<void(const state_view&)>& visitor
         driver_->see_time();
         driver::entering inside(*driver_);
         driver_->leave_in(left);
-        visitor(c.view());
+        const state_view now = c.view();
+        const read_scope pins(now.objects);
+        visitor(now);
         if (left.refused) return fail(*left.refused);
         return {};
     });

@@ -42,6 +42,9 @@ void pager::keep_budget() {
         cache_->tick(now_ms);
         if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
+    if (std::ranges::any_of(history_.objects().indexes(),
+                            [](const auto& one) { return one.entries().has_hollow_blocks(); }))
+        history_.evict(UINT64_MAX, 0, now_ms);
     due_ = next_poll_;
     if (counted_bytes_ > allowed_bytes())
         cache_->time_packing([&] { evict_excess(before_bytes, now_ms); });

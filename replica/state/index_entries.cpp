@@ -25,6 +25,10 @@ std::optional<ranked_key> index_entries::entry_named(std::string_view name) {
     return ranked_key{std::move(*rank), child_key({name, {}})};
 }
 
+ranked_key index_entries::place_named(std::string_view name) {
+    return entry_named(name).value_or(ranked_key{value::absent(), child_key({})});
+}
+
 bool index_entries::add(ranked_keys& to, const ranked_key& entry) {
     const std::size_t before = to.size();
     (void)to.find_or_insert(entry, [] { return no_payload{}; });
@@ -46,11 +50,30 @@ void index_entries::insert(const ranked_key& entry) {
 }
 
 void index_entries::erase(const rank_probe& entry) {
-    if (!drop(added_, entry) &&
-        !(table_ && add(removed_, {entry.rank, child_key({entry.key, {}})})))
-        return;
+    if (!drop(added_, entry)) {
+        if (!table_ || !add(removed_, {entry.rank, child_key({entry.key, {}})})) return;
+        note_if_hollow(entry);
+    }
     --size_;
     if (entry.rank.kind() == value_kind::null) --null_ranks_;
+}
+
+// A queue removes the first entries, and each reader would pass over all of them until the hand comes.
+void index_entries::note_if_hollow(const rank_probe& removed) {
+    constexpr std::size_t packed_entry_bytes = 22; // at most, beside its characters
+    const block_table::block_map& blocks = table_->blocks();
+    const auto block = blocks.lower_bound(child_ref{name_of(removed), {}});
+    if (block == blocks.end()) return;
+    const auto* before = blocks.last_below(block->key);
+    const std::string first = before == nullptr ? "" : std::string(before->key.name()) + '\0';
+    const ranked_key last = entry_named(block->key.name()).value();
+    const std::size_t enough =
+        std::min<std::size_t>(block->value.raw_bytes, table_->block_bytes() / 4);
+    std::size_t size = 0;
+    for (auto at = removed_.lower_bound(place_named(first));
+         size < enough && at != removed_.end() && !rank_less()(last, at->key); ++at)
+        size += packed_entry_bytes + at->key.rank.content_bytes() + at->key.key.name().size();
+    if (size >= enough) hollow_.insert(first);
 }
 
 std::uint64_t index_entries::memory_bytes() const {
@@ -60,7 +83,12 @@ std::uint64_t index_entries::memory_bytes() const {
 std::shared_ptr<block_table> index_entries::writable_table(const block_table& keys) const {
     auto out = table_ ? std::make_shared<block_table>(*table_)
                       : std::make_shared<block_table>(keys.block_bytes(), nullptr);
-    if (out->sink() == nullptr && keys.sink() != nullptr) out->set_sink(keys.sink()->branch());
+    if (out->sink() != nullptr || keys.sink() == nullptr) return out;
+    // Otherwise each start would leave a small file.
+    const auto emptiest =
+        std::ranges::min_element(out->files(), {}, &block_table::file_usage::live_bytes);
+    out->set_sink(
+        keys.sink()->branch(emptiest == out->files().end() ? 0 : emptiest->file->number()));
     return out;
 }
 
@@ -70,15 +98,16 @@ std::uint64_t index_entries::pack(const block_table& keys, std::uint64_t wanted_
     const auto table = writable_table(keys);
     table_ = table;
     std::uint64_t done = 0;
-    while (unpacked_bytes_ > goal_bytes && done < work_bytes) done += pack_next(*table);
+    for (std::string hand : std::exchange(hollow_, {})) done += pack_next(*table, hand);
+    while (unpacked_bytes_ > goal_bytes && done < work_bytes) done += pack_next(*table, hand_);
     (void)table->compact(static_cast<std::size_t>(done / table->block_bytes()));
     return done;
 }
 
 // Packs the changes of the first block behind the hand that has any.
-std::uint64_t index_entries::pack_next(block_table& into) {
+std::uint64_t index_entries::pack_next(block_table& into, std::string& hand) {
     constexpr std::size_t changes_max = 2'000;
-    const ranked_key from = entry_named(hand_).value_or(ranked_key{value::absent(), child_key({})});
+    const ranked_key from = place_named(hand);
     auto added = added_.lower_bound(from);
     auto removed = removed_.lower_bound(from);
     std::vector<std::pair<std::string, bytes>> changes; // a removal has no parts
@@ -97,7 +126,7 @@ std::uint64_t index_entries::pack_next(block_table& into) {
         changes.emplace_back(std::move(name), std::move(parts));
         ++next;
     }
-    hand_ = changes.empty() ? "" : changes.back().first;
+    hand = changes.empty() ? "" : changes.back().first;
     if (changes.empty()) return 0;
 
     std::vector<packed_key> packed;

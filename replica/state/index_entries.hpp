@@ -3,6 +3,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace weft {
@@ -69,6 +70,8 @@ public:
     // As in index_status.
     [[nodiscard]] std::uint64_t memory_bytes() const;
 
+    // Whether so much of some block was removed that readers are slow until the next `pack`.
+    [[nodiscard]] bool has_hollow_blocks() const { return !hollow_.empty(); }
     // Packs changes until `wanted_bytes` are freed, or about `work_bytes` were written. Gives the latter. The
     // blocks are like those of `keys`, and lie in files of their own.
     std::uint64_t pack(const block_table& keys, std::uint64_t wanted_bytes,
@@ -87,16 +90,20 @@ private:
     // An entry as bytes that have its order, and back. Nothing for other bytes.
     [[nodiscard]] static std::string name_of(const rank_probe& entry);
     [[nodiscard]] static std::optional<ranked_key> entry_named(std::string_view name);
+    [[nodiscard]] static ranked_key
+    place_named(std::string_view name); // or else before all entries
 
+    void note_if_hollow(const rank_probe& removed);
     bool add(ranked_keys& to, const ranked_key& entry);
     bool drop(ranked_keys& from, const rank_probe& entry);
     [[nodiscard]] std::shared_ptr<block_table> writable_table(const block_table& keys) const;
-    std::uint64_t pack_next(block_table& into);
+    std::uint64_t pack_next(block_table& into, std::string& hand);
 
     ranked_keys added_;                        // the table lacks these
     ranked_keys removed_;                      // the table has these
     std::shared_ptr<const block_table> table_; // of names
     std::string hand_;                         // a name
+    std::set<std::string> hollow_;             // the names at which such blocks begin
     std::size_t size_ = 0;
     std::size_t null_ranks_ = 0;
     std::uint64_t unpacked_bytes_ = 0;

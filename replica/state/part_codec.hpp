@@ -15,8 +15,10 @@ struct part_type {
     bool carries = false;
 };
 
-[[nodiscard, gnu::always_inline]] inline part_type decode_part_type(byte_reader& in) {
-    const std::uint8_t first = byte_reader(in).u8();
+// `in` reads `parts`, and is not at their end.
+[[nodiscard, gnu::always_inline]] inline part_type decode_part_type(byte_view parts,
+                                                                    byte_reader& in) {
+    const auto first = std::to_integer<std::uint8_t>(parts[in.position()]);
     if (first != summed_register_byte && first != carried_expiry_byte) return {decode_type(in)};
     (void)in.u8();
     if (first == carried_expiry_byte) return {.of = {type_kind::expiry}, .carries = true};

@@ -26,6 +26,8 @@ void scan_cursor::enter(std::string_view first) {
     scan_window next =
         of_->is_paged() ? of_->cold()->scan(*of_, first, end_) : scan_window{of_->window(first)};
     window_ = std::move(next.entries);
+    if (!next.run && !window_.decoded && window_.next.empty())
+        window_.end = of_->resident().children().lower_bound(child_ref{end_, before_all_types});
     now_ = {*of_, std::move(window_.decoded), nullptr};
     if (!next.run) return;
     records_ = next.run->records;
@@ -42,7 +44,7 @@ void scan_cursor::enter(std::string_view first) {
         now_.entry_ = nullptr;
         now_.unpacked_.reset();
     } else {
-        now_.entry_ = compare_names(window_.at->key.name(), end_) < 0 ? &*window_.at : nullptr;
+        now_.entry_ = &*window_.at;
     }
 }
 

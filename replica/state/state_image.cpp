@@ -387,19 +387,17 @@ result<void> read_image_chunk(byte_view chunk,
     std::vector<std::string_view> path;
     std::vector<std::string_view> spare; // the memory of the last part's path
     while (in.good() && !in.at_end()) {
-        image_part out;
-        out.path.swap(spare);
-        const part_type form = decode_part_type(in);
-        out.type = form.of;
+        const part_type form = decode_part_type(chunk, in);
         path_lead lead = decode_path_lead(in, path.size());
         path.resize(lead.kept);
         for (std::size_t i = lead.kept; i < lead.size; ++i) path.push_back(decode_path_name(in, i));
-        if (is_container(out.type.kind)) in.reject("a map has no content of its own");
-        if (out.type.kind == type_kind::bounded_counter && lead.size > 1)
+        if (is_container(form.of.kind)) in.reject("a map has no content of its own");
+        if (form.of.kind == type_kind::bounded_counter && lead.size > 1)
             in.reject("bounded_counter in a map");
-        if (!may_lie_at(out.type.kind, path)) in.reject("a part at a path where none can be");
+        if (!may_lie_at(form.of.kind, path)) in.reject("a part at a path where none can be");
         if (!in.good()) break;
-        out.fragment = decode_part_content(in, form);
+        image_part out{{}, form.of, decode_part_content(in, form)};
+        out.path.swap(spare);
         if (const auto* moments = std::get_if<expiry_store>(&out.fragment.data());
             moments != nullptr && moments->has_carried() != form.carries)
             in.reject("an expiry of another form than its type says");

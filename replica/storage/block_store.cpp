@@ -65,7 +65,8 @@ private:
 
 class block_store::branch_sink final : public block_sink {
 public:
-    explicit branch_sink(std::shared_ptr<block_store> store) : store_(std::move(store)) {}
+    branch_sink(std::shared_ptr<block_store> store, std::uint64_t file_number)
+        : store_(std::move(store)), appended_(file_number) {}
 
     [[nodiscard]] std::optional<block_place> put(byte_view block) override {
         return store_->put(block, false, appended_);
@@ -75,11 +76,13 @@ public:
     }
     [[nodiscard]] bool takes_blocks() const override { return store_->takes_blocks(); }
     void throw_if_failed() const override { store_->throw_if_failed(); }
-    [[nodiscard]] std::shared_ptr<block_sink> branch() override { return store_->branch(); }
+    [[nodiscard]] std::shared_ptr<block_sink> branch(std::uint64_t file_number) override {
+        return store_->branch(file_number);
+    }
 
 private:
     std::shared_ptr<block_store> store_;
-    std::uint64_t appended_ = 0; // guarded by the store's mutex
+    std::uint64_t appended_; // guarded by the store's mutex
 };
 
 block_store::block_store(std::shared_ptr<block_folder> folder, const std::string& area,
@@ -99,8 +102,8 @@ void block_store::throw_if_failed() const {
     if (folder()->has_failed()) throw unreadable_block(folder()->failure());
 }
 
-std::shared_ptr<block_sink> block_store::branch() {
-    return std::make_shared<branch_sink>(shared_from_this());
+std::shared_ptr<block_sink> block_store::branch(std::uint64_t file_number) {
+    return std::make_shared<branch_sink>(shared_from_this(), file_number);
 }
 
 std::optional<block_place> block_store::put(byte_view block) {

@@ -24,7 +24,7 @@ public:
     [[nodiscard]] std::optional<block_place> put_moved(byte_view block) override;
     [[nodiscard]] bool takes_blocks() const override;
     void throw_if_failed() const override;
-    [[nodiscard]] std::shared_ptr<block_sink> branch() override;
+    [[nodiscard]] std::shared_ptr<block_sink> branch(std::uint64_t file_number) override;
 
     [[nodiscard]] const std::shared_ptr<block_folder>& folder() const;
     [[nodiscard]] const std::string& prefix() const;

@@ -9,7 +9,7 @@ struct cache_status {
     // The keys and the entries of indexes that could be packed. They get half of the budget.
     std::uint64_t hot_bytes = 0;
     std::uint64_t disk_bytes = 0; // blocks and checkpoints
-    // Reads of single keys in areas with packed keys. A miss had to read a block. Scans do not count.
+    // Reads of single keys in areas with packed keys, outside transactions. A miss had to read a block.
     std::uint64_t hits = 0;
     std::uint64_t misses = 0;
     std::uint64_t writers_waited_us = 0; // for how long the packing of keys has stopped an area

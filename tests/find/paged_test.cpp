@@ -313,6 +313,42 @@ BOOST_FIXTURE_TEST_CASE(a_query_with_a_limit_reads_about_what_it_returns, many_j
         (last->size() == 4 && last->front().key == "j:0714" && last->back().key == "j:0857"));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_small_collection_is_read_without_the_wide_index, many_jobs) {
+    const std::uint64_t before = a->status()->cache->misses;
+    const auto found = a->collection<job>("j:001").find(order_by(&job::due).descending(), first(8));
+    BOOST_TEST((found->size() == 8 && found->front().key == "j:0019"));
+    BOOST_TEST(a->status()->cache->misses - before == 8U); // a walk reads all ten
+}
+
+BOOST_FIXTURE_TEST_CASE(readers_of_a_queue_pass_over_few_removed_entries, many_jobs) {
+    a.stop().value();
+    a.options().cache_bytes = 16U << 20U; // so the hand has no reason to come
+    a.start().value();
+    for (int number = 0; number < count; ++number) {
+        if (number * 7 % 1'000 < 500) a->remove(fmt::format("j:{:04}", number)).value();
+    }
+    const index_status by_due = a->status()->indexes.at(0);
+    BOOST_TEST((by_due.field == "due" && by_due.entries == count / 2));
+    BOOST_TEST(by_due.memory_bytes < count / 8 * field_index::entry_bytes);
+    a.check_invariants();
+}
+
+BOOST_FIXTURE_TEST_CASE(starts_do_not_add_files, many_jobs) {
+    auto files = [&] {
+        return std::ranges::count_if(a.directory().names(), [](const std::string& name) {
+            return name.starts_with("blocks/");
+        });
+    };
+    const auto before = files();
+    for (int number = count; number < count + 1'200; ++number) {
+        a->map(fmt::format("j:{}", number)).put("due", number).value();
+        if (number % 100 != 0) continue;
+        a.stop().value();
+        a.start().value();
+    }
+    BOOST_TEST(files() <= before + 6);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_live_result_reads_on_when_its_objects_leave, many_jobs) {
     auto jobs = a->collection<job>("j:");
     const auto next = jobs.live(order_by(&job::due), first(2));
@@ -360,6 +396,7 @@ BOOST_FIXTURE_TEST_CASE(the_status_shows_how_the_cache_is_used, many_jobs) {
     BOOST_TEST((before.hot_bytes > 0 && before.hot_bytes <= before.budget_bytes / 2));
     for (int reads = 0; reads < 3; ++reads)
         BOOST_TEST((a->map("j:0100").get<int>("due").value() == 700));
+    for (const char* key : {"j:0200", "j:new"}) a->map(key).put("due", 1).value();
     const cache_status after = a->status()->cache.value();
     BOOST_TEST(after.misses == before.misses + 1);
     BOOST_TEST(after.hits == before.hits + 2);

@@ -43,8 +43,8 @@ public:
     // Throws unreadable_block if a read has failed. A change may be half applied then, so none may follow.
     virtual void throw_if_failed() const = 0;
     // A sink with files of its own, for another table. Tables that append to one file would each take the
-    // other's blocks for dead ones.
-    [[nodiscard]] virtual std::shared_ptr<block_sink> branch() = 0;
+    // other's blocks for dead ones. It goes on in the file with that number; 0 begins a new one.
+    [[nodiscard]] virtual std::shared_ptr<block_sink> branch(std::uint64_t file_number) = 0;
 };
 
 } // namespace weft

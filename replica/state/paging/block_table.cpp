@@ -68,7 +68,7 @@ bytes parts_of_name(std::string_view name) {
 
 block_reader::block_reader(const key_block& of) : raw_(raw_content_of(of)), in_(*raw_) {}
 
-std::optional<packed_key> block_reader::next() {
+[[gnu::flatten]] std::optional<packed_key> block_reader::next() {
     if (in_.at_end()) return std::nullopt;
     packed_key out;
     if (const std::uint64_t moment = in_.varint())

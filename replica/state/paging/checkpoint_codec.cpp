@@ -37,7 +37,9 @@ bool checkpoint_codec::is_on_disk(const keyspace& state) {
 checkpoint_codec::file_list checkpoint_codec::files_of(const keyspace& state) {
     file_list out;
     for (const block_table* table : tables_of(state)) {
-        for (const auto& one : table->files()) {
+        auto files = table->files();
+        std::ranges::stable_sort(files, std::greater<>(), &block_table::file_usage::live_bytes);
+        for (const auto& one : files) {
             std::erase(out, one.file);
             out.push_back(one.file);
         }

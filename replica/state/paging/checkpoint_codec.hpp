@@ -12,7 +12,7 @@ public:
 
     // Whether no block of a paged state lies in memory.
     [[nodiscard]] static bool is_on_disk(const keyspace& state);
-    // The files with its blocks. Those of keys come last.
+    // The files with its blocks. The last is the emptiest of the keys, in which a start goes on.
     [[nodiscard]] static file_list files_of(const keyspace& state);
 
     class encoder {

@@ -260,6 +260,9 @@ void cold_keys::note_indexed(const field_index& built, std::size_t keys) {
 
 // The largest first, so that a small index gets no file.
 void cold_keys::pack_indexes(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes) {
+    for (field_index& one : of.indexes_) {
+        if (one.entries().has_hollow_blocks()) (void)one.entries().pack(table_, 0, 0);
+    }
     for (std::uint64_t done = 0, all = unpacked_index_bytes(of);
          all > bytes_max && done < work_bytes; all = unpacked_index_bytes(of)) {
         field_index& largest = *std::ranges::max_element(of.indexes_, {}, unpacked_bytes_of);

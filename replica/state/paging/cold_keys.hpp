@@ -48,7 +48,9 @@ public:
     // ---- cold_reads.cpp
 
     // A keyspace with only that key. Null unless the key is cold.
-    [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key) const;
+    [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key) const {
+        return decoded(key, true);
+    }
     // As in keyspace.
     [[nodiscard]] const keyspace& holder_of(const keyspace& of, std::string_view key) const;
     // `ends` may end the window before a key.
@@ -130,6 +132,8 @@ private:
 
     // Adds the key to a keyspace that is only read. Nothing is hashed, so its weight means nothing.
     static void decode(const packed_key& packed, keyspace& into);
+    // Writes look their keys up, too, and are no reads for the status.
+    [[nodiscard]] std::shared_ptr<const keyspace> decoded(std::string_view key, bool counts) const;
     // This thread's innermost scope of that keyspace, or null.
     [[nodiscard]] static read_scope* scope_of(const keyspace& of);
     [[nodiscard]] bool is_written(std::string_view key) const {

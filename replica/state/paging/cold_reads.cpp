@@ -39,10 +39,10 @@ void cold_keys::decode(const packed_key& packed, keyspace& into) {
     if (!moments.empty()) into.put_moments(packed.key, std::move(moments));
 }
 
-std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key) const {
+std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key, bool counts) const {
     const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
     auto known = block == nullptr ? nullptr : cache_->find(*block, key, false);
-    if (!is_reserved(key)) cache_->count_read(block == nullptr || known);
+    if (counts && !is_reserved(key)) cache_->count_read(block == nullptr || known);
     if (block == nullptr || known) return known;
     block_reader in(*block);
     const auto packed = in.find(key);
@@ -84,7 +84,7 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
     if (is_written(key)) return of;
     const std::lock_guard hold(pins_.mutex);
     if (const auto known = pins_.keys.find(key); known != pins_.keys.end()) return *known->second;
-    auto fresh = decoded(key);
+    auto fresh = decoded(key, false);
     return fresh ? *pins_.keys.emplace(key, std::move(fresh)).first->second : of;
 }
 
@@ -130,9 +130,13 @@ scan_window cold_keys::scan(const keyspace& of, std::string_view first,
         block != table_.blocks().end() && first < cold_end) {
         record_run run{block_reader(block->value)};
         run.records.reserve(usual_records);
+        auto written =
+            written_.lower_bound(child_ref{first, {}}); // cheaper than a lookup of each key
         std::optional<packed_key> one;
         while ((one = run.block.next()) && one->key < cold_end) {
-            if (one->key < first || is_written(one->key)) continue;
+            while (written != written_.end() && written->key.name() < one->key) ++written;
+            if (one->key < first || (written != written_.end() && written->key.name() == one->key))
+                continue;
             if (!one->is_record()) break;
             run.records.push_back(*one);
         }

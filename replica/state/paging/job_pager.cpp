@@ -22,7 +22,7 @@ void job_pager::keep_budget(keyspace& state, hlc newest) {
     if (hot_bytes <= *hot_bytes_max_) return;
 
     state.indexes().clear(); // a copy has the replica's, and must not write to their files
-    if (!std::exchange(has_branched_, true) && pages_.sink) pages_.sink = pages_.sink->branch();
+    if (!std::exchange(has_branched_, true) && pages_.sink) pages_.sink = pages_.sink->branch(0);
     const std::uint64_t goal_bytes =
         std::max(*hot_bytes_max_, hot_bytes_min + (2 * slice_bytes)) - (2 * slice_bytes);
     state.evict(pages_.cache, goal_bytes, state.memory_bytes(), now_ms, pages_.sink);

@@ -3,6 +3,8 @@
 #include "replica/state/part_codec.hpp"
 #include "replica/state/path_codec.hpp"
 
+#include <array>
+
 namespace weft {
 namespace {
 
@@ -18,7 +20,7 @@ public:
     void add_all(byte_view parts, expiry_store* moments) {
         std::size_t size = top_;
         for (byte_reader in(parts); !in.at_end();) {
-            const part_type type = decode_part_type(in);
+            const part_type type = decode_part_type(parts, in);
             const path_lead lead = decode_path_lead(in, size);
             WEFT_CHECK(in.good());
             if (lead.size <= top_) break;
@@ -79,11 +81,12 @@ private:
     std::array<level, path_parts_max> levels_;
 };
 
-// The field with whose first part these bytes begin.
-std::string_view field_at(byte_view parts) {
+// The field with whose first part these bytes begin. Only the first field has the key before it.
+[[gnu::flatten]] std::string_view field_at(byte_view parts, bool is_first) {
     byte_reader in(parts);
     (void)in.u8();
-    if (decode_path_lead(in, 1).kept == 0) (void)next_name(in);
+    (void)in.varint();
+    if (is_first) (void)next_name(in);
     return next_name(in);
 }
 
@@ -97,13 +100,15 @@ expiry_store packed_key::decode(map_store& root) const {
 
 object packed_key::decode_fields(const field_filter& wanted) const {
     object out{map_store()};
-    byte_reader left(parts);
+    byte_view left = parts;
     for (byte_reader sizes(field_sizes); !sizes.at_end();) {
-        const std::uint64_t size = sizes.varint();
-        const byte_view field = left.raw(size == 0 ? left.left() : size);
-        if (wanted(field_at(field))) part_inserter(out.as<map_store>(), 1).add_all(field, nullptr);
+        const auto size = static_cast<std::size_t>(sizes.varint());
+        WEFT_CHECK(size <= left.size());
+        const byte_view field = size == 0 ? left : left.first(size);
+        if (wanted(field_at(field, left.size() == parts.size())))
+            part_inserter(out.as<map_store>(), 1).add_all(field, nullptr);
+        left = left.subspan(size);
     }
-    WEFT_CHECK(left.good());
     return out;
 }
 
