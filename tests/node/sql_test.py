@@ -104,8 +104,9 @@ class Indexes(WithTasks):
         b = Node(self, "b", "--peer", self.a.url)
         query = "select title from task where due = 3"
         self.assertEqual(self.a.do("sql", "--plan", query), "SCAN task: all keys, for no index has due")
-        self.assertRegex(self.a.do("index add", "task:", "due"), r"task: +due +ready +3 +120 B")
-        self.assertRegex(self.a.do("status"), r"index +task: due, 3 keys, 120 B")
+        memory = r"\d+ B" if "WEFT_CACHE_BYTES" in os.environ else "120 B"  # packed entries take less
+        self.assertRegex(self.a.do("index add", "task:", "due"), rf"task: +due +ready +3 +{memory}")
+        self.assertRegex(self.a.do("status"), rf"index +task: due, 3 keys, {memory}")
         eventually("b has it", lambda: b.do("sql", "--plan", query) == "SCAN task: the index of due")
         self.assertEqual(b.do("sql", query), "title\nSweep")
         self.assertIn("index of due", b.do("sql", ".schema"))
