@@ -177,6 +177,8 @@ struct two_members {
             for (const char* prefix : prefixes)
                 live.emplace_back(live_objects(weak_replica(**one), watched.in(prefix)));
         }
+        world.run_ms(100);
+        compare_live(true);
     }
     // A member sees concurrent writes one after the other, so then the reported changes may differ.
     void compare_live(bool with_changes) {
@@ -292,8 +294,6 @@ BOOST_AUTO_TEST_CASE(neither_packing_nor_an_index_changes_an_answer) {
             BOOST_REQUIRE(are_ready(*both.paged, 4));
             both.world.run_ms(3'000);
             both.follow();
-            both.world.run_ms(100);
-            both.compare_live(true);
         }
     }
 }
