@@ -67,8 +67,8 @@ const ranked_key* index_cursor::greater(const ranked_keys::entry* added, std::st
     for (const auto* block = around == blocks.end() ? blocks.last() : &*around;
          block != nullptr && !packed_; block = blocks.last_below(block->key)) {
         load(block->value);
-        for (auto at = std::ranges::lower_bound(names_, end);
-             at != names_.begin() && !take(*--at);) {
+        for (auto at = std::ranges::lower_bound(names_, end); at != names_.begin(); --at) {
+            if (take(*std::prev(at))) break;
         }
     }
     if (packed_ && (added == nullptr || rank_less()(added->key, *packed_))) return &*packed_;

@@ -343,8 +343,7 @@ public:
     // Steps to the first entry of the next key.
     void next_key() {
         const std::string_view key = window_.at->key.name();
-        while (++window_.at != window_.end && window_.at->key.name() == key) {
-        }
+        while (is_at(key)) ++window_.at;
         if (window_.at == window_.end && !window_.next.empty()) window_ = of_->window(window_.next);
     }
     // Whether it stands at an entry of that key.

@@ -6,7 +6,7 @@
 #include "tests/sanitized.hpp"
 
 #include <boost/test/unit_test.hpp>
-#include <fmt/format.h>
+#include <fmt/format.h> // IWYU pragma: keep
 
 #include <cmath>
 #include <deque>

@@ -66,8 +66,8 @@ bool is_record(key_window entries) {
     if (entries.at == entries.end || entries.at->key.type().kind != type_kind::map ||
         !entries.at->value.live())
         return false;
-    if (++entries.at != entries.end && entries.at->key.type().kind == type_kind::expiry)
-        ++entries.at;
+    ++entries.at;
+    if (entries.at != entries.end && entries.at->key.type().kind == type_kind::expiry) ++entries.at;
     return entries.at == entries.end;
 }
 

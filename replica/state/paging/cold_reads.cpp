@@ -1,4 +1,5 @@
 // How cold keys are read, and for how long they stay decoded.
+#include "base/reserved_key.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 
 namespace weft {
