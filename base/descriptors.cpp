@@ -117,11 +117,16 @@ void keep_in_children(int descriptor) {
     known.ours.erase(descriptor);
 }
 
-bool leaves_free(int descriptor, std::size_t spare) {
+std::uint64_t descriptors_max() {
     rlimit files{};
-    if (::getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur == RLIM_INFINITY) return true;
-    return static_cast<rlim_t>(descriptor) + std::min<rlim_t>(spare, files.rlim_cur / 2) <
-           files.rlim_cur;
+    if (::getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur == RLIM_INFINITY)
+        return UINT64_MAX;
+    return files.rlim_cur;
+}
+
+bool leaves_free(int descriptor, std::size_t spare) {
+    const std::uint64_t most = descriptors_max();
+    return static_cast<std::uint64_t>(descriptor) + std::min<std::uint64_t>(spare, most / 2) < most;
 }
 
 std::atomic<unsigned> home_process::forks{0};

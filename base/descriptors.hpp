@@ -2,6 +2,7 @@
 #include <atomic>
 #include <concepts>
 #include <cstddef>
+#include <cstdint>
 
 // Every descriptor that weft opens, in its program and in an application that embeds the library, files and
 // sockets alike:
@@ -40,6 +41,8 @@ template <std::invocable Call>
     return opened;
 }
 
+// How many files the process may have open: the soft `ulimit -n`.
+[[nodiscard]] std::uint64_t descriptors_max();
 // Whether the process can still open `spare` files after a connection got `descriptor`. Half of what its
 // limit allows is enough if that is less. The system gives the lowest free number, so the number shows how
 // many descriptors are taken.

@@ -365,8 +365,9 @@ inline constexpr std::size_t watch_bytes_max = 8U << 20U;       // sent to a wat
 inline constexpr std::size_t watch_slice_bytes = 64U << 10U;    // turned into text in one go
 inline constexpr std::size_t import_line_bytes_max = 4U << 20U; // one line of `weft import`
 
-// The state budget that a replica starts with; the application may choose another.
-inline constexpr std::uint64_t state_bytes_max = 8ULL << 30U;
+// The budgets that a replica starts with; the application may choose others.
+inline constexpr std::uint64_t state_bytes_max = 256ULL << 30U; // of an area, counted as unpacked
+inline constexpr std::uint64_t cache_bytes = 256U << 20U; // unless a quarter of the memory is less
 
 static_assert(runbook_bytes_max + failovers_kept * 1'024 < raft_content_bytes_max);
 static_assert(change_bytes_max <= run_bytes_max);

@@ -23,6 +23,7 @@ INTRODUCTION = """# Limits
 
 These are the constants of `weft::limits`, generated from `base/limits.hpp` and the `limits.hpp` of other folders.
 [Operations](operations.md#what-is-bounded) says what happens at a limit, and which options change one.
+Data can be larger than memory, but [some keys must fit](large-stores.md#what-must-fit-in-memory).
 """
 
 # A comment on lines of its own, a function, or a constant with the comment at the end of its line.

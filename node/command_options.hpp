@@ -65,7 +65,9 @@ void add_store_options(CLI::App& to, store_options& store);
 
 // --dir, for commands that work on the directory itself.
 void dir_option(CLI::App& to, std::string& dir);
-// --cache-bytes, for a command that builds a state without a node.
+// --cache-bytes, which takes a size or `unlimited`.
+void cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes, const char* help);
+// The same, for a command that builds a state without a node.
 void job_cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes);
 // An option that names the key file of a directory.
 CLI::Option& key_option(CLI::App& to, const char* name, encryption_key& into, const char* what);

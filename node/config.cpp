@@ -297,12 +297,15 @@ void command_line::describe_serve() {
     };
     size("--log-bytes-max", o.log_bytes_max,
          "keep the log for members that are away until it is so large; 1GB by default");
-    size("--cache-bytes", o.cache_bytes,
-         "keep the keys beyond so much memory in files; by default all are in memory");
+    cache_option(
+        serve, o.cache_bytes,
+        "keep the keys beyond so much memory in files, or none with 'unlimited'; by default "
+        "half of the system's memory, but 'unlimited' with --memory-bytes-max");
     size("--state-bytes-max", o.state_bytes_max,
-         "refuse writes that add to an area once its objects take so much memory; 8GB by default");
+         "refuse writes that add to an area once its objects, also those in files, would take so "
+         "much memory; 256GB by default");
     size("--memory-bytes-max", o.memory_bytes_max,
-         "the same for all areas in memory together; by default what the system has left");
+         "the same for what all areas keep in memory; by default what the system has left");
     time("--expired-wait", o.expired_wait_ms_max,
          "keep expired objects hidden so long while a holder of their area is away; 30 days by "
          "default");

@@ -199,13 +199,25 @@ CLI::Validator size_in_bytes() {
     return {read, ""};
 }
 
-void job_cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes) {
+void cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes, const char* help) {
+    auto read = [](std::string& text) -> std::string {
+        if (text == "unlimited") {
+            text = std::to_string(unlimited_cache);
+            return {};
+        }
+        const std::string problem = size_in_bytes()(text);
+        return problem.empty() ? problem : problem + ", nor 'unlimited'";
+    };
     to.add_option_function<std::uint64_t>(
-          "--cache-bytes", [&cache_bytes](std::uint64_t given) { cache_bytes = given; },
-          "keep the keys beyond so much memory in temporary files; by default half of the "
-          "memory that is left")
-        ->transform(size_in_bytes())
+          "--cache-bytes", [&cache_bytes](std::uint64_t given) { cache_bytes = given; }, help)
+        ->transform(CLI::Validator(read, ""))
         ->type_name("SIZE");
+}
+
+void job_cache_option(CLI::App& to, std::optional<std::uint64_t>& cache_bytes) {
+    cache_option(to, cache_bytes,
+                 "keep the keys beyond so much memory in temporary files; by default half of the "
+                 "memory that is left");
 }
 
 // CLI11 by itself reads 0100 as octal, and cuts a number beyond the range down. This reads decimal, and

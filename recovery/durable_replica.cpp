@@ -395,8 +395,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     auto files = open_with_key(std::move(directory), options.dir_key, p.events, p.run);
     if (!files) return fail(files.error());
     p.files = std::move(*files);
-    if (options.cache_bytes)
-        p.wait_for_events(); // so that none is delivered beside those of a rebuild
+    p.wait_for_events(); // so that none is delivered beside those of a rebuild
     auto opened = p.on_loop([&] {
         replica_home home{
             {p.time, p.random, *p.files, p.run, p.events}, *p.transports, [&p](const error& why) {

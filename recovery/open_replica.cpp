@@ -7,6 +7,7 @@
 #include "recovery/archive/plain_store_warning.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
+#include "recovery/cache_budget.hpp"
 #include "recovery/disk/afresh_files.hpp"
 #include "recovery/disk/audit_log.hpp"
 #include "recovery/disk/identity.hpp"
@@ -27,7 +28,6 @@
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
 #include "replica/state/catalogue.hpp"
-#include "replica/state/paging/key_cache.hpp"
 #include "replica/storage/block_store.hpp"
 #include "transport/limits.hpp"
 
@@ -547,9 +547,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     }
     options.memory = std::make_shared<memory_budget>(
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
-    options.cache = options.cache_bytes
-                        ? std::make_shared<key_cache>(*options.cache_bytes, &environment.time)
-                        : nullptr;
+    options.cache = make_cache(options, home.guards_memory, environment.time);
     options.conflict_rules = watched(requested.conflict_rules, environment);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);

@@ -19,7 +19,8 @@ struct replica_home {
     transport_registry& transports;
     std::function<void(const error&)> on_fatal; // see driver_parts
     archive_environment archive = archive_environment::real();
-    // Writes are refused before the process runs out of memory. A simulation turns that off.
+    // Keys are packed by default, and writes are refused before the process runs out of memory. A simulation
+    // turns that off.
     bool guards_memory = true;
     // The application never writes on the loop's thread, where nothing can wait. The option `ack` needs that.
     bool writers_can_wait = false;

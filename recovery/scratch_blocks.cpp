@@ -1,6 +1,7 @@
 #include "recovery/scratch_blocks.hpp"
 
 #include "clock/system_time.hpp"
+#include "recovery/cache_budget.hpp"
 #include "recovery/disk/keyed_files.hpp"
 #include "recovery/disk/posix_disk.hpp"
 #include "recovery/working_memory.hpp"
@@ -68,7 +69,8 @@ std::optional<std::uint64_t> half_of_memory() {
 
 scratch_blocks::scratch_blocks(std::string directory, std::optional<std::uint64_t> cache_bytes) {
     if (!cache_bytes) cache_bytes = half_of_memory();
-    if (!cache_bytes) return;
+    cache = make_cache(cache_bytes.value_or(unlimited_cache));
+    if (!cache) return;
     if (directory.empty()) { // /tmp often lies in memory
         const char* named = std::getenv("TMPDIR");
         directory = named != nullptr && *named != '\0' ? named : "/var/tmp";
@@ -76,10 +78,9 @@ scratch_blocks::scratch_blocks(std::string directory, std::optional<std::uint64_
     directory = nearest_existing(directory);
     system_random random;
     auto files = open_unnamed_disk(directory, random, has_files_);
-    cache = std::make_shared<key_cache>(*cache_bytes);
     store = std::make_shared<block_store>(
         std::make_shared<block_folder>(std::move(files), directory, random.draw()), "",
-        *cache_bytes);
+        cache->budget_bytes());
 }
 
 } // namespace weft

@@ -37,6 +37,8 @@ public:
         std::int64_t reserve =
             std::min(std::clamp(state_bytes_ / 3, 32 * mebibyte, 512 * mebibyte), limit_bytes / 3);
         least = std::min(least.value_or(INT64_MAX), limit_bytes - reserve - used_bytes);
+        least_limit =
+            std::min(least_limit.value_or(UINT64_MAX), static_cast<std::uint64_t>(limit_bytes));
     }
     // A cgroup and those above it. The kernel takes cached files and their names back before it ends
     // a process. Above memory.high a process hardly runs.
@@ -64,6 +66,7 @@ public:
     }
 
     std::optional<std::int64_t> least;
+    std::optional<std::uint64_t> least_limit;
 
 private:
     std::int64_t state_bytes_;
@@ -106,6 +109,13 @@ std::optional<std::uint64_t> addresses_for_requests() {
     rlimit limit{};
     if (::getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return std::nullopt;
     return limit.rlim_cur / 6;
+}
+
+std::optional<std::uint64_t> memory_limit_bytes() {
+    spare_memory out(0);
+    bound_by_memory(out);
+    bound_by_addresses(out, 0);
+    return out.least_limit;
 }
 
 std::optional<std::int64_t> spare_memory_bytes(std::uint64_t state_bytes) {

@@ -7,6 +7,9 @@ namespace weft {
 // The memory that this process has now; 0 if the system does not say.
 [[nodiscard]] std::uint64_t resident_bytes();
 
+// The least of the machine's memory, the limits of its cgroups, `ulimit -v` and `ulimit -d`. Nothing if the
+// system does not say.
+[[nodiscard]] std::optional<std::uint64_t> memory_limit_bytes();
 // How much more this process can take before it comes near the end of the machine's memory, of a cgroup's, or
 // of a limit of its own. Negative if it is nearer than that already. Nothing if the system does not say.
 // The larger the states are, the more is kept in reserve.

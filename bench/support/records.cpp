@@ -54,7 +54,8 @@ std::int64_t compare(const char* name, std::size_t count, const work& ours, cons
 }
 
 void measure(const std::string& folder, std::size_t all) {
-    auto member = open_replica(folder + "/weft", {.name = "a"}).value();
+    auto member =
+        open_replica(folder + "/weft", {.name = "a", .cache_bytes = unlimited_cache}).value();
     auto orders = member->documents<order>("order:");
     sqlite_orders other(folder + "/sqlite");
     other.pragma("cache_size=-200000"); // it holds all

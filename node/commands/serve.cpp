@@ -136,6 +136,7 @@ int run(const serve_command& args) {
                 print_event({severity::warning, "repair.done", line});
         }
     }
+    options.is_dedicated = true;
     options.transports["exec"] = over_programs();
     auto opened = open_replica(args.dir, options, print_event);
     if (!opened) return refuse(opened.error());

@@ -269,6 +269,7 @@ void add_areas(const json::object& status, std::vector<std::pair<std::string, st
 }
 
 void add_cache(const json::object& cache, std::vector<std::pair<std::string, std::string>>& to) {
+    if (cache.at("hot_bytes") == 0 && cache.at("disk_bytes") == 0) return; // a small state
     to.emplace_back("cache", bytes_of(cache.at("hot_bytes")) + " hot, with a budget of " +
                                  bytes_of(cache.at("budget_bytes")) + "; " +
                                  bytes_of(cache.at("disk_bytes")) + " on disk");

@@ -37,7 +37,7 @@ void copy_stream(int from, int to) {
 
 int link_directory(const stdio_command& args) {
     const replica_options options{
-        .cluster = args.cluster, .stands_in = true, .dir_key = args.dir_key};
+        .cluster = args.cluster, .stands_in = true, .dir_key = args.dir_key, .is_dedicated = true};
     std::signal(SIGHUP, SIG_IGN); // the end of the input closes the replica cleanly
     std::promise<void> ended;
     auto opened = open_replica(args.dir, options);

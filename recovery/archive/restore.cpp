@@ -13,6 +13,7 @@
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revoked_tokens.hpp"
+#include "recovery/cache_budget.hpp"
 #include "recovery/disk/encrypted_disk.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/key_guard.hpp"
@@ -23,7 +24,6 @@
 #include "recovery/disk/wal.hpp"
 #include "recovery/scratch_blocks.hpp"
 #include "replica/state/device_pause.hpp"
-#include "replica/state/paging/key_cache.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/types/area_status.hpp"
@@ -585,9 +585,8 @@ result<restore_report> restore(object_store& from, env environment, const restor
     if (auto keyed = check_keyed(environment.files, options.dir_key); !keyed)
         return fail(keyed.error());
     if (auto empty = check_empty(environment.files); !empty) return fail(empty.error());
-    restoration work(
-        from, environment.time, environment.random, options, progress,
-        {options.cache_bytes ? std::make_shared<key_cache>(*options.cache_bytes) : nullptr});
+    restoration work(from, environment.time, environment.random, options, progress,
+                     {make_cache(options.cache_bytes.value_or(unlimited_cache))});
     if (auto ready = work.prepare(); !ready) return fail(ready.error());
     return options.dry_run ? work.only_read() : work.write(environment);
 } catch (const unreadable_block& why) {

@@ -262,6 +262,7 @@ public:
     }
 
     shared_reader reader() override {
+        keep_in_children(open_->number); // a frozen state outlives a fork
         return [open = open_, path = path_](std::uint64_t offset, std::size_t size) {
             return read_fully(open->number, path, offset, bytes(size));
         };

@@ -11,6 +11,7 @@
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/paging/limits.hpp"
 #include "replica/storage/block_store.hpp"
 
 #include <xxhash.h>
@@ -101,7 +102,8 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
     resume_scrubbing(*this);
     links_.follow_member();
     for (const std::string& name : names()) {
-        if (open_.size() > limits::areas_open_max) close_idle(now()); // as after a restore
+        if (open_.size() > limits::areas_open_max || excess_bytes() > 0) // as after a restore
+            close_idle(now(), true);
         held_area& area = *find(name);
         if (!area.summary.closed || area.summary.state_bytes > limits::area_stays_bytes) {
             auto opened = open_area(area); // a damaged area stops alone
@@ -268,8 +270,9 @@ result<void> area_set::open_area(held_area& area) {
     links_.publish_circle(area);
     if (area.open->last.awaits) links_.link(area, false);
     if (area.open->last.has_attachment_news) hooks_->on_attachment_news(area.name);
-    pace_.next_idle_check =
-        std::min(pace_.next_idle_check, now().after_ms(limits::area_idle_ms_min));
+    pace_.next_idle_check = std::min(
+        pace_.next_idle_check, now().after_ms(excess_bytes() > 0 ? limits::crowded_area_idle_ms
+                                                                 : limits::area_idle_ms_min));
     tick_soon();
     return {};
 }
@@ -470,6 +473,7 @@ void area_set::tick() {
     if (member_ == nullptr) return;
     for (std::size_t i = 0; i < opened_at_once && !archive_.lacks.empty(); ++i) {
         if (open_.size() >= limits::areas_open_max * 7 / 8) break;
+        if (excess_bytes() > 0 && (i > 0 || now() < pace_.next_idle_check)) break;
         if (held_area* area = find(archive_.lacks.back())) (void)open_area(*area);
         archive_.lacks.pop_back();
     }
@@ -488,58 +492,6 @@ void area_set::tick() {
 }
 
 // ---- closing
-
-// Marks the area as closing, if it may close; then the caller closes it. `must`: too many areas are open, so
-// an area may close before its peers and the archive have all of it.
-bool area_set::begin_closing(held_area& area, bool must) {
-    held_area::in_memory& open = *area.open;
-    auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
-    if (is_kept() || open.channels_to_come > 0 || disk_.full) return false;
-    if (open.engine->with_core(
-            [must](core& c) { return is_in_use(c) || (!must && is_costly_to_link(c)); }))
-        return false;
-    area_summary summary = summary_now(*this, area);
-    if (summary.state_bytes > limits::area_stays_bytes) return false;
-    bool has_channel =
-        std::any_of(links_.peers().begin(), links_.peers().end(),
-                    [&](const auto& e) { return links_.has_channel(e.first, area.name); });
-    bool owes = (summary.only_here > 0 && has_channel) || summary.archived_at != archive_.hash;
-    if (!must && (owes || open.last.stopped)) return false;
-    // From here on no caller gets the area. One may have written, or subscribed, just before.
-    std::lock_guard hold(mutex_);
-    open.closing = !is_kept() && !area.asked_for;
-    return open.closing;
-}
-
-void area_set::close_idle(instant when) {
-    std::erase_if(retired_, [](const auto& engine) { return engine.use_count() == 1; });
-    std::vector<std::pair<instant, std::string>> by_use;
-    {
-        std::lock_guard hold(mutex_);
-        for (const std::string& name : open_) {
-            held_area& area = *find(name);
-            if (std::exchange(area.asked_for, false)) area.open->used = when;
-            by_use.emplace_back(area.open->used, name);
-        }
-    }
-    std::sort(by_use.begin(), by_use.end());
-    bool too_many = open_.size() > limits::areas_open_max;
-    for (const auto& [used, name] : by_use) {
-        bool must = too_many && open_.size() > limits::areas_open_max * 7 / 8;
-        bool many = open_.size() > limits::areas_open_many;
-        if (!must && when.ms_since(used) < (many ? limits::area_idle_ms_min : limits::area_idle_ms))
-            break;
-        auto* area = member_ == nullptr ? nullptr : find(name);
-        if (area == nullptr || !area->open || !begin_closing(*area, must)) continue;
-        // The store reports a failure to its listener.
-        (void)std::shared_ptr(area->open->engine)->close();
-    }
-    bool hurries = open_.size() > limits::areas_open_many || !archive_.lacks.empty();
-    pace_.next_idle_check =
-        open_.empty() && retired_.empty() && archive_.lacks.empty()
-            ? instant::never()
-            : when.after_ms(hurries ? limits::area_idle_ms_min / 2 : limits::area_idle_ms / 3);
-}
 
 // The member finishes: each open area waits for its peers and its archive, as the common one does.
 void area_set::finish(std::function<void()> over) {

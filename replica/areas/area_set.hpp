@@ -121,7 +121,8 @@ public:
     [[nodiscard]] result<void> open_area(held_area& area);
     // Whether the area is open, or there is room to open one that nobody waits for.
     [[nodiscard]] bool may_open_now(const std::string& name) const;
-    void close_idle(instant when);
+    // `is_starting`: nobody uses an area yet, so any may close to free memory.
+    void close_idle(instant when, bool is_starting = false);
     // Forgets a closed area, and removes its files.
     void erase(const std::string& name);
 
@@ -159,6 +160,8 @@ public:
     void check_invariants() const;
 
 private:
+    // By how much the small open areas are over key_cache::allowance_bytes.
+    [[nodiscard]] std::uint64_t excess_bytes() const;
     [[nodiscard]] bool begin_closing(held_area& area, bool must);
     void finish(std::function<void()> over);
     void announce(const held_area& area, area_state state);

@@ -398,6 +398,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     formats_.hold(run.operations);
     keyspace::series left(state_, run.operations);
     const bool is_of_device = is_device_name(from.who.member);
+    std::uint64_t hot_bytes = state_.is_paged() ? state_.evictable_bytes() : 0;
+    std::string_view last_key;
     for (const change_view& change : run.changes) {
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
         std::optional<object_changes> notified;
@@ -406,6 +408,9 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         std::optional<bool> is_concurrent; // found out only where it matters
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
+            if (state_.is_paged() && std::exchange(last_key, op.path[0]) != op.path[0] &&
+                evict_within_run(hot_bytes, change.stamp, replaying)) [[unlikely]]
+                left.forget_places();
             if (is_reserved(op.path.front())) [[unlikely]]
                 reserved_.note(op);
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
@@ -506,15 +511,6 @@ finding history::find(const origin_state& point, std::size_t runs_max) const {
 }
 
 // ---- whole states
-
-void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms) {
-    WEFT_CHECK(!own_.is_open());
-    (void)state();
-    const read_gate::change meanwhile(readers_);
-    state_.evict(options_.cache, bytes_max, work_bytes, now_ms, options_.blocks);
-}
-
-paging history::pages() const { return paging_of(options_); }
 
 state_image history::image() const {
     WEFT_CHECK(own_.is_sealed() && !own_.is_open());
@@ -660,7 +656,10 @@ missing_part history::lacked_by(const version_vector& has) const {
         out.changes += run.changes;
         out.bytes += run.size;
     }
-    if (counted == 0 || counted >= out.operations) return out;
+    if (counted >= out.operations) return out;
+    constexpr std::uint64_t operation_bytes =
+        16; // a low guess, for no run is in memory after a start
+    if (counted == 0) return {out.operations, out.operations, out.operations * operation_bytes};
     double more = static_cast<double>(out.operations) / static_cast<double>(counted);
     out.changes = static_cast<std::uint64_t>(static_cast<double>(out.changes) * more);
     out.bytes = static_cast<std::uint64_t>(static_cast<double>(out.bytes) * more);

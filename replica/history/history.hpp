@@ -206,6 +206,7 @@ public:
     // As in keyspace; `pager` decides when.
     void unpin() { state_.unpin(); }
     void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);
+    void thaw(std::span<const operation> coming);
     // For the jobs that build another state.
     [[nodiscard]] paging pages() const;
     // Of own operations, `applied` covers the sealed ones, and `seen` covers all.
@@ -306,6 +307,7 @@ private:
     [[nodiscard]] result<taken_run> take_run(const run_header& header, const shared_bytes& run,
                                              bool replaying);
     [[nodiscard]] bool apply_decoded(decoded_run& whole, const shared_bytes& run, bool replaying);
+    [[nodiscard]] bool evict_within_run(std::uint64_t& hot_bytes, hlc stamp, bool replaying);
     void apply_changes(decoded_run& run, const known_origin& from, bool replaying);
     [[nodiscard]] bool report_ahead(replica_id which, hlc stamp);
 

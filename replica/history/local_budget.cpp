@@ -1,6 +1,7 @@
 // How local changes keep within the budgets for memory.
 #include "replica/history/local_changes.hpp"
 #include "replica/state/operation_checks.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -8,10 +9,17 @@
 namespace weft {
 
 void local_changes::count_memory() {
-    std::uint64_t now_bytes =
+    if (!options_.memory) return;
+    const cold_keys* cold = history_.objects().cold();
+    const std::uint64_t reserved = cold != nullptr ? cold->reserved_bytes() : 0;
+    const std::uint64_t allocated =
         history_.state_bytes() - history_.saved_bytes() + history_.own().pending_state_bytes();
-    if (options_.memory && now_bytes != counted_bytes_)
-        options_.memory->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+    counted_.count(*options_.memory, allocated + reserved, reserved);
+}
+
+std::uint64_t local_changes::state_bytes_in(std::uint64_t memory_bytes) const {
+    const std::uint64_t all = std::min(memory_bytes, UINT64_MAX / 2) + history_.saved_bytes();
+    return all - std::min(all, history_.objects().cold()->reserved_bytes());
 }
 
 bool local_changes::needs_room() {
@@ -63,13 +71,19 @@ error local_changes::note_refusal(std::uint64_t held_bytes) {
     }
     memory_budget& all = *options_.memory;
     all.note_refusal();
+    const std::string despite_packing =
+        !options_.cache
+            ? ""
+            : ". Keys that expire, have concurrent writes, or take over " +
+                  std::to_string(limits::packed_key_bytes_max >> 20U) + " MiB must fit in memory";
     return {errc::over_budget,
             "the states of all areas hold " + std::to_string(all.shown_bytes()) + " bytes, " +
                 (all.is_of_system()
                      ? "and the system has no more memory for this process; remove something or "
                        "give it more"
                      : "their limit is " + std::to_string(all.shown_limit_bytes()) +
-                           "; remove something or raise --memory-bytes-max")};
+                           "; remove something or raise --memory-bytes-max") +
+                despite_packing};
 }
 
 // What a write adds is known only when it is applied. A refusal fails the change, which is then rolled back.

@@ -126,7 +126,7 @@ local_changes::local_changes(const replica_options& options, member_formats& for
       device_{options.is_device()} {}
 
 local_changes::~local_changes() {
-    if (options_.memory) options_.memory->count(counted_bytes_, 0);
+    if (options_.memory) counted_.count(*options_.memory, 0, 0);
 }
 
 result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
@@ -153,12 +153,12 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     begun_bytes_ = history_.state_bytes();
     allowed_bytes_ = options_.state_bytes_max;
     if (const memory_budget* all = options_.memory.get()) {
-        std::uint64_t of_others = all->used_bytes() - counted_bytes_;
+        std::uint64_t of_others = all->used_bytes() - counted_.bytes();
         std::uint64_t limit = all->limit_bytes();
-        allowed_bytes_ = std::min(allowed_bytes_, limit - std::min(limit, of_others));
+        std::uint64_t room = limit - std::min(limit, of_others);
         if (history_.objects().is_paged()) [[unlikely]]
-            allowed_bytes_ +=
-                std::min(history_.saved_bytes(), options_.state_bytes_max - allowed_bytes_);
+            room = state_bytes_in(room);
+        allowed_bytes_ = std::min(allowed_bytes_, room);
     }
     if (marking_id_ != replica_id{}) [[unlikely]]
         unmarked_id_ = std::exchange(marking_id_, {});

@@ -3,6 +3,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
+#include "replica/history/memory_share.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/state/catalogue.hpp"
 #include "replica/step/formats.hpp"
@@ -87,6 +88,8 @@ private:
 
     // local_budget.cpp
     // False if the state is over its budget, and nothing expired can make room.
+    // How large a state with packed keys may be, as history::state_bytes counts it, in so much memory.
+    [[nodiscard]] std::uint64_t state_bytes_in(std::uint64_t memory_bytes) const;
     [[nodiscard]] bool make_room();
     [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
     [[nodiscard]] result<void> check_on_device(const operation& op) const;
@@ -130,7 +133,7 @@ private:
     // Gives the URL of a configured peer that never answered; empty if there is none.
     std::function<std::string()> unmet_peer_;
     std::function<bool()> free_one_;
-    std::uint64_t counted_bytes_ = 0; // in the member's budget
+    memory_share counted_;
     std::uint64_t allowed_bytes_ = 0; // for the state, in the open change
     std::uint64_t begun_bytes_ = 0;   // of the state, when the open change began
     bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max

@@ -15,27 +15,38 @@ std::uint64_t eviction_goal(std::uint64_t allowed_bytes) {
 } // namespace
 
 pager::~pager() {
-    if (cache_) cache_->count(counted_bytes_, 0);
+    if (cache_) cache_->count(counted_, {});
 }
 
 void pager::count() {
     const keyspace& state = history_.objects();
-    const bool counts = state.is_paged() || state.state_bytes() >= cache_->area_bytes_min();
-    const std::uint64_t now_bytes = counts ? state.evictable_bytes() : 0;
-    cache_->count(std::exchange(counted_bytes_, now_bytes), now_bytes);
+    cache_usage now;
+    if (state.is_paged()) {
+        now = {state.evictable_bytes(), state.cold()->large_bytes()};
+        tick_at_bytes_ = 0;
+    } else {
+        const std::uint64_t size = state.state_bytes();
+        if (size < cache_->area_bytes_min()) {
+            now.small_area_bytes = size;
+        } else if (!cache_->exempts(state)) {
+            now.hot_bytes = size;
+        }
+        tick_at_bytes_ = size + (cache_->area_bytes_min() / 64);
+    }
+    cache_->count(std::exchange(counted_, now), now);
 }
 
 bool pager::is_behind() const {
-    return counted_bytes_ > cache_->budget_bytes() + evicted_at_once_bytes;
+    return counted_.hot_bytes > cache_->budget_bytes() + evicted_at_once_bytes;
 }
 
 void pager::keep_budget() {
     if (history_.own().is_open()) return;
     history_.unpin();
-    const std::uint64_t before_bytes = counted_bytes_;
+    const std::uint64_t before_bytes = counted_.hot_bytes;
     count();
     due_ = instant::never();
-    if (counted_bytes_ == 0 && !history_.objects().is_paged()) return;
+    if (counted_.hot_bytes == 0 && !history_.objects().is_paged()) return;
     const std::int64_t now_ms = step_.now.ms_since({});
     if (step_.now >= next_poll_) {
         next_poll_ = step_.now.after_ms(pager_poll_ms);
@@ -46,7 +57,7 @@ void pager::keep_budget() {
                             [](const auto& one) { return one.entries().has_hollow_blocks(); }))
         history_.evict(UINT64_MAX, 0, now_ms);
     due_ = next_poll_;
-    if (counted_bytes_ > allowed_bytes())
+    if (counted_.hot_bytes > allowed_bytes())
         cache_->time_packing([&] { evict_excess(before_bytes, now_ms); });
 }
 
@@ -58,28 +69,31 @@ void pager::before_replay(const shared_bytes& run) {
     const bool is_later = header->oldest.ms() >= replayed_.ms() + pager_poll_ms;
     if (is_later) replayed_ = header->oldest;
     const cold_keys* cold = history_.objects().cold();
-    if (is_later && cold != nullptr && cold->may_keep_large_keys())
+    if (is_later && cold != nullptr && cold->large_bytes() > 0)
         history_.evict(UINT64_MAX, 0, eviction_time_ms(replayed_));
-    const std::uint64_t before_bytes = counted_bytes_;
+    const std::uint64_t before_bytes = counted_.hot_bytes;
     count();
     evict_excess(before_bytes, eviction_time_ms(replayed_));
 }
 
 std::uint64_t pager::allowed_bytes() const {
-    const std::uint64_t allowed = cache_->allowed_bytes(counted_bytes_);
+    const std::uint64_t allowed =
+        cache_->allowed_bytes(counted_.hot_bytes, memory_ ? memory_->limit_bytes() : UINT64_MAX);
     // A long snapshot keeps the keys that were hot when it began, while writers replace all of them here.
     return history_.objects().is_paged() && snapshots_.in_progress() ? allowed / 2 : allowed;
 }
 
 void pager::evict_excess(std::uint64_t before_bytes, std::int64_t now_ms) {
     const std::uint64_t allowed = allowed_bytes();
-    if (counted_bytes_ <= allowed) return;
+    if (counted_.hot_bytes <= allowed) return;
     // A state that came whole is packed in slices.
     const std::uint64_t grown =
-        history_.objects().is_paged() ? counted_bytes_ - std::min(counted_bytes_, before_bytes) : 0;
+        history_.objects().is_paged()
+            ? counted_.hot_bytes - std::min(counted_.hot_bytes, before_bytes)
+            : 0;
     history_.evict(eviction_goal(allowed), evicted_at_once_bytes + 3 * grown, now_ms);
     count();
-    if (counted_bytes_ > allowed) due_ = step_.now.after_ms(1);
+    if (counted_.hot_bytes > allowed) due_ = step_.now.after_ms(1);
 }
 
 } // namespace weft

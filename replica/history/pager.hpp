@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/history/history.hpp"
 #include "replica/history/snapshots.hpp"
+#include "replica/state/paging/cache_usage.hpp"
 
 namespace weft {
 
@@ -11,15 +12,19 @@ class pager {
 public:
     pager(const replica_options& options, const step_context& step, history& history,
           const snapshots& snapshots)
-        : cache_(options.cache), step_(step), history_(history), snapshots_(snapshots) {}
+        : cache_(options.cache), memory_(options.memory), step_(step), history_(history),
+          snapshots_(snapshots), tick_at_bytes_(cache_ ? 0 : UINT64_MAX) {}
     pager(const pager&) = delete;
     pager& operator=(const pager&) = delete;
     ~pager();
 
-    // After each step, and each call under the lock. Pointers into the state end here.
+    // Whether a call under the lock needs a `tick`. Most calls on a state that fits the budget do not.
+    [[nodiscard]] bool wants_tick() const {
+        return history_.objects().state_bytes() >= tick_at_bytes_;
+    }
+    // After each step. Pointers into the state end here.
     void tick() {
-        if (cache_) [[unlikely]]
-            keep_budget();
+        if (cache_) keep_budget();
     }
     // The same before each replayed run. Its stamp is the time, so that large keys do not stay for good.
     void before_replay(const shared_bytes& run);
@@ -34,10 +39,12 @@ private:
     void evict_excess(std::uint64_t before_bytes, std::int64_t now_ms);
 
     std::shared_ptr<key_cache> cache_;
+    std::shared_ptr<const memory_budget> memory_;
     const step_context& step_;
     history& history_;
     const snapshots& snapshots_;
-    std::uint64_t counted_bytes_ = 0;
+    cache_usage counted_;
+    std::uint64_t tick_at_bytes_;
     hlc replayed_;
     instant next_poll_;
     instant due_ = instant::never();

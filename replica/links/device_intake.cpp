@@ -132,11 +132,12 @@ std::optional<replica_id> device_intake::take_some(session& s, inflow& from) {
             release(account, frame);
             from.frames.pop_front();
         }
+        const std::int64_t thaw_ns = thaw_keys(s, run);
         std::int64_t began_ns = account.commons->processor_ns();
         std::optional<replica_id> forked = take_one(s, from, run);
         std::uint64_t unpacked = read_run_header(run.view).value_or(run_header()).raw_bytes;
         charge(account, std::max<std::uint64_t>(run.view.size(), unpacked),
-               account.commons->processor_ns() - began_ns);
+               account.commons->processor_ns() - began_ns, thaw_ns);
         if (forked || !account.held_up.empty()) {
             drop_queue(s, from);
             return forked;
@@ -146,9 +147,23 @@ std::optional<replica_id> device_intake::take_some(session& s, inflow& from) {
     return std::nullopt;
 }
 
-void device_intake::charge(device_account& account, std::uint64_t run_bytes,
-                           std::int64_t took_ns) const {
-    auto as_bytes = static_cast<std::uint64_t>(took_ns / processor_ns_a_byte);
+// A device cannot know which keys a member has packed. So this time counts for its rate, but never shuts it
+// out.
+std::int64_t device_intake::thaw_keys(const session& s, const shared_bytes& run) {
+    if (!history_.objects().is_paged()) return 0;
+    const auto header = read_run_header(run.view);
+    if (!header || header->first != history_.applied().at(header->origin) + 1 ||
+        header->raw_bytes > limits::device_run_bytes_max ||
+        header->end - header->first > limits::device_run_operations_max || why_no_room(s, {}))
+        return 0;
+    const std::int64_t began_ns = s.device->commons->processor_ns();
+    if (const auto decoded = decode_run(*header, run.view)) history_.thaw((*decoded)->operations);
+    return s.device->commons->processor_ns() - began_ns;
+}
+
+void device_intake::charge(device_account& account, std::uint64_t run_bytes, std::int64_t took_ns,
+                           std::int64_t thaw_ns) const {
+    auto as_bytes = static_cast<std::uint64_t>((took_ns + thaw_ns) / processor_ns_a_byte);
     (void)account.written.take(std::max({run_bytes, as_bytes, run_charge_min}),
                                account.settings.quota.bytes_per_s, written_saved_ms, step_.now);
     if (std::int64_t took_ms = took_ns / 1'000'000; took_ms > limits::device_run_ms_max)

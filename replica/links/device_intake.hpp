@@ -74,7 +74,10 @@ private:
                                                      const shared_bytes& run);
     [[nodiscard]] std::optional<error> why_no_room(const session& s,
                                                    const run_demand& demand) const;
-    void charge(device_account& account, std::uint64_t run_bytes, std::int64_t took_ns) const;
+    // Gives the processor time that it took.
+    [[nodiscard]] std::int64_t thaw_keys(const session& s, const shared_bytes& run);
+    void charge(device_account& account, std::uint64_t run_bytes, std::int64_t took_ns,
+                std::int64_t thaw_ns) const;
     void tell_to_stop(session& s, inflow& from, stop what);
     void make_wait(session& s, inflow& from, stop what, const error& why);
     [[nodiscard]] bool is_over(const session& s, const inflow& from) const;

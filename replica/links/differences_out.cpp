@@ -88,7 +88,6 @@ bool differences_out::may_replace_log(const session& s) const {
 }
 
 void differences_out::consider(session& s) {
-    constexpr std::uint64_t operation_bytes = 16; // a low guess, if no run is in memory
     session_difference& link = s.state.difference;
     if (s.sending.cursor >= history_.tail().end()) {
         link.behind_since.reset();
@@ -102,7 +101,7 @@ void differences_out::consider(session& s) {
         if (!s.wants(e.replica, ids_.id())) has.advance(e.replica, e.counter);
     }
     missing_part lacks = history_.lacked_by(has);
-    std::uint64_t log_bytes = lacks.bytes > 0 ? lacks.bytes : lacks.operations * operation_bytes;
+    std::uint64_t log_bytes = lacks.bytes;
     bool waits_long = step_.now.ms_since(*link.behind_since) >= limits::difference_log_ms;
     if (log_bytes <= (waits_long ? log_slice_bytes : limits::difference_log_bytes) ||
         log_bytes < 2 * link.tried_log_bytes)

@@ -179,8 +179,11 @@ void checkpointer::warn(const error& why) {
     if (std::exchange(has_warned_, true)) return;
     driver_.environment().events.on(
         {severity::warning, "blocks.not_written",
-         to_string(why) + ". Nothing is lost, but packed keys may stay in memory, and the next "
-                          "start may be slow. Make space, or check the disk"});
+         to_string(why) +
+             ". Nothing is lost, but packed keys may stay in memory, and the next "
+             "start may be slow. " +
+             (why.code == errc::over_limit ? "Raise that limit"
+                                           : "Make space, or check the disk")});
 }
 
 // Hot keys are packed first, because a start would have to load them. The other areas wait meanwhile, so an

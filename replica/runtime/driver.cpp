@@ -178,7 +178,7 @@ result<void> driver::may_wait() {
 }
 
 void driver::leave_core() {
-    if (options_.cache && !closed()) [[unlikely]]
+    if (core_->data.pager.wants_tick() && !closed()) [[unlikely]]
         run_replica_task([this] { core_->data.pager.tick(); });
     writers_.set_unlogged_bytes(core_->unlogged_bytes());
     // Closing waits for the lock, so the loop is still there.

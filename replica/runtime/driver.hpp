@@ -366,7 +366,7 @@ private:
     // Set while the core waits until at most so many bytes of events are queued for subscribers.
     std::optional<std::size_t> drain_bytes_;
     std::unique_ptr<member_services> common_;   // null in the drivers of other areas
-    std::unique_ptr<checkpointer> checkpoints_; // null without replica_options::cache_bytes
+    std::unique_ptr<checkpointer> checkpoints_; // null with `unlimited_cache`
     bundle_shelf bundles_{*this};
     bool performing_ = false;
     bool is_starting_ = true;    // the loop may begin to run only after `start`

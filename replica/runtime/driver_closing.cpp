@@ -112,7 +112,7 @@ result<void> driver::end() {
     auto written = has_failed() ? fail(why_closed()) : writes_.write_all_now();
     stop();
     if (!written) return written; // also where no space was left for the identity
-    if (checkpoints_) parts_.log->end_segment_at(parts_.log->end());
+    if (core_->data.history.objects().is_paged()) parts_.log->end_segment_at(parts_.log->end());
     if (auto done = parts_.log->close_clean(); !done) return done;
     return parts_.identities->store(who);
 }

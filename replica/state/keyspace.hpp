@@ -215,6 +215,8 @@ public:
     [[nodiscard]] std::string any_key(std::uint64_t chance) const;
     // A copy of the name of a packed key, which lives as long as this object.
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
+    // Unpacks a key ahead of a write.
+    void thaw(std::string_view key);
     // Frees the keys that were decoded for readers without a read_scope.
     void unpin();
     // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited. A `sink`
@@ -412,6 +414,8 @@ public:
     contested take(dot at, hlc stamp, const version_vector& dependencies, undo_log* undo);
     // Call it between two changes. Within a change, the keyspace may be copied only while the gate is open.
     void end_change() { last_ = nullptr; }
+    // Call it after an eviction between two operations.
+    void forget_places() { next_ = together; }
 
 private:
     static constexpr std::size_t together = 32;

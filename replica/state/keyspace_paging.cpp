@@ -50,6 +50,10 @@ const keyspace& keyspace::whole() const { return cold_ ? cold_->whole(*this) : *
 
 std::string_view keyspace::keep_name(std::string_view key) const { return cold_->keep_name(key); }
 
+void keyspace::thaw(std::string_view key) {
+    if (cold_) cold_->thaw(*this, key, false);
+}
+
 void keyspace::unpin() {
     if (cold_) cold_->unpin();
 }

@@ -12,11 +12,6 @@ bool is_block_file(const std::string& name) {
     return name.find('-') == area_prefix_digits && name.find(".weft") != std::string::npos;
 }
 
-result<std::unique_ptr<disk>> open_blocks_folder(disk& directory) {
-    auto there = directory.folder(blocks_folder, false);
-    return there ? std::move(there) : directory.folder(blocks_folder, true);
-}
-
 } // namespace
 
 result<void> erase_blocks(disk& directory) {
@@ -36,12 +31,43 @@ void warn_of_kept_blocks(const result<void>& erased, event_sink& events) {
 }
 
 block_folder::block_folder(const env& member)
-    : block_folder(open_blocks_folder(member.files),
-                   member.files.place() + "/" + std::string(blocks_folder), member.random.draw()) {}
+    : block_folder(member.files.folder(blocks_folder, false),
+                   member.files.place() + "/" + std::string(blocks_folder), member.random.draw()) {
+    member_.emplace(member);
+}
 
 block_folder::block_folder(result<std::unique_ptr<disk>> files, const std::string& place,
                            std::uint64_t seed)
     : place_(place + "/"), files_(std::move(files)), numbers_(seed) {
+    list_files();
+}
+
+bool block_folder::make(bool is_starting) {
+    const std::lock_guard hold(mutex_);
+    if (files_ || !member_) return true;
+    if (is_starting || member_->run.in_loop_thread()) {
+        files_ = member_->files.folder(blocks_folder, true);
+        list_files();
+        return true;
+    }
+    if (!std::exchange(is_making_, true)) {
+        member_->run.post([weak = weak_from_this()] {
+            if (auto self = weak.lock()) (void)self->make(false);
+        });
+    }
+    return false;
+}
+
+result<std::shared_ptr<void>> block_folder::permit_open_file() const {
+    static std::atomic<std::uint64_t> open_files{0};
+    const std::uint64_t before = open_files++;
+    std::shared_ptr<void> permit(nullptr, [](void*) { --open_files; });
+    if (before < descriptors_max() / 2) return permit;
+    return fail(errc::over_limit, place_ + ": " + std::to_string(before) +
+                                      " files of blocks are open, which is half of 'ulimit -n'");
+}
+
+void block_folder::list_files() {
     if (!files_) return;
     const auto names = (*files_)->list();
     if (!names) {
@@ -70,14 +96,16 @@ void block_folder::note_appended(const std::string& name, std::uint64_t size) {
 void block_folder::close() {
     const std::lock_guard hold(mutex_);
     files_ = fail(errc::closed, "the replica is closed");
+    member_.reset();
     sizes_.clear();
     stoppers_.clear();
 }
 
 std::string block_folder::prefix_of(const std::string& area) const {
     const std::lock_guard hold(mutex_);
-    return (files_ ? (*files_)->hidden_name("blocks of " + area).substr(0, area_prefix_digits)
-                   : area) +
+    const disk* namer = member_ ? &member_->files : files_ ? files_->get() : nullptr;
+    return (namer != nullptr ? namer->hidden_name("blocks of " + area).substr(0, area_prefix_digits)
+                             : area) +
            "-";
 }
 

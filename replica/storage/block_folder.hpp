@@ -19,12 +19,15 @@ void warn_of_kept_blocks(const result<void>& erased, event_sink& events);
 
 // The folder with the blocks and checkpoints of all areas of a member. The names of an area's files have one
 // prefix. It also knows whether a read has failed, which stops all areas. From any thread, unless noted.
-class block_folder {
+class block_folder : public std::enable_shared_from_this<block_folder> {
 public:
-    // On the loop. If the folder cannot be made, all calls fail with that reason.
+    // On the loop. A state that fits its budget gets no folder: see `make`.
     explicit block_folder(const env& member);
     // `place` names `files` in messages.
     block_folder(result<std::unique_ptr<disk>> files, const std::string& place, std::uint64_t seed);
+    // Makes the folder unless it is there. If that fails, the other calls say why. Only the loop, or a start,
+    // may use the member's disk. So other callers get false, and the loop makes the folder soon.
+    [[nodiscard]] bool make(bool is_starting);
     // On the loop, before the member's disk is destroyed. Readers of files go on working.
     void close();
 
@@ -38,6 +41,9 @@ public:
 
     [[nodiscard]] result<std::unique_ptr<file>> create(const std::string& name);
     [[nodiscard]] result<std::unique_ptr<file>> open(const std::string& name);
+    // A file of blocks stays open for long, and keeps this permit meanwhile. over_limit if those of the
+    // process have taken half of its descriptors.
+    [[nodiscard]] result<std::shared_ptr<void>> permit_open_file() const;
     void note_appended(const std::string& name, std::uint64_t size);
     [[nodiscard]] std::uint64_t disk_bytes() const { return disk_bytes_; }
     // Refused after a failed read, so that no checkpoint names the bad block.
@@ -63,12 +69,15 @@ public:
 
 private:
     using size_map = std::map<std::string, std::uint64_t>;
+    void list_files();
     void forget(const std::string& name);
 
     home_process home_;
     std::string place_;
     mutable std::mutex mutex_;
     result<std::unique_ptr<disk>> files_;
+    std::optional<env> member_; // until `close`
+    bool is_making_ = false;
     size_map sizes_; // of all files, so that opening an area lists no directory
     std::atomic<std::uint64_t> disk_bytes_{0};
     random_generator numbers_;

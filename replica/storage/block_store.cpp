@@ -24,8 +24,10 @@ struct block_store::area_facts {
 
 class block_store::block_file final : public block_source {
 public:
-    block_file(std::shared_ptr<area_facts> area, std::uint64_t number, file::shared_reader reader)
-        : area_(std::move(area)), number_(number), reader_(std::move(reader)) {}
+    block_file(std::shared_ptr<area_facts> area, std::uint64_t number, file::shared_reader reader,
+               std::shared_ptr<void> permit)
+        : area_(std::move(area)), number_(number), reader_(std::move(reader)),
+          permit_(std::move(permit)) {}
 
     [[nodiscard]] bytes read(const block_place& at) const override {
         result<bytes> got;
@@ -33,15 +35,17 @@ public:
             got = reader_(at.offset, at.size);
             if (got && got->size() == at.size && crc32c(*got) == at.crc) return std::move(*got);
         }
+        reject(fmt::format("the block at byte {} {}", at.offset,
+                           got ? "is damaged" : "cannot be read: " + got.error().detail));
+    }
+    [[nodiscard]] error note_fault(const std::string& problem) const override {
         error why{errc::io_failed,
-                  fmt::format("{}: the block at byte {} {}",
-                              area_->folder->path_of(area_->name_of(number_)), at.offset,
-                              got ? "is damaged" : "cannot be read: " + got.error().detail)};
+                  area_->folder->path_of(area_->name_of(number_)) + ": " + problem};
         if (!area_->is_starting) {
             why.detail += unreadable_block::remedy;
             area_->folder->note_failure(area_->prefix, why);
         }
-        throw unreadable_block(std::move(why));
+        return why;
     }
     [[nodiscard]] std::uint64_t number() const override { return number_; }
     [[nodiscard]] bool retire_if_sparse(std::uint64_t live_bytes) const override {
@@ -61,6 +65,7 @@ private:
     std::shared_ptr<area_facts> area_;
     std::uint64_t number_;
     file::shared_reader reader_;
+    std::shared_ptr<void> permit_;
 };
 
 class block_store::branch_sink final : public block_sink {
@@ -119,6 +124,7 @@ std::optional<block_place> block_store::put(byte_view block, bool is_moved,
     if (!is_moved && on_rebuild) on_rebuild(block.size());
     const std::lock_guard hold(mutex_);
     if (refusal_ && !(is_moved && refusal_->code == errc::disk_full)) return std::nullopt;
+    if (files_.empty() && !folder()->make(area_->is_starting)) return std::nullopt;
     auto place = append(block, is_moved, appended);
     if (place) return std::move(*place);
     refusal_ = place.error();
@@ -160,6 +166,8 @@ result<block_place> block_store::append(byte_view block, bool frees_space,
 
 result<void> block_store::add_file(std::uint64_t number, bool is_new) {
     const std::string name = area_->name_of(number);
+    auto permit = folder()->permit_open_file();
+    if (!permit) return fail(permit.error());
     auto handle = is_new ? folder()->create(name) : folder()->open(name);
     const auto size = handle ? (*handle)->size() : fail(handle.error());
     if (!size) return fail(size.error());
@@ -171,7 +179,8 @@ result<void> block_store::add_file(std::uint64_t number, bool is_new) {
                     folder()->path_of(name) + ": this disk does not implement file::reader");
     }
     files_.push_back(
-        {std::make_shared<block_file>(area_, number, std::move(reader)), std::move(*handle)});
+        {std::make_shared<block_file>(area_, number, std::move(reader), std::move(*permit)),
+         std::move(*handle)});
     files_.back().content->size = *size;
     return {};
 }

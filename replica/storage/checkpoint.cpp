@@ -12,7 +12,7 @@ namespace weft {
 namespace {
 
 // Raise it with each change to the records, to blocks, or to which keys are resident.
-constexpr std::uint32_t checkpoint_layout = 2;
+constexpr std::uint32_t checkpoint_layout = 3;
 
 bytes first_record_of(const checkpoint& content, const block_store::file_list& files) {
     byte_writer out;
@@ -117,6 +117,7 @@ std::string checkpoint_writer::fresh_name() const {
 
 result<void> checkpoint_writer::write_some() {
     if (out_) return append(records_.next());
+    (void)store_.folder()->make(false); // perhaps all keys are resident
     (void)store_.folder()->remove(fresh_name());
     auto made = store_.folder()->create(fresh_name());
     if (!made) return fail(made.error());

@@ -3,6 +3,9 @@
 
 namespace weft {
 
+// As replica_options::cache_bytes: no key is packed, so all data must fit in memory.
+inline constexpr std::uint64_t unlimited_cache = UINT64_MAX;
+
 // How replica_options::cache_bytes is used by all areas of a member. Counts begin at its start.
 struct cache_status {
     std::uint64_t budget_bytes = 0;

@@ -45,13 +45,20 @@ public:
     void count_closed(std::uint64_t before_bytes, std::uint64_t after_bytes) {
         closed_bytes_.fetch_add(after_bytes - before_bytes, relaxed);
     }
+    // So much of what `count` gets is not allocated yet: packed keys need it when they expire.
+    void count_reserved(std::uint64_t before_bytes, std::uint64_t after_bytes) {
+        reserved_bytes_.fetch_add(after_bytes - before_bytes, relaxed);
+    }
     // Asks the gauge. That happens again well before the states reach the limit that it gives.
     void fit() {
         constexpr std::uint64_t step_bytes_min = 256U << 10U;
         if (gauge_ == nullptr) return;
         std::uint64_t used = used_bytes();
-        peak_bytes_ = std::max(peak_bytes_.load(), used);
+        const std::uint64_t reserved = std::min(used, reserved_bytes_.load(relaxed));
+        peak_bytes_ = std::max(peak_bytes_.load(), used - reserved);
         std::uint64_t limit = gauge_(used, peak_bytes_);
+        // The gauge has given half of the free memory, and the reserved memory is still free.
+        if (limit != UINT64_MAX) limit -= std::min(limit, reserved) / 2;
         system_bytes_ = limit;
         next_fit_bytes_ = used + std::max(step_bytes_min, (limit - std::min(limit, used)) / 4);
     }
@@ -78,6 +85,7 @@ private:
     std::atomic<std::uint64_t> system_bytes_{UINT64_MAX};
     std::atomic<std::uint64_t> used_bytes_{0};
     std::atomic<std::uint64_t> closed_bytes_{0};
+    std::atomic<std::uint64_t> reserved_bytes_{0};
     std::atomic<bool> has_refused_{false};
 };
 

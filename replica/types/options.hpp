@@ -8,6 +8,7 @@
 #include "base/tls_files.hpp"
 #include "clock/hlc.hpp"
 #include "clock/version_vector.hpp"
+#include "replica/types/cache_status.hpp"
 #include "replica/types/memory_budget.hpp"
 #include "resolve/rules.hpp"
 #include "transport/maker.hpp"
@@ -90,7 +91,7 @@ struct replica_options {
     // An event is reported when a peer is this far behind; 0 for never.
     std::uint64_t lag_warning_ms = 10'000;
     std::uint64_t lag_critical_ms = 60'000;
-    std::uint64_t state_bytes_max = limits::state_bytes_max; // of each area
+    std::uint64_t state_bytes_max = limits::state_bytes_max; // of each area, with its packed keys
     // The memory for data in transit, at least limits::buffer_bytes_min. When it is used up, writers and
     // peers wait.
     std::uint64_t buffer_bytes_max = limits::buffer_bytes_max;
@@ -187,9 +188,14 @@ struct replica_options {
     bool manual_reset = false;
     // The network is private: no warning if other machines reach a listener without TLS.
     bool insecure_listen = false;
-    // Keys beyond so much memory are packed into files, where they are slower to use: docs/operations.md,
-    // "Packed keys". All areas share it. By default nothing is packed.
+    // Keys beyond so much memory are packed into files, where they are slower to use: docs/large-stores.md.
+    // All areas share it. By default it is 256 MiB, but at most a quarter of the memory that
+    // the process may have. `unlimited_cache` keeps all keys in memory. That is the default with
+    // `memory_bytes_max`, and in a simulation.
     std::optional<std::uint64_t> cache_bytes = {};
+    // The process does little but run this replica, as `weft serve` does. The default of `cache_bytes` is
+    // then half of its memory.
+    bool is_dedicated = false;
     // Set by weft.
     std::shared_ptr<key_cache> cache = {};
     // Set by weft, for each area.

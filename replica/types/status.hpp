@@ -47,8 +47,9 @@ enum class lag_level : std::uint8_t { normal, warning, critical }; // by the bou
 // The part of the log that a member or an archive lacks.
 struct missing_part {
     std::uint64_t operations = 0;
-    std::uint64_t changes = 0; // an estimate where much is missing
-    std::uint64_t bytes = 0;   // an estimate where much is missing
+    std::uint64_t changes =
+        0;                   // an estimate where much is missing, and an upper bound after a start
+    std::uint64_t bytes = 0; // an estimate where much is missing
 };
 
 // Over the last seconds.
@@ -371,7 +372,7 @@ struct replica_status {
     attachment_traffic attachments = {};          // of all areas, in the status of the common one
     // Damage in a file that was found after the start, with its place and the remedy; else empty.
     std::string damage = {};
-    std::optional<cache_status> cache = {}; // with replica_options::cache_bytes
+    std::optional<cache_status> cache = {}; // nothing with `unlimited_cache`
 };
 
 } // namespace weft

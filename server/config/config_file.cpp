@@ -306,7 +306,13 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"stop_wait_s", reader.duration(o.close_ms_max, 1'000, seconds_max)},
          {"log_bytes_max", reader.bytes_of(o.log_bytes_max)},
          {"cache_bytes",
-          [&](const toml::node& there) { return reader.bytes_of(o.cache_bytes.emplace())(there); }},
+          [&](const toml::node& there) -> result<void> {
+              std::uint64_t& budget = o.cache_bytes.emplace(unlimited_cache);
+              if (there.value_exact<std::string>() == "unlimited") return {};
+              auto read = reader.bytes_of(budget)(there);
+              if (!read) read.error().detail += R"(, a size such as "64MB", or "unlimited")";
+              return read;
+          }},
          {"state_bytes_max", reader.bytes_of(o.state_bytes_max)},
          {"memory_bytes_max", reader.bytes_of(o.memory_bytes_max)},
          {"buffer_bytes_max", reader.bytes_of(o.buffer_bytes_max)},

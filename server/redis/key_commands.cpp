@@ -17,7 +17,10 @@ void del(redis_call& c) {
 
 void exists(redis_call& c) {
     std::size_t found = 0;
-    for (std::string_view key : c.keys(1, c.size())) found += c.db().find(key) != nullptr ? 1 : 0;
+    for (std::string_view key : c.keys(1, c.size())) {
+        const read_scope pins(c.db().state().objects);
+        found += c.db().find(key) != nullptr ? 1 : 0;
+    }
     c.out.count(found);
 }
 

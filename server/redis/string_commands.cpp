@@ -123,6 +123,7 @@ void get_several(redis_call& c) {
     std::vector<std::string_view> keys = c.keys(1, c.size());
     c.out.array(keys.size());
     for (std::string_view key : keys) {
+        const read_scope pins(c.db().state().objects);
         const child_entry* there = c.db().find(key);
         bool is_string = there != nullptr && redis_type_of(there->key.type()) == redis_type::string;
         found_string(c.db(), is_string ? there : nullptr).answer(c.out);

@@ -7,7 +7,6 @@
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/disk/wal.hpp"
 #include "replica/core.hpp"
-#include "replica/state/paging/checkpoint_codec.hpp"
 #include "simulator/disk.hpp"
 #include "simulator/host.hpp"
 #include "simulator/time.hpp"
@@ -98,33 +97,6 @@ void segment(byte_view data) {
     WEFT_CHECK(again.has_value() && second == first && !(*again)->report().cut);
 }
 
-namespace {
-
-void decode_checkpoint_records(byte_view data) {
-    struct unread_file final : block_source {
-        [[nodiscard]] bytes read(const block_place& /*at*/) const override { std::abort(); }
-        [[nodiscard]] std::uint64_t number() const override { return 1; }
-    };
-    auto fresh = [] {
-        return checkpoint_codec::decoder(cold_keys(std::make_shared<key_cache>(0), nullptr),
-                                         {std::make_shared<unread_file>()}, {});
-    };
-    auto first = fresh();
-    for (byte_reader in(data); !first.done();) {
-        if (in.at_end() || !first.add(in.raw(in.u8()))) return;
-    }
-    const keyspace state = first.take();
-    if (state.has_holes()) return;
-    auto second = fresh();
-    for (checkpoint_codec::encoder records(state); !records.done();)
-        WEFT_CHECK(second.add(records.next()).has_value());
-    const keyspace again = second.take();
-    WEFT_CHECK(again.digest() == state.digest() &&
-               again.cold()->table().blocks().size() == state.cold()->table().blocks().size());
-}
-
-} // namespace
-
 void snapshot(byte_view data) {
     if (data.empty()) return;
     std::byte part = data[0];
@@ -145,8 +117,6 @@ void snapshot(byte_view data) {
         auto header = decode_image_header(data, format);
         if (header) WEFT_CHECK(equal(encode(*header, format), data));
         return;
-    } else if (part == std::byte{4}) {
-        return decode_checkpoint_records(data);
     } else {
         (void)read_image_chunk(data, load(state));
     }

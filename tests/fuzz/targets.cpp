@@ -19,7 +19,7 @@ std::span<const target> targets() {
         target{"redis", redis},       target{"pieces", pieces},
         target{"packed", packed},     target{"difference", difference},
         target{"mdns", mdns},         target{"admitted", admitted},
-        target{"yjs", yjs},
+        target{"yjs", yjs},           target{"blocks", blocks},
     };
     return all;
 }

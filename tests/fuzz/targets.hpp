@@ -32,6 +32,7 @@ void volume(byte_view data);     // the files of all areas, as raw bytes or as i
 void pieces(byte_view data);     // frames about pieces, over links that break
 void difference(byte_view data); // the questions and answers of a difference
 void packed(byte_view data);     // compressed frames of a link
+void blocks(byte_view data);     // a block of packed keys, a checkpoint, or a state that is packed
 void mdns(byte_view data);       // a packet from the local network
 void yjs(byte_view data);        // an update of an editor
 void admitted(

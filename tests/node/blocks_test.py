@@ -64,7 +64,24 @@ class Blocks(Case):
         self.assertLess(cache["hit_share"], 1)
         self.assertRegex(node.weft("status").out, r"hot, with a budget of 0 B.*\n.* % of reads hit")
         self.assertGreater(float(metrics(node)["weft_cache_misses_total"]), 0)
-        self.assertIsNone(Node(self, "b").status()["cache"])
+
+    def test_a_node_has_a_budget_unless_it_is_told_otherwise(self):
+        node = Node(self, "a", "--state-bytes-max", "1MB")
+        self.fill(node)
+        self.assertGreater(node.status()["cache"]["budget_bytes"], 0)
+        self.assertNotIn("cache", node.do("status"))
+        self.assertFalse((node.dir / "blocks").exists())
+        self.assertIsNone(Node(self, "b", "--cache-bytes", "unlimited").status()["cache"])
+        self.assertIsNone(Node(self, "c", "--memory-bytes-max", "1GB").status()["cache"])
+        self.assertIn("nor 'unlimited'", node.weft("serve", "--cache-bytes", "all").err)
+
+    def test_the_blocks_of_many_areas_leave_descriptors_for_the_log(self):
+        node = Node(self, "a", *BUDGET, under=("prlimit", "--nofile=200"))
+        for area in range(220):
+            self.assertEqual(node.ops({"op": "set", "key": "k", "value": area}, query=f"?area=a{area}")[0], 200)
+        node.do("snapshot")
+        self.assertEqual(node.value("k", "--area", "a219"), 219)
+        eventually("a warning", lambda: "half of 'ulimit -n'" in node.events())
 
     def test_no_plain_block_stays_in_an_encrypted_directory(self):
         node = Node(self, "a", *BUDGET)
@@ -115,7 +132,7 @@ class Blocks(Case):
         node.start(*BUDGET).stop()
         self.assertTrue(self.marked(node))
         (node.dir / "blocks/notes.txt").touch()
-        self.assertIn(MARK, node.start().value("k:4"))
+        self.assertIn(MARK, node.start("--cache-bytes", "unlimited").value("k:4"))
         self.assertEqual([one.name for one in node.dir.glob("blocks/*")], ["notes.txt"])
 
 

@@ -159,6 +159,17 @@ class LargeStore(Case):
         self.done("start after the repair", c.start())
         self.check_orders(c, placed)
 
+    def test_one_small_change_of_a_peer_does_not_unpack_all_its_keys_at_once(self):
+        a = Node(self, "a")
+        b = self.node("b", "--join", a.url)
+        keys = [f"k{number}" for number in range(1_200)]
+        for one in keys:
+            a.ops({"op": "put", "key": one, "field": "note", "value": "x" * 100_000}, query="?ack=replicated=2")
+        self.assertEqual(a.ops(*({"op": "put", "key": one, "field": "n", "value": 1} for one in keys))[0], 200)
+        self.converged(a, b)
+        self.assertGreater(b.status()["state_bytes"], 120 * 10**6)
+        self.done("one change", b)
+
     def backup_of_an_area(self):
         """It has 60 MB that do not compress."""
         node = self.node("a")

@@ -57,10 +57,29 @@ class OtherMachine(Case):
             (self.place / file).write_text(f"{content}\n")
         self.assertEqual(Node(self, "a", under=self.under).status()["memory_bytes_max"] // MIB, 84)
 
+    def test_the_default_budget_is_half_of_a_cgroup(self):
+        self.limit_within("first", most=9000 * MIB, high=1000 * MIB)
+        self.assertEqual(Node(self, "a", under=self.under).status()["cache"]["budget_bytes"], 500 * MIB)
+
+    def test_by_default_a_node_holds_more_than_its_memory_unless_the_keys_expire(self):
+        content = b"x" * 100_000
+        node = Door(self, "a", under=("prlimit", f"--data={320 * MIB}"))
+        self.assertEqual({node("set", f"kept{key}", content) for key in range(4_000)}, {"OK"})
+        answers = (node("set", key, content, "ex", 3600) for key in range(4_000))
+        self.assertRegex(next(one for one in answers if one != "OK"), "^OOM")
+        self.assertIn("Keys that expire", node.weft("set", "new", content.decode()).err)
+        self.assertEqual(node("get", "kept0"), content)
+
+    def test_by_default_a_cache_of_expiring_keys_is_not_packed(self):
+        node = Door(self, "a", under=("prlimit", f"--data={320 * MIB}"))
+        answers = (node("set", key, b"x" * 100_000, "ex", 3600) for key in range(4_000))
+        self.assertRegex(next(one for one in answers if one != "OK"), "^OOM")
+        self.assertEqual(node.status()["cache"]["disk_bytes"], 0)
+
     def test_under_ulimit_writes_are_refused(self):
         noise = random.Random(1).randbytes(100_000)
         for name, limit in (("data", 256), ("as", 600)):
-            node = Door(self, name, under=("prlimit", f"--{name}={limit * MIB}"))
+            node = Door(self, name, "--cache-bytes", "unlimited", under=("prlimit", f"--{name}={limit * MIB}"))
             answers = (node("set", key, noise) for key in range(10_000))
             self.assertIn("OOM", next(one for one in answers if one != "OK"))
             node.do("snapshot")
@@ -72,7 +91,7 @@ class OtherMachine(Case):
             records.write_text("".join(f'{{"id":"r:{n}","name":"customer number {n}","visits":{n},"town":"Berlin"}}\n'
                                        for n in range(first, first + 100_000)))
             return node.weft("import", records)
-        node = Door(self, "a", under=("prlimit", f"--as={512 * MIB}"))
+        node = Door(self, "a", "--cache-bytes", "unlimited", under=("prlimit", f"--as={512 * MIB}"))
         large = "with recursive c(x) as (select 1 union all select x + 1 from c) select zeroblob(400) from c order by x"
         self.assertIn("more than 28 MiB", node.weft("sql", large).err)
         self.assertIn("over_budget", next(one.err for one in map(import_from, range(0, 900_000, 100_000))

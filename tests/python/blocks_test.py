@@ -3,6 +3,15 @@ import pytest
 import weft
 
 
+def test_the_default_budget_and_the_value_that_turns_it_off(tmp_path):
+    with weft.open(tmp_path / "d", name="a") as replica:
+        assert replica.status()["cache"]["budget_bytes"] == 256 << 20
+    with weft.open(tmp_path / "d", cache_bytes="unlimited") as replica:
+        assert replica.status()["cache"] is None
+    with pytest.raises(weft.InvalidArgument, match="unlimited"):
+        weft.open(tmp_path / "d", cache_bytes="all")
+
+
 def test_a_damaged_block_raises_and_the_next_open_rebuilds_it(tmp_path):
     def opened():
         return weft.open(tmp_path / "d", name="a", cache_bytes=0)

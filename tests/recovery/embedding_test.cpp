@@ -89,6 +89,27 @@ BOOST_AUTO_TEST_CASE(no_descriptor_of_a_replica_is_a_standard_stream_or_passed_o
     }));
 }
 
+BOOST_AUTO_TEST_CASE(a_forked_child_reads_the_packed_keys_of_a_frozen_state) {
+    application app;
+    auto open = [&](std::uint64_t cache_bytes) {
+        return open_replica(app.path + "/a", {.name = "a", .cache_bytes = cache_bytes},
+                            [](const log_event&) {})
+            .value();
+    };
+    for (int number = 0; number < 5; ++number)
+        open(unlimited_cache)
+            ->map(std::string(100, 'k') + std::to_string(number))
+            .put("n", number)
+            .value();
+    const frozen_state frozen = open(0)->freeze().value();
+    BOOST_TEST(frozen.view().objects.is_paged());
+    BOOST_TEST(holds_in_child([&] {
+        int sum = 0;
+        for (const frozen_object one : frozen.objects()) sum += one.field<int>("n").value();
+        return sum == 10;
+    }));
+}
+
 BOOST_AUTO_TEST_CASE(in_a_forked_child_every_call_fails_and_the_parent_goes_on) {
     application app;
     std::optional<durable_replica> a = app.open("a", {"unix:" + app.socket()});

@@ -28,6 +28,7 @@ class Node {
     async restart() {
         const listen = ["--listen", Node.peers(this.name)[1], "--editors", this.editors];
         const words = ["serve", "--dir", this.name, "--name", this.name, ...listen, ...this.options];
+        if (process.env.WEFT_CACHE_BYTES) words.push("--cache-bytes", process.env.WEFT_CACHE_BYTES);
         const [program, ...before] = [...this.under ?? [], process.env.WEFT];
         this.process = spawn(program, [...before, ...words],
             {stdio: ["ignore", "pipe", fs.openSync(`${this.name}.log`, "a")]});

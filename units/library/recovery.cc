@@ -1,4 +1,5 @@
 #include "recovery/attach.cpp"
+#include "recovery/cache_budget.cpp"
 #include "recovery/durable_replica.cpp"
 #include "recovery/keys.cpp"
 #include "recovery/memory_claim.cpp"

@@ -15,6 +15,7 @@
 #include "replica/areas/area_waits.cpp"
 #include "replica/areas/deferred_directory.cpp"
 #include "replica/areas/held_area.cpp"
+#include "replica/areas/idle_areas.cpp"
 #include "replica/areas/joint_changes.cpp"
 #include "replica/areas/member_view.cpp"
 #include "replica/areas/pending_changes.cpp"

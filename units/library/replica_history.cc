@@ -7,6 +7,7 @@
 #include "replica/history/expiry_reports.cpp"
 #include "replica/history/held_back.cpp"
 #include "replica/history/history.cpp"
+#include "replica/history/history_paging.cpp"
 #include "replica/history/indexes.cpp"
 #include "replica/history/initial_sync.cpp"
 #include "replica/history/local_changes.cpp"

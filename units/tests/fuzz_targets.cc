@@ -1,4 +1,5 @@
 #include "tests/fuzz/admitted.cpp"
+#include "tests/fuzz/blocks.cpp"
 #include "tests/fuzz/codecs.cpp"
 #include "tests/fuzz/differences.cpp"
 #include "tests/fuzz/http.cpp"

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/bytes.hpp"
+#include "base/unreadable_block.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -24,6 +25,12 @@ public:
     virtual ~block_source() = default;
     // The bytes that were put there. Throws unreadable_block.
     [[nodiscard]] virtual bytes read(const block_place& at) const = 0;
+    // Also for a block that has the right checksum, and still cannot be decoded.
+    [[noreturn]] void reject(const std::string& problem = "a block is malformed") const {
+        throw unreadable_block(note_fault(problem));
+    }
+    // Stops whoever depends on these blocks, and gives the error for that.
+    [[nodiscard]] virtual error note_fault(const std::string& problem) const = 0;
     // Names the file; 0 for memory.
     [[nodiscard]] virtual std::uint64_t number() const { return 0; }
     // Whether a table that needs only so many of its bytes should move them. If so, it gets no more blocks.

@@ -28,6 +28,10 @@ class memory_block final : public block_source {
 public:
     explicit memory_block(byte_view content) : content_(content.begin(), content.end()) {}
     [[nodiscard]] bytes read(const block_place& /*at*/) const override { return content_; }
+    [[nodiscard]] error note_fault(const std::string& /*problem*/) const override {
+        WEFT_CHECK(false); // this process has packed the block
+        return {};
+    }
 
 private:
     bytes content_;
@@ -47,8 +51,11 @@ std::shared_ptr<bytes> raw_content_of(const key_block& block) {
         spare.swap(*last->raw);
         last->serial = 0;
     }
-    if (out->size() < block.raw_bytes)
-        *out = decompress(codec::lz4, *out, block.raw_bytes, std::move(spare)).value();
+    if (out->size() < block.raw_bytes) {
+        auto raw = decompress(codec::lz4, *out, block.raw_bytes, std::move(spare));
+        if (!raw) block.stored.source->reject();
+        *out = std::move(*raw);
+    }
     if (last != nullptr && block.raw_bytes <= kept_bytes_max) {
         last->serial = block.serial;
         last->raw = out;
@@ -66,7 +73,8 @@ bytes parts_of_name(std::string_view name) {
     return out.take();
 }
 
-block_reader::block_reader(const key_block& of) : raw_(raw_content_of(of)), in_(*raw_) {}
+block_reader::block_reader(const key_block& of)
+    : source_(of.stored.source), raw_(raw_content_of(of)), in_(*raw_) {}
 
 [[gnu::flatten]] std::optional<packed_key> block_reader::next() {
     if (in_.at_end()) return std::nullopt;
@@ -80,7 +88,8 @@ block_reader::block_reader(const key_block& of) : raw_(raw_content_of(of)), in_(
     (void)first_part.u8();
     (void)first_part.varint();
     out.key = as_text(first_part.raw(first_part.varint()));
-    WEFT_CHECK(in_.good() && first_part.good());
+    out.source = source_.get();
+    if (!in_.good() || !first_part.good()) source_->reject();
     return out;
 }
 

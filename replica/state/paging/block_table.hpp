@@ -33,6 +33,7 @@ public:
     [[nodiscard]] std::optional<packed_key> find(std::string_view key);
 
 private:
+    std::shared_ptr<const block_source> source_;
     std::shared_ptr<bytes> raw_;
     byte_reader in_;
 };

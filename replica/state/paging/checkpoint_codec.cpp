@@ -59,6 +59,7 @@ bytes checkpoint_codec::totals_of(keyspace& state) {
     out.u32(state.root_.kinds());
     out.varint(state.cold_objects_);
     out.varint(state.cold_->expiring_);
+    out.varint(state.cold_->expiring_bytes_);
     out.varint(state.cold_->weight_.state_bytes);
     for (const std::uint64_t word : state.cold_->weight_.digest.words) out.u64(word);
     return out.take();
@@ -226,6 +227,7 @@ void checkpoint_codec::decoder::read_totals(byte_reader& in) {
     state_.root_.add_kinds(in.u32());
     state_.cold_objects_ = in.varint();
     cold_.expiring_ = in.varint();
+    cold_.expiring_bytes_ = in.varint();
     cold_.weight_.state_bytes = in.varint();
     for (std::uint64_t& word : cold_.weight_.digest.words) word = in.u64();
     state_.weight_.add(cold_.weight_);

@@ -81,6 +81,10 @@ std::uint64_t unpacked_index_bytes(const keyspace& of) {
     return out;
 }
 
+std::uint64_t bytes_if_large(std::uint64_t size) {
+    return size >= large_key_bytes && size <= limits::packed_key_bytes_max ? size : 0;
+}
+
 object_weight weigh_entry(const child_entry& one) {
     const path_hash path = path_hash{}.child(one.key.name(), one.key.type());
     object_weight out = weigh(path, one.value);
@@ -119,8 +123,17 @@ std::uint64_t cold_keys::evictable_key_bytes(const keyspace& of) const {
 }
 
 void cold_keys::set_staying(usage& used, std::uint64_t size) {
+    sweep_.large_bytes += bytes_if_large(size) - bytes_if_large(used.staying_bytes);
     sweep_.staying_bytes += size - std::exchange(used.staying_bytes, size);
 }
+
+// The cache knows the other areas, but neither the state of a job nor the keys of this sweep.
+bool cold_keys::has_room_for_large(std::uint64_t slack_bytes) const {
+    return std::max(sweep_.large_bytes, cache_->usage().large_bytes) <
+           cache_->allowance_bytes() + slack_bytes;
+}
+
+std::uint64_t cold_keys::reserved_bytes() const { return expiring_bytes_; }
 
 void cold_keys::end_growth(const keyspace& of) {
     sweep_.last_written.clear();
@@ -147,13 +160,17 @@ void cold_keys::review(keyspace& of, std::int64_t now_ms) {
     auto at = written_.lower_bound(child_ref{sweep_.review_hand, {}});
     for (std::size_t left = reviewed_at_once; left > 0 && at != written_.end(); --left, ++at) {
         const usage& used = at->value;
+        if (used.staying_bytes > limits::packed_key_bytes_max)
+            continue; // only a write can change that
         if (used.staying_bytes > 0 && (used.is_recent || used.stays_until_ms <= now_ms))
             due.push_back(at->key);
     }
     sweep_.review_hand = at == written_.end() ? "" : at->key.name();
     for (const child_key& key : due) {
         usage& used = *written_.find(key);
-        if (std::exchange(used.is_recent, false)) {
+        // Staying keys grow. The slack is for the last one that was admitted.
+        if (has_room_for_large(limits::packed_key_bytes_max) &&
+            std::exchange(used.is_recent, false)) {
             used.stays_until_ms = now_ms + large_key_stays_ms;
         } else {
             set_staying(used, 0);
@@ -233,7 +250,9 @@ void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& de
     of.weight_.subtract(moved);
     weight_.subtract(moved);
     of.cold_objects_ -= decoded.objects();
-    if (packed.moment_ms != never_ms) of.expiries_.count_cold(--expiring_, table_.next_ms());
+    if (packed.moment_ms == never_ms) return;
+    expiring_bytes_ -= packed.state_bytes;
+    of.expiries_.count_cold(--expiring_, table_.next_ms());
 }
 
 void cold_keys::thaw_due(keyspace& of, std::int64_t now_ms) {
@@ -311,7 +330,8 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
         if (at->key.type().kind != type_kind::expiry) of_objects.add(one);
         size += one.state_bytes + (at.timer() ? of.expiries_.weigh_timer(at).state_bytes : 0);
     }
-    if ((size >= large_key_bytes && now_ms < used.stays_until_ms) ||
+    if (size > limits::packed_key_bytes_max ||
+        (size >= large_key_bytes && now_ms < used.stays_until_ms && has_room_for_large(0)) ||
         is_resident(of, key, entries)) {
         set_staying(used, size);
         if (used.stays_until_ms <= now_ms) used.stays_until_ms = now_ms + large_key_stays_ms;
@@ -328,7 +348,6 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
     const key_window entries = entries_of(of.root_, key);
     image_chunks::pack(of, entries, into.scratch, is_record(entries) ? &into.field_sizes : nullptr);
     const std::int64_t moment_ms = of.moment_of(key);
-    if (moment_ms != never_ms) ++expiring_;
 
     const object_weight total = of.weight_;
     if (of.may_hold_expiries()) of.put_moments(key, {});
@@ -336,6 +355,10 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
     moved.subtract(std::exchange(of.weight_, total));
     moved.add(of_objects);
     weight_.add(moved);
+    if (moment_ms != never_ms) {
+        ++expiring_;
+        expiring_bytes_ += moved.state_bytes;
+    }
     for (key_window left = entries_of(of.root_, key); left.at != left.end;
          left = entries_of(of.root_, key)) {
         const child_ref name{key, left.at->key.type()};
@@ -367,8 +390,12 @@ void cold_keys::check_invariants(const keyspace& of) const {
     table_.check_invariants();
     cache_->check_invariants();
     std::uint64_t staying = 0;
-    for (const auto& one : written_) staying += one.value.staying_bytes;
-    WEFT_CHECK(staying == sweep_.staying_bytes);
+    std::uint64_t large = 0;
+    for (const auto& one : written_) {
+        staying += one.value.staying_bytes;
+        large += bytes_if_large(one.value.staying_bytes);
+    }
+    WEFT_CHECK(staying == sweep_.staying_bytes && large == sweep_.large_bytes);
     for (const std::string& key : removed_) WEFT_CHECK(is_written(key));
     const keyspace all = keyspace(of).whole(); // that checks the sums
     all.check_invariants();

@@ -21,7 +21,7 @@
 //
 //   1  A key is wholly hot or wholly cold.
 //   2  Digests, counts, images, events and conflicts are the same under every budget.
-//   3  Readers change no keyspace. Nothing is evicted while a change is open, or a reader is inside.
+//   3  Readers change no keyspace. Nothing is evicted while a local change is open, or a reader is inside.
 //   4  Blocks never change, so copies of a keyspace share them.
 //   5  The keys that keyspace::resident names are never cold.
 //   6  An unreadable key is never taken for an absent one: unreadable_block is thrown, and the replica stops.
@@ -85,10 +85,10 @@ public:
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
         return hot_bytes(of) + table_.memory_bytes();
     }
-    // False if no large key waits for the end of its time, so that a replay need not look for them.
-    [[nodiscard]] bool may_keep_large_keys() const {
-        return sweep_.staying_bytes >= large_key_bytes;
-    }
+    // Of the large keys that wait for the end of their time.
+    [[nodiscard]] std::uint64_t large_bytes() const { return sweep_.large_bytes; }
+    // The memory that the cold keys need once all their moments have come, because hidden keys are hot.
+    [[nodiscard]] std::uint64_t reserved_bytes() const;
     [[nodiscard]] const object_weight& weight() const { return weight_; }
     [[nodiscard]] const block_table& table() const { return table_; }
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
@@ -110,6 +110,7 @@ private:
         std::string review_hand;
         std::int64_t next_review_ms = INT64_MIN;
         std::uint64_t staying_bytes = 0; // of all keys
+        std::uint64_t large_bytes = 0;   // of those that are large, but not too large to pack
         // Weighing a large key takes long. So what the state grows by during its writes is added to it.
         std::string growing_key;
         std::uint64_t grows_from_bytes = 0;
@@ -141,6 +142,7 @@ private:
     }
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const;
     void set_staying(usage& used, std::uint64_t size);
+    [[nodiscard]] bool has_room_for_large(std::uint64_t slack_bytes) const;
     void end_growth(const keyspace& of);
     [[nodiscard]] std::uint64_t evictable_key_bytes(const keyspace& of) const;
     void review(keyspace& of, std::int64_t now_ms);
@@ -158,8 +160,9 @@ private:
     block_table table_;
     // The keys that were thawed, also removed ones. The table has no other key that is hot.
     ordered_map<child_key, usage, child_less> written_;
-    object_weight weight_;          // of the cold keys
-    std::size_t expiring_ = 0;      // how many of them have a moment
+    object_weight weight_;     // of the cold keys
+    std::size_t expiring_ = 0; // how many of them have a moment
+    std::uint64_t expiring_bytes_ = 0;
     std::set<std::string> removed_; // a few keys that lost something, and whose stale form is to go
     sweep sweep_;
     std::uint64_t work_ = 0;

@@ -12,21 +12,25 @@ read_scope*& innermost_scope() {
 
 } // namespace
 
+// Most scopes read one key, and so need no map.
 struct read_scope::pinned {
     std::string key;
     std::shared_ptr<const keyspace> decoded; // null if the key is not cold
-    std::unique_ptr<pinned> older;
+    std::map<std::string, std::shared_ptr<const keyspace>, std::less<>> older;
 };
 
 void read_scope::enter() { outer_ = std::exchange(innermost_scope(), this); }
 
 void read_scope::leave() {
     innermost_scope() = outer_;
-    for (std::unique_ptr<pinned> one(newest_); one;) one = std::move(one->older);
+    delete newest_;
 }
 
 const keyspace& read_scope::pin(std::string_view key, std::shared_ptr<const keyspace> decoded) {
-    newest_ = new pinned{std::string(key), std::move(decoded), std::unique_ptr<pinned>(newest_)};
+    if (newest_ == nullptr) newest_ = new pinned;
+    if (newest_->decoded) newest_->older.emplace(newest_->key, std::move(newest_->decoded));
+    newest_->key = key;
+    newest_->decoded = std::move(decoded);
     return newest_->decoded ? *newest_->decoded : *of_;
 }
 
@@ -78,8 +82,10 @@ read_scope* cold_keys::scope_of(const keyspace& of) {
 const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) const {
     if (read_scope* scope = scope_of(of)) {
         const read_scope::pinned* last = scope->newest_;
-        if (last == nullptr || last->key != key) return scope->pin(key, decoded(key));
-        return last->decoded ? *last->decoded : of;
+        if (last == nullptr) return scope->pin(key, decoded(key));
+        if (last->key == key) return last->decoded ? *last->decoded : of;
+        const auto known = last->older.find(key);
+        return known != last->older.end() ? *known->second : scope->pin(key, decoded(key));
     }
     // NOLINTNEXTLINE(bugprone-return-const-ref-from-parameter): `of` owns this object
     if (is_written(key)) return of;
@@ -170,7 +176,7 @@ const keyspace& cold_keys::whole(const keyspace& of) const {
             return true;
         });
         WEFT_CHECK(left->weight_ == object_weight() && left->expiring_ == 0 &&
-                   all->cold_objects_ == 0);
+                   left->expiring_bytes_ == 0 && all->cold_objects_ == 0);
         all->expiries_.count_cold(0, never_ms);
         hold.lock();
         if (std::exchange(pins_.is_whole_stale, false) || !pins_.whole)
@@ -211,7 +217,7 @@ std::string_view cold_keys::keep_name(std::string_view key) const {
 void cold_keys::unpin() {
     const std::lock_guard hold(pins_.mutex);
     pins_.keys.clear();
-    pins_.whole.reset();
+    if (pins_.is_whole_stale) pins_.whole.reset();
 }
 
 } // namespace weft

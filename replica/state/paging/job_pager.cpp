@@ -8,7 +8,7 @@ void job_pager::keep_budget(keyspace& state, hlc newest) {
     constexpr std::uint64_t review_ms = 10'000;
     if (!pages_.cache) return;
     const std::int64_t now_ms = eviction_time_ms(newest);
-    if (has_branched_ && newest.ms() >= next_review_ms_ && state.cold()->may_keep_large_keys()) {
+    if (has_branched_ && newest.ms() >= next_review_ms_ && state.cold()->large_bytes() > 0) {
         next_review_ms_ = newest.ms() + review_ms;
         state.evict(pages_.cache, UINT64_MAX, 0, now_ms);
     }
@@ -19,7 +19,7 @@ void job_pager::keep_budget(keyspace& state, hlc newest) {
     if (!hot_bytes_max_) // a copy shares its first keys with the replica, so packing them frees nothing
         hot_bytes_max_ =
             std::max({cache.allowed_bytes(0), cache.area_bytes_min(), hot_bytes + hot_bytes_min});
-    if (hot_bytes <= *hot_bytes_max_) return;
+    if (hot_bytes <= *hot_bytes_max_ || cache.exempts(state)) return;
 
     state.indexes().clear(); // a copy has the replica's, and must not write to their files
     if (!std::exchange(has_branched_, true) && pages_.sink) pages_.sink = pages_.sink->branch(0);

@@ -9,22 +9,27 @@ std::uint64_t hash_in_block(std::uint64_t block, std::string_view key) {
 
 } // namespace
 
-void key_cache::count(std::uint64_t before_bytes, std::uint64_t after_bytes) {
-    if (before_bytes == after_bytes) return;
-    hot_bytes_ += after_bytes - before_bytes; // wraps around
-    if (before_bytes == 0) ++areas_;
-    if (after_bytes == 0) --areas_;
+void key_cache::count(const cache_usage& before, const cache_usage& after) {
+    auto follow = [&](std::atomic<std::uint64_t>& sum, std::uint64_t cache_usage::* part) {
+        if (after.*part != before.*part) sum += after.*part - before.*part; // wraps around
+    };
+    follow(hot_bytes_, &cache_usage::hot_bytes);
+    follow(large_bytes_, &cache_usage::large_bytes);
+    follow(small_area_bytes_, &cache_usage::small_area_bytes);
+    if (before.hot_bytes == 0 && after.hot_bytes > 0) ++areas_;
+    if (before.hot_bytes > 0 && after.hot_bytes == 0) --areas_;
 }
 
-std::uint64_t key_cache::allowed_bytes(std::uint64_t counted_bytes) const {
-    const std::uint64_t all = budget_bytes_ / 2;
+std::uint64_t key_cache::allowed_bytes(std::uint64_t counted_bytes,
+                                       std::uint64_t memory_bytes) const {
+    const std::uint64_t all = std::min(budget_bytes_, memory_bytes) / 2;
     return std::max(all - std::min(all, hot_bytes_ - counted_bytes),
                     all / std::max<std::uint64_t>(areas_, 1));
 }
 
 void key_cache::shard::drop(std::list<entry>::iterator one) {
     by_hash.erase(hash_in_block(one->block, one->key));
-    if (one->size < large_key_bytes) small_bytes -= one->size;
+    bytes_for(one->size) -= one->size;
     list_for(one->size).erase(one);
 }
 
@@ -45,11 +50,31 @@ std::shared_ptr<const keyspace> key_cache::find(const key_block& in, std::string
     return out;
 }
 
+// The shards share the allowance, because one key may need all of it.
+void key_cache::make_room_for_large(std::uint64_t size) {
+    for (;;) {
+        std::uint64_t sum = size;
+        shard* oldest = nullptr;
+        std::int64_t oldest_ms = INT64_MAX;
+        for (shard& part : shards_) {
+            const std::lock_guard hold(part.mutex);
+            sum += part.large_bytes;
+            if (part.large.empty() || part.large.front().used_ms >= oldest_ms) continue;
+            oldest = &part;
+            oldest_ms = part.large.front().used_ms;
+        }
+        if (oldest == nullptr || sum <= allowance_bytes_) return;
+        const std::lock_guard hold(oldest->mutex);
+        if (!oldest->large.empty()) oldest->drop(oldest->large.begin());
+    }
+}
+
 void key_cache::add(const key_block& in, const packed_key& packed,
                     std::shared_ptr<const keyspace> decoded) {
     const std::uint64_t hash = hash_in_block(in.serial, packed.key);
     const std::uint64_t size =
         packed.state_bytes + packed.key.size() + sizeof(keyspace) + 3 * sizeof(entry);
+    if (size >= large_key_bytes) make_room_for_large(size);
     shard& part = shards_[hash % shards_.size()];
     const std::lock_guard hold(part.mutex);
     if (const auto found = part.by_hash.find(hash); found != part.by_hash.end())
@@ -57,7 +82,7 @@ void key_cache::add(const key_block& in, const packed_key& packed,
     std::list<entry>& order = part.list_for(size);
     part.by_hash[hash] = order.insert(
         order.end(), {in.serial, std::string(packed.key), std::move(decoded), size, now_ms_});
-    if (size < large_key_bytes) part.small_bytes += size;
+    part.bytes_for(size) += size;
     const std::size_t kept_min = budget_bytes_ > 0 ? 1 : 0; // also if it is larger than the share
     while (part.small.size() > kept_min && part.small_bytes > budget_bytes_ / 4 / shards_.size())
         part.drop(part.small.begin());
@@ -102,6 +127,8 @@ void key_cache::check_invariants() {
         std::uint64_t size = 0;
         for (const entry& one : part.small) size += one.size;
         WEFT_CHECK(size == part.small_bytes && (size <= budget_bytes_ || part.small.size() == 1));
+        for (const entry& one : part.large) size += one.size;
+        WEFT_CHECK(size == part.small_bytes + part.large_bytes);
         WEFT_CHECK(part.by_hash.size() == part.small.size() + part.large.size());
     }
 }

@@ -2,6 +2,8 @@
 #include "base/env.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/state/paging/block_table.hpp"
+#include "replica/state/paging/cache_usage.hpp"
+#include "replica/state/paging/limits.hpp"
 #include "replica/types/cache_status.hpp"
 
 #include <atomic>
@@ -11,8 +13,8 @@
 
 namespace weft {
 
-// Packing or decoding a large key for each use would cost too much. So it stays for a while, whatever the
-// budget is.
+// Packing or decoding a large key for each use would cost too much. So it stays for a while, within
+// key_cache::allowance_bytes.
 inline constexpr std::uint64_t large_key_bytes = 256U << 10U;
 inline constexpr std::int64_t large_key_stays_ms = 60'000;
 // About a millisecond of work.
@@ -23,24 +25,42 @@ inline constexpr std::uint64_t evicted_at_once_bytes = 256U << 10U;
 // thread.
 class key_cache {
 public:
-    // `clock` only measures: see `time_packing`.
-    explicit key_cache(std::uint64_t budget_bytes, time_source* clock = nullptr)
-        : budget_bytes_(budget_bytes), clock_(clock) {}
+    // `clock` only measures: see `time_packing`. A default budget comes with the memory of the system.
+    // Nobody has asked for a tight bound then, so more stays in memory.
+    explicit key_cache(std::uint64_t budget_bytes, time_source* clock = nullptr,
+                       std::uint64_t system_bytes = 0)
+        : budget_bytes_(budget_bytes),
+          allowance_bytes_(
+              std::max({budget_bytes / 4, system_bytes / 8, limits::cache_allowance_bytes_min})),
+          is_default_(system_bytes > 0), clock_(clock) {}
 
     [[nodiscard]] std::uint64_t budget_bytes() const { return budget_bytes_; }
+    // What each of these may take on top of the budget, because loading one again is costly: large keys that
+    // were written, large keys that were read, and small open areas.
+    [[nodiscard]] std::uint64_t allowance_bytes() const { return allowance_bytes_; }
     // Tiny budgets get tiny blocks, so that tests meet many.
     [[nodiscard]] std::size_t block_bytes() const {
         return static_cast<std::size_t>(
             std::clamp<std::uint64_t>(budget_bytes_ / 8, 64, 8U << 10U));
     }
-    // Smaller areas neither count nor get blocks. They close when they are idle.
+    // Smaller areas get no blocks. They close instead.
     [[nodiscard]] std::uint64_t area_bytes_min() const {
         return std::min<std::uint64_t>(budget_bytes_ / 16, 4U << 20U);
     }
-    // The evictable keys of one area have changed their size.
-    void count(std::uint64_t before_bytes, std::uint64_t after_bytes);
-    // For an area that has counted so much: what the others leave, but at least an equal share.
-    [[nodiscard]] std::uint64_t allowed_bytes(std::uint64_t counted_bytes) const;
+    // Whether a state stays unpacked, whatever its size. Packed keys that expire reserve their memory, so
+    // packing would only slow down a state that has little else.
+    [[nodiscard]] bool exempts(const keyspace& state) const {
+        return is_default_ && !state.is_paged() &&
+               10 * state.expiries().size() > 9 * state.stored_objects();
+    }
+    void count(const cache_usage& before, const cache_usage& after);
+    [[nodiscard]] cache_usage usage() const {
+        return {hot_bytes_, large_bytes_, small_area_bytes_};
+    }
+    // For an area that has so many hot bytes: what the others leave, but at least an equal share. The budget
+    // shrinks to `memory_bytes`, so that keys are packed before writes are refused.
+    [[nodiscard]] std::uint64_t allowed_bytes(std::uint64_t counted_bytes,
+                                              std::uint64_t memory_bytes = UINT64_MAX) const;
 
     // Null if that key of that block is not kept. `takes`: the cache forgets it.
     [[nodiscard]] std::shared_ptr<const keyspace> find(const key_block& in, std::string_view key,
@@ -72,9 +92,13 @@ private:
         std::list<entry> large;
         std::unordered_map<std::uint64_t, std::list<entry>::iterator> by_hash;
         std::uint64_t small_bytes = 0;
+        std::uint64_t large_bytes = 0;
 
         std::list<entry>& list_for(std::uint64_t size) {
             return size < large_key_bytes ? small : large;
+        }
+        std::uint64_t& bytes_for(std::uint64_t size) {
+            return size < large_key_bytes ? small_bytes : large_bytes;
         }
         void drop(std::list<entry>::iterator one);
     };
@@ -85,12 +109,18 @@ private:
         std::atomic<std::uint64_t> misses{0};
     };
 
+    void make_room_for_large(std::uint64_t size);
+
     std::array<read_counts, 8> reads_;
     const std::uint64_t budget_bytes_;
+    const std::uint64_t allowance_bytes_;
+    const bool is_default_;
     time_source* const clock_;
     std::atomic<std::int64_t> packing_ns_{0};
     std::atomic<std::uint64_t> hot_bytes_{0};
     std::atomic<std::uint64_t> areas_{0}; // that have some of them
+    std::atomic<std::uint64_t> large_bytes_{0};
+    std::atomic<std::uint64_t> small_area_bytes_{0};
     std::atomic<std::int64_t> now_ms_{0};
     std::array<shard, 8> shards_;
 };

@@ -1,5 +1,6 @@
 #include "replica/state/paging/packed_key.hpp"
 
+#include "replica/state/paging/block_source.hpp"
 #include "replica/state/part_codec.hpp"
 #include "replica/state/path_codec.hpp"
 
@@ -17,17 +18,18 @@ public:
     // `into` is the map at the first `top` names of the paths. The moments of a key lie above its fields.
     part_inserter(map_store& into, std::size_t top) : into_(into), top_(top), depth_(top) {}
 
-    void add_all(byte_view parts, expiry_store* moments) {
+    // False if the parts are malformed.
+    [[nodiscard]] bool add_all(byte_view parts, expiry_store* moments) {
         std::size_t size = top_;
         for (byte_reader in(parts); !in.at_end();) {
             const part_type type = decode_part_type(parts, in);
             const path_lead lead = decode_path_lead(in, size);
-            WEFT_CHECK(in.good());
+            if (!in.good() || is_container(type.of.kind)) return false;
             if (lead.size <= top_) break;
             size = lead.size;
             for (std::size_t at = lead.kept; at < size; ++at) levels_[at].name = next_name(in);
             object fragment = decode_part_content(in, type);
-            WEFT_CHECK(in.good());
+            if (!in.good()) return false;
             if (type.of.kind != type_kind::expiry) {
                 add(size - 1, type.of, std::move(fragment));
             } else if (moments != nullptr) {
@@ -35,6 +37,7 @@ public:
             }
         }
         close_to(top_);
+        return true;
     }
 
 private:
@@ -94,7 +97,7 @@ private:
 
 expiry_store packed_key::decode(map_store& root) const {
     expiry_store moments;
-    part_inserter(root, 0).add_all(parts, &moments);
+    if (!part_inserter(root, 0).add_all(parts, &moments)) source->reject();
     return moments;
 }
 
@@ -103,10 +106,11 @@ object packed_key::decode_fields(const field_filter& wanted) const {
     byte_view left = parts;
     for (byte_reader sizes(field_sizes); !sizes.at_end();) {
         const auto size = static_cast<std::size_t>(sizes.varint());
-        WEFT_CHECK(size <= left.size());
+        if (size > left.size()) source->reject();
         const byte_view field = size == 0 ? left : left.first(size);
-        if (wanted(field_at(field, left.size() == parts.size())))
-            part_inserter(out.as<map_store>(), 1).add_all(field, nullptr);
+        if (wanted(field_at(field, left.size() == parts.size())) &&
+            !part_inserter(out.as<map_store>(), 1).add_all(field, nullptr))
+            source->reject();
         left = left.subspan(size);
     }
     return out;

@@ -6,6 +6,8 @@
 
 namespace weft {
 
+class block_source;
+
 // Selects fields of a map by their names.
 using field_filter = std::function<bool(std::string_view name)>;
 
@@ -17,6 +19,7 @@ struct packed_key {
     std::uint64_t state_bytes = 0; // when it was hot
     // Of a record, for each field but the last: the size of its parts, as a varint. Then a 0.
     byte_view field_sizes = {};
+    const block_source* source = nullptr; // of a key that was read; it rejects a malformed one
 
     // Whether its only object is a map that readers see.
     [[nodiscard]] bool is_record() const { return !field_sizes.empty(); }

@@ -387,6 +387,131 @@ BOOST_FIXTURE_TEST_CASE(a_closed_area_does_not_count_as_if_it_were_unpacked, pac
     BOOST_TEST(a->counter("new").increment().has_value());
 }
 
+BOOST_FIXTURE_TEST_CASE(keys_are_packed_before_a_limit_below_the_budget_refuses_writes,
+                        packing_member) {
+    a.stop().value();
+    a.options().cache_bytes = 8U << 20U;
+    a.start().value();
+    fill("");
+    BOOST_TEST(a->status()->state_bytes > 1'500'000U);
+}
+
+BOOST_FIXTURE_TEST_CASE(packed_keys_that_expire_reserve_their_memory, packing_member) {
+    auto write = [&](int number) {
+        auto one = a->lww_register<std::string>("k" + std::to_string(number));
+        auto done = one.set(std::string(4'000, 'x'));
+        if (done) (void)one.expire_after(std::chrono::seconds(30));
+        world.run_ms(1);
+        return done;
+    };
+    int taken = 0;
+    while (taken < 1'000 && write(taken)) ++taken;
+    BOOST_TEST((taken > 200 && taken < 270 && is_packed("k0")), taken);
+    const std::uint64_t full_bytes = a->status()->memory_bytes;
+    BOOST_TEST(write(taken).error().detail.find("Keys that expire") != std::string::npos);
+    a.stop().value();
+    a.start().value();
+    BOOST_TEST(a->status()->memory_bytes > full_bytes * 9 / 10);
+    world.run_ms(40'000);
+    BOOST_TEST(a->status()->memory_bytes < 50'000U);
+    BOOST_TEST(write(0).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(many_large_keys_stay_in_memory_only_within_the_allowance) {
+    constexpr std::uint64_t keys = 60;
+    constexpr std::uint64_t key_bytes = 1'000'000;
+    const auto cache = std::make_shared<key_cache>(0);
+    keyspace state;
+    for (std::uint64_t number = 1; number <= keys; ++number) {
+        const std::string key = std::to_string(number);
+        const std::string_view name = key;
+        (void)state.apply(operation_at({&name, 1}, type_kind::lww_register, action::write,
+                                       value(std::string(key_bytes, 'x'))),
+                          {replica_id{1}, number}, {}, {}, nullptr);
+        state.evict(cache, 0, 10 * key_bytes, 0);
+    }
+    BOOST_TEST(state.memory_bytes() > cache->allowance_bytes());
+    BOOST_TEST(state.memory_bytes() < cache->allowance_bytes() + (5 * key_bytes));
+
+    state.evict(cache, 0, 2 * keys * key_bytes, 2 * large_key_stays_ms);
+    BOOST_TEST(packed_objects(state) == keys);
+    std::vector<std::weak_ptr<const keyspace>> read;
+    for (std::uint64_t number = 1; number <= keys; ++number)
+        read.push_back(state.decoded(std::to_string(number)));
+    BOOST_TEST(!read.back().expired());
+    std::erase_if(read, [](const auto& one) { return one.expired(); });
+    BOOST_TEST((read.size() > 25 && read.size() * key_bytes <= cache->allowance_bytes()));
+    cache->check_invariants();
+}
+
+BOOST_AUTO_TEST_CASE(a_huge_key_is_packed_only_once_it_has_shrunk) {
+    const auto cache = std::make_shared<key_cache>(0);
+    keyspace state;
+    std::uint64_t counter = 0;
+    auto write_and_wait = [&](std::size_t field_bytes) {
+        for (int number = 0; number < 35; ++number) {
+            const std::string field = std::to_string(number);
+            const std::array<std::string_view, 2> path{"huge", field};
+            (void)state.apply(operation_at(path, type_kind::lww_register, action::write,
+                                           value(std::string(field_bytes, 'x'))),
+                              {replica_id{1}, ++counter}, {}, {}, nullptr);
+        }
+        for (std::uint64_t minute = counter; minute < counter + 3; ++minute)
+            state.evict(cache, 0, 1U << 30U,
+                        static_cast<std::int64_t>(minute) * large_key_stays_ms);
+    };
+    write_and_wait(1'000'000);
+    BOOST_TEST((packed_objects(state) == 0 && state.evictable_bytes() == 0));
+    write_and_wait(10'000);
+    BOOST_TEST(packed_objects(state) == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(small_areas_close_early_when_they_take_too_much_memory) {
+    sim::simulation world({});
+    sim::host& a = world.add({.name = "a", .cache_bytes = 64U << 20U});
+    a.start().value();
+    const std::string content(1'000'000, 'x');
+    auto file_of = [&](int area) {
+        return a->area("shop" + std::to_string(area)).lww_register<std::string>("file");
+    };
+    for (int area = 0; area < 60; ++area) {
+        file_of(area).set(content).value();
+        world.run_ms(30);
+        BOOST_REQUIRE_LT(a->status()->areas.open, 45U);
+    }
+    BOOST_TEST(a->status()->areas.open > 25U);
+    BOOST_TEST((file_of(0).get() == content));
+}
+
+BOOST_FIXTURE_TEST_CASE(reads_unpack_a_key_and_the_root_only_once, packing_member) {
+    fill("");
+    a->read([](const state_view& now) {
+         const map_store* first = &now.objects.root_of("k1000");
+         for (int number = 1'001; number < 1'200; ++number)
+             (void)now.objects.root_of("k" + std::to_string(number));
+         BOOST_TEST(&now.objects.root_of("k1000") == first);
+     }).value();
+    a->read([](const state_view& now) { (void)now.objects.root(); }).value();
+    const frozen_state one = a->freeze().value();
+    const frozen_state other = a->freeze().value();
+    BOOST_TEST(&one.view().objects.root() == &other.view().objects.root());
+    a->counter("new").increment().value();
+    BOOST_TEST(a->freeze()->view().objects.root().find({"new", {type_kind::counter}}) != nullptr);
+}
+
+BOOST_FIXTURE_TEST_CASE(unconfirmed_changes_are_reported_after_a_start_from_a_checkpoint,
+                        packing_member) {
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+    b.start().value();
+    world.run_ms(3'000);
+    b.stop().value();
+    fill("");
+    a.stop().value();
+    a.start().value();
+    const missing_part unsafe = a->status()->only_here;
+    BOOST_TEST((unsafe.changes >= 1'500 && unsafe.bytes > 0));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::paging_tests

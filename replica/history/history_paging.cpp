@@ -1,0 +1,37 @@
+// How a history packs and unpacks the keys of its state.
+#include "replica/history/history.hpp"
+#include "replica/state/paging/key_cache.hpp"
+#include "replica/storage/block_store.hpp"
+
+namespace weft {
+
+void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms) {
+    WEFT_CHECK(!own_.is_open());
+    (void)state();
+    const read_gate::change meanwhile(readers_);
+    state_.evict(options_.cache, bytes_max, work_bytes, now_ms, options_.blocks);
+}
+
+paging history::pages() const { return paging_of(options_); }
+
+void history::thaw(std::span<const operation> coming) {
+    (void)state();
+    const read_gate::change meanwhile(readers_);
+    for (const operation& op : coming) state_.thaw(op.path.front());
+}
+
+// A small run can thaw a whole state. No run of a peer is rolled back, so its keys can be packed again
+// between two operations. `hot_bytes` is what was evictable before the run.
+bool history::evict_within_run(std::uint64_t& hot_bytes, hlc stamp, bool replaying) {
+    constexpr std::uint64_t growth_bytes_min = 2'048;
+    if (!options_.cache ||
+        state_.evictable_bytes() <=
+            hot_bytes + std::max(options_.cache->budget_bytes() / 4, growth_bytes_min))
+        return false;
+    state_.evict(options_.cache, hot_bytes, 2 * state_.memory_bytes(),
+                 replaying ? eviction_time_ms(stamp) : step_.now.ms_since({}), options_.blocks);
+    hot_bytes = std::max(hot_bytes, state_.evictable_bytes());
+    return true;
+}
+
+} // namespace weft
