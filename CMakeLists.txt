@@ -17,7 +17,7 @@ find_package(Boost 1.81 REQUIRED COMPONENTS url)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(weft_found REQUIRED IMPORTED_TARGET capnp libzstd liblz4 libxxhash fmt expat)
+pkg_check_modules(weft_found REQUIRED IMPORTED_TARGET capnp libzstd liblz4 libxxhash fmt expat libutf8proc)
 find_program(weft_capnp capnp REQUIRED)
 find_path(weft_expected tl/expected.hpp REQUIRED)
 

@@ -21,6 +21,7 @@ dependencies:
   - xxhash
   - fmt
   - expat
+  - libutf8proc
   - openssl
   - libsqlite
   - libedit

@@ -103,6 +103,8 @@ needs = [
   dependency('libxxhash'),
   dependency('fmt', version: '>=9'),
   dependency('expat'),
+  # Its pkg-config file would define the macro with which utf8proc itself is built.
+  meson.get_compiler('cpp').find_library('utf8proc', has_headers: 'utf8proc.h'),
   dependency('openssl', version: '>=3.0'),
 ]
 
@@ -225,7 +227,7 @@ pkgconfig.generate(
   libraries: ['-L${libdir}', '-lweft'],
   # By name: what stands in Requires.private must be installed even where only the shared library is used.
   libraries_private: ['-lboost_url', '-lcapnp', '-lkj', '-lzstd', '-llz4', '-lz', '-lxxhash', '-lssl', '-lcrypto',
-                      '-lfmt', '-lexpat', '-pthread'] + (sqlite.found() ? ['-lsqlite3'] : []))
+                      '-lfmt', '-lexpat', '-lutf8proc', '-pthread'] + (sqlite.found() ? ['-lsqlite3'] : []))
 subdir('include/weft/cmake')
 
 if not alone

@@ -20,7 +20,18 @@ struct job {
     std::int64_t seen = 0;
 };
 
+struct place_names {
+    std::string name;
+    std::string admin;
+};
+
 } // namespace
+
+template <>
+struct weft::fields<place_names> {
+    static constexpr auto list =
+        std::tuple(field("name", &place_names::name), field("admin", &place_names::admin));
+};
 
 template <>
 struct weft::fields<job> {
@@ -129,6 +140,79 @@ BENCHMARK_CAPTURE(
     "select admin, count(*), max(population) from place where country = 'PL' group by "
     "admin order by 3 desc limit 10")
     ->Iterations(1);
+
+// Runs both in turn, and reports the time of the first, and its ratio to that of the second.
+void compare_times(benchmark::State& state, const std::string& name, int calls, const auto& one,
+                   const auto& other) {
+    auto time_us = [calls](const auto& work) {
+        const auto began = bench::clock::now();
+        for (int left = calls; left > 0; --left) benchmark::DoNotOptimize(work());
+        return bench::seconds_since(began) * 1e6 / calls;
+    };
+    std::vector<double> times;
+    std::vector<double> ratios;
+    for (int round = 0; round < rounds; ++round) {
+        times.push_back(time_us(one));
+        ratios.push_back(times.back() / time_us(other));
+    }
+    state.counters[name + "_us"] = bench::quantile(times, 0.5);
+    report_rounds(state, name + "_ratio", ratios);
+}
+
+// How long does a search take, compared with a scan that reads the same fields? The places have their names,
+// and then also a note of about 200 bytes in Latin or in Cyrillic letters.
+void search_box(benchmark::State& state) {
+    bench::scratch place;
+    durable_replica r = bench::open(place, "a", bench::plain());
+    sqlite3* own = nullptr;
+    sqlite3_open(":memory:", &own);
+    load_places(own, *r);
+    sqlite3_close(own);
+    auto scan = [&] {
+        std::size_t size = 0;
+        for (const frozen_object one : r->freeze()->objects("place:"))
+            size += one.field<std::string>("name").value().size() +
+                    one.field<std::string>("admin").value().size();
+        return size;
+    };
+    auto compare = [&](const char* name, const char* typed, const std::string& sentence) {
+        std::string note;
+        while (!sentence.empty() && note.size() < 180) note += sentence;
+        if (!note.empty()) {
+            for (const std::string& key : r->keys("place:").value())
+                r->map(key).put("admin", note).value();
+        }
+        const auto asked = search(typed, &place_names::name, &place_names::admin);
+        compare_times(
+            state, name, 1,
+            [&] { return r->collection<place_names>("place:").find(asked)->size(); }, scan);
+    };
+    for (auto _ : state) {
+        compare("names", "sao jo", "");
+        compare("latin", "sao jo", "Die Tür zum Keller schließt nicht, Schloss defekt. ");
+        compare("cyrillic", "насос", "Дверь в подвал не закрывается, замок сломан снова. ");
+    }
+}
+BENCHMARK(search_box)->Iterations(1);
+
+// What does page 1,000 of 50 rows cost, compared with page 1? All jobs tie in `seen`, and none in `due`.
+void late_page(benchmark::State& state, const char* field, std::int64_t job::* member) {
+    bench::scratch place;
+    durable_replica r = bench::open(place, "a", bench::plain());
+    add_jobs(*r, bench::sized(1'000'000));
+    add_index(*r, field);
+    auto page = [&, jobs = r->collection<job>("job:")](const std::string& cursor) {
+        return jobs.page(order_by(member).descending(), first(50), start_after(cursor))
+            .value()
+            .cursor;
+    };
+    std::string late;
+    for (int number = 1; number < 1'000; ++number) late = page(late);
+    for (auto _ : state)
+        compare_times(state, "page", 100, [&] { return page(late); }, [&] { return page(""); });
+}
+BENCHMARK_CAPTURE(late_page, distinct, "due", &job::due)->Iterations(1);
+BENCHMARK_CAPTURE(late_page, ties, "seen", &job::seen)->Iterations(1);
 
 // Each question is about another owner, and follows a write.
 void indexed_question(benchmark::State& state) {

@@ -10,6 +10,7 @@
 #include "c_api/values.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "find/collection.hpp"
+#include "find/shape_member_path.hpp"
 #include "find/shape_query.hpp"
 #include "json/shapes.hpp"
 
@@ -96,7 +97,7 @@ private:
 };
 
 weft_value object_of(value_tree& tree,
-                     std::initializer_list<std::pair<std::string_view, weft_value>> parts) {
+                     const std::vector<std::pair<std::string_view, weft_value>>& parts) {
     return tree.fields(parts, [](std::string_view, const weft_value& part) { return part; });
 }
 
@@ -174,9 +175,16 @@ extern "C" weft_code weft_find(weft_replica* replica, const char* prefix, weft_s
         given(out, "out");
         auto by = find<shape_handle>(shape)->shape;
         replica_call call(replica);
-        object_query asked = must(
+        shape_query asked = must(
             parse_query(given(prefix, "the prefix"), by->top, query == nullptr ? "{}" : query));
         *out = hand_out_value([&](value_tree& tree) {
+            const weak_replica area(call.area());
+            result_gaps gaps;
+            if (asked.only_counts) {
+                const std::size_t count = must(count_objects(area, asked, &gaps));
+                return object_of(tree, {{"count", tree.scalar(count)},
+                                        {"is_complete", tree.scalar(gaps.is_complete)}});
+            }
             std::vector<std::pair<std::string, weft_value>> records;
             asked.check = [&, left_out = asked.left_out](const frozen_object& one) {
                 weft_value record{};
@@ -188,18 +196,44 @@ extern "C" weft_code weft_find(weft_replica* replica, const char* prefix, weft_s
                 if (!failure) records.emplace_back(one.borrowed_key(), record);
                 return failure;
             };
-            result_gaps gaps;
-            must(find_objects(weak_replica(call.area()), std::move(asked), {}, &gaps));
+            std::optional<page_end> end;
+            if (asked.is_page) {
+                end = must(find_page(area, std::move(asked), {}, &gaps));
+            } else {
+                must(find_objects(area, std::move(asked), {}, &gaps));
+            }
             auto unreadable = [&](const unreadable_object& one) {
                 return object_of(tree, {{"key", tree.text(one.key)},
                                         {"field", tree.text(one.field)},
                                         {"why", tree.text(one.why().detail)}});
             };
+            std::vector<std::pair<std::string_view, weft_value>> answer{
+                {"records",
+                 tree.fields(records, [](const std::string&, weft_value one) { return one; })},
+                {"unreadable", tree.array(gaps.unreadable, unreadable)},
+                {"is_complete", tree.scalar(gaps.is_complete)}};
+            if (end) {
+                answer.emplace_back("cursor", tree.text(end->cursor));
+                answer.emplace_back("has_more", tree.scalar(end->has_more));
+            }
+            return object_of(tree, answer);
+        });
+    });
+}
+
+extern "C" weft_code weft_last_write(weft_replica* replica, const char* key, weft_shape* shape,
+                                     const char* member, const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        auto by = find<shape_handle>(shape)->shape;
+        replica_call call(replica);
+        const auto path = stored_members_at(must(path_named(by->top, given(member, "the member"))));
+        const auto stamp =
+            must(last_write_of(weak_replica(call.area()), given(key, "the key"), path));
+        *out = !stamp ? nullptr : hand_out_value([&](value_tree& tree) {
+            const value time = value::of_time_ms(stamp->time.time_since_epoch().count());
             return object_of(tree,
-                             {{"records", tree.fields(records, [](const std::string&,
-                                                                  weft_value one) { return one; })},
-                              {"unreadable", tree.array(gaps.unreadable, unreadable)},
-                              {"is_complete", tree.scalar(gaps.is_complete)}});
+                             {{"member", tree.text(stamp->member)}, {"time", tree.scalar(time)}});
         });
     });
 }

@@ -29,7 +29,7 @@ example_programs += example_shop
 page_programs = {}
 foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', '../docs/devices.md'],
   'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md'],
-  'pending': ['all', '../docs/pending.md']}
+  'pending': ['all', '../docs/pending.md'], 'finding': ['first', '../docs/finding.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
@@ -38,7 +38,7 @@ foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', 
     dependencies: example_needs, override_options: without_work)}
 endforeach
 example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments'],
-  page_programs['pending']]
+  page_programs['pending'], page_programs['finding']]
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

@@ -1,6 +1,7 @@
 #include "find/collection.hpp"
 
 #include "base/unreadable_block.hpp"
+#include "find/live_count.hpp"
 #include "find/matches.hpp"
 #include "replica/api/touch_feed.hpp"
 
@@ -23,18 +24,24 @@ std::vector<std::string> fields_read_by(const object_query& asked) {
     return out;
 }
 
-} // namespace
+result<frozen_state> state_for_query(replica& of, const std::string& prefix, result_gaps* gaps) {
+    if (gaps != nullptr) return touch_feed::freeze(of, gaps->is_complete);
+    if (auto here = of.check_synced(); !here) return fail(here.error());
+    bool is_complete = true;
+    auto state = touch_feed::freeze(of, is_complete);
+    if (state && !is_complete) touch_feed::warn_of_first_state(of, prefix);
+    return state;
+}
 
-result<void> find_objects(const weak_replica& in, object_query asked, const object_visitor& visit,
-                          result_gaps* gaps) try {
+result<page_end> run_query(const weak_replica& in, object_query asked, matches::use how,
+                           const object_visitor& visit, result_gaps* gaps) try {
     auto open = in.lock();
     if (!open) return fail(open.error());
-    if (auto here = gaps == nullptr ? (*open)->check_synced() : result<void>(); !here) return here;
-    bool is_complete = true;
-    auto state = touch_feed::freeze(**open, gaps == nullptr ? is_complete : gaps->is_complete);
+    auto start = start_of(asked);
+    if (!start) return fail(start.error());
+    auto state = state_for_query(**open, asked.prefix, gaps);
     if (!state) return fail(state.error());
-    if (!is_complete) touch_feed::warn_of_first_state(**open, asked.prefix);
-    matches found(std::move(asked), false);
+    matches found(std::move(asked), std::move(*start), how);
     found.read_all(*state);
     found.show(*state);
     if (gaps != nullptr) {
@@ -44,7 +51,33 @@ result<void> find_objects(const weak_replica& in, object_query asked, const obje
     }
     touch_feed::warn(**open, std::exchange(*found.asked().left_out, {}));
     if (visit) visit_rows(*state, *found.shown(), visit);
-    return {};
+    return how == matches::use::page ? found.end_of_page(*state) : page_end();
+} catch (const unreadable_block& why) {
+    return fail(why.error());
+}
+
+} // namespace
+
+result<void> find_objects(const weak_replica& in, object_query asked, const object_visitor& visit,
+                          result_gaps* gaps) {
+    auto done = run_query(in, std::move(asked), matches::use::once, visit, gaps);
+    return done ? result<void>() : fail(done.error());
+}
+
+result<page_end> find_page(const weak_replica& in, object_query asked, const object_visitor& visit,
+                           result_gaps* gaps) {
+    return run_query(in, std::move(asked), matches::use::page, visit, gaps);
+}
+
+result<std::size_t> count_objects(const weak_replica& in, const object_query& asked,
+                                  result_gaps* gaps) try {
+    auto open = in.lock();
+    if (!open) return fail(open.error());
+    auto state = state_for_query(**open, asked.prefix, gaps);
+    if (!state) return fail(state.error());
+    std::size_t count = 0;
+    matches::each_key(*state, asked, [&count](std::string_view) { ++count; });
+    return count;
 } catch (const unreadable_block& why) {
     return fail(why.error());
 }
@@ -59,21 +92,27 @@ public:
     };
 
     state(weak_replica of, object_query asked)
-        : of_(std::move(of)), found_(std::move(asked), true),
+        : of_(std::move(of)), start_(start_of(asked)),
+          found_(std::move(asked), start_.value_or(std::nullopt), matches::use::live),
           touched_(found_.asked().prefix, fields_read_by(found_.asked())) {}
 
     [[nodiscard]] const weak_replica& of() const { return of_; }
     [[nodiscard]] const std::string& prefix() const { return found_.asked().prefix; }
 
-    // Brings the result up to date. Gives nothing if `known` is still the result.
-    [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr) try {
-        auto open = of_.lock();
+    [[nodiscard]] result<std::size_t> count() try {
+        auto open = readable();
         if (!open) return fail(open.error());
-        if (touch_feed::is_inside_call(**open)) {
-            return fail(errc::nested_transaction,
-                        "a live result cannot be read in a transaction: read it outside of the "
-                        "transaction, or use `find` inside");
-        }
+        std::lock_guard hold(mutex_);
+        return count_.now(**open);
+    } catch (const unreadable_block& why) {
+        return fail(why.error());
+    }
+
+    // Brings the result up to date. Gives nothing if `known` is still the result.
+    [[nodiscard]] result<std::optional<moment>> now(const shown_rows* known = nullptr,
+                                                    result<page_end>* end = nullptr) try {
+        auto open = readable();
+        if (!open) return fail(open.error());
         std::lock_guard hold(mutex_);
         // Freezing the state slows writers down, so the touched keys are checked first. Mostly none of them
         // matters.
@@ -87,7 +126,7 @@ public:
         taken = touched_.take(**open, &objects);
         if (!objects) return fail(taken.error());
         note_touched(*taken);
-        read(*objects);
+        read(*objects, end);
         if (!found_.unreadable().empty())
             touch_feed::warn(**open, prefix(), found_.unreadable().front());
         touch_feed::warn(**open, std::exchange(*found_.asked().left_out, {}));
@@ -97,6 +136,14 @@ public:
     }
 
 private:
+    [[nodiscard]] result<std::shared_ptr<replica>> readable() const {
+        if (!start_) return fail(start_.error());
+        auto open = of_.lock();
+        if (!open || !touch_feed::is_inside_call(**open)) return open;
+        return fail(errc::nested_transaction,
+                    "a live result cannot be read in a transaction: read it outside of the "
+                    "transaction, or use `find` inside");
+    }
     void note_touched(const touched_keys& keys) {
         reads_all_ = reads_all_ || keys.is_all();
         if (reads_all_) return;
@@ -105,7 +152,7 @@ private:
             if (matters || found_.shows(key)) keys_to_read_.emplace_back(key);
         });
     }
-    void read(const frozen_state& objects) {
+    void read(const frozen_state& objects, result<page_end>* end) {
         // If a value_traits of the application throws, the next call begins anew.
         bool all = std::exchange(reads_all_, true);
         std::vector<std::string> keys = std::exchange(keys_to_read_, {});
@@ -115,13 +162,16 @@ private:
             for (const std::string& key : keys) found_.read_again(objects, key);
         }
         found_.show(objects);
+        if (end != nullptr) *end = found_.end_of_page(objects);
         reads_all_ = false;
     }
 
     const weak_replica of_;
+    const result<std::optional<ranked_key>> start_;
     std::mutex mutex_; // guards the members below; taken before the replica's lock
     matches found_;
     touch_feed touched_;
+    live_count count_{found_.asked()};
     std::vector<std::string> keys_to_read_;
     bool reads_all_ = true;
 };
@@ -140,6 +190,31 @@ result<void> live_objects::for_each(const object_visitor& visit) const try {
     return {};
 } catch (const unreadable_block& why) {
     return fail(why.error());
+}
+
+result<page_end> live_objects::page(const object_visitor& visit) const try {
+    result<page_end> end;
+    auto now = state_->now(nullptr, &end);
+    if (!now) return fail(now.error());
+    visit_rows(now->value().objects, *now->value().rows, visit);
+    return end;
+} catch (const unreadable_block& why) {
+    return fail(why.error());
+}
+
+result<std::size_t> live_objects::count() const { return state_->count(); }
+
+result<scoped_subscription>
+live_objects::on_count(std::function<void(std::size_t)> callback) const {
+    auto open = state_->of().lock();
+    if (!open) return fail(open.error());
+    if (auto now = state_->count(); !now) return fail(now.error());
+    auto deliver = [kept = state_, last = std::make_shared<std::optional<std::size_t>>(),
+                    callback = std::move(callback)] {
+        if (const auto now = kept->count(); now && std::exchange(*last, *now) != *now)
+            callback(*now);
+    };
+    return (*open)->on_touch(state_->prefix(), std::move(deliver));
 }
 
 result<result_gaps> live_objects::gaps() const {

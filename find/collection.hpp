@@ -1,4 +1,5 @@
 #pragma once
+#include "find/last_write.hpp"  // IWYU pragma: export
 #include "find/live_change.hpp" // IWYU pragma: export
 #include "find/query.hpp"       // IWYU pragma: export
 #include "replica/api/replica.hpp"
@@ -15,6 +16,12 @@ namespace weft {
 // Gets the objects of a query, one in each call.
 using object_visitor = std::function<void(const frozen_object&)>;
 
+// Some rows of a result, and where they end.
+template <class Struct>
+struct result_page : page_end {
+    std::vector<keyed<Struct>> rows;
+};
+
 // The part of live_result that does not depend on the struct.
 class live_objects {
 public:
@@ -22,6 +29,13 @@ public:
 
     // Visits the result as it is now, in the order of the query.
     [[nodiscard]] result<void> for_each(const object_visitor& visit) const;
+    // The same, and it says where the result ends.
+    [[nodiscard]] result<page_end> page(const object_visitor& visit) const;
+    // As live_result::count.
+    [[nodiscard]] result<std::size_t> count() const;
+    // As live_result::on_count.
+    [[nodiscard]] result<scoped_subscription>
+    on_count(std::function<void(std::size_t)> callback) const;
     // As live_result::on_change.
     [[nodiscard]] result<scoped_subscription> on_change(live_callback callback) const;
     // As live_result::gaps.
@@ -49,11 +63,25 @@ public:
     // The result now, with all changes that were committed before this call.
     [[nodiscard]] result<std::vector<keyed<Struct>>> items() const {
         std::vector<keyed<Struct>> out;
-        auto read = objects_.for_each([&](const frozen_object& one) {
-            out.push_back({std::string(one.borrowed_key()), one.get<Struct>().value()});
-        });
+        auto read = objects_.for_each(appender_to(out));
         if (!read) return fail(read.error());
         return out;
+    }
+    // The same, with the cursor for the next page.
+    [[nodiscard]] result<result_page<Struct>> page() const {
+        std::vector<keyed<Struct>> rows;
+        auto end = objects_.page(appender_to(rows));
+        if (!end) return fail(end.error());
+        return result_page<Struct>{std::move(*end), std::move(rows)};
+    }
+
+    // As collection_handle::count, so `first` and `start_after` do not limit it. The first call reads all
+    // matches, and the result keeps their keys from then on.
+    [[nodiscard]] result<std::size_t> count() const { return objects_.count(); }
+    // Calls `callback` with `count` once at first, and then whenever it changes.
+    [[nodiscard]] result<scoped_subscription>
+    on_count(std::function<void(std::size_t)> callback) const {
+        return objects_.on_count(std::move(callback));
     }
 
     // Calls `callback` with each object of the result as `inserted`, and then with each difference. The calls
@@ -72,12 +100,24 @@ public:
     }
 
 private:
+    static object_visitor appender_to(std::vector<keyed<Struct>>& rows) {
+        return [&rows](const frozen_object& one) {
+            rows.push_back({std::string(one.borrowed_key()), one.get<Struct>().value()});
+        };
+    }
+
     live_objects objects_;
 };
 
 // Gives the objects of one state to `visit`, in the order of the query.
 [[nodiscard]] result<void> find_objects(const weak_replica& in, object_query asked,
                                         const object_visitor& visit, result_gaps* gaps = nullptr);
+// The same, and it says where they end.
+[[nodiscard]] result<page_end> find_page(const weak_replica& in, object_query asked,
+                                         const object_visitor& visit, result_gaps* gaps = nullptr);
+// As collection_handle::count.
+[[nodiscard]] result<std::size_t> count_objects(const weak_replica& in, const object_query& asked,
+                                                result_gaps* gaps = nullptr);
 
 // The maps whose keys begin with a prefix, as structs. Given by replica::collection. It holds no objects:
 // each call reads the replica. Keys are whole keys, with the prefix.
@@ -127,8 +167,8 @@ public:
         return good ? map_at(key).remove() : good;
     }
 
-    // `find` and `live` take any number of conditions, which must all hold, any number of orders, and
-    // `first`. Without arguments they give all objects, in the order of their keys.
+    // `find` and `live` take any number of conditions, which must all hold, any number of orders,
+    // `first` and `start_after`. Without arguments they give all objects, in the order of their keys.
     // Objects with an unreadable field are left out. `find` also takes a pointer to result_gaps, which names
     // them. Without it an event does, and a named area that has not come is not_here_yet. Before the
     // first state of the common area, `find` gives this member's own writes, and an event says so.
@@ -137,17 +177,33 @@ public:
         std::vector<keyed<Struct>> out;
         result_gaps* gaps = nullptr;
         (take_gaps(gaps, parts), ...);
-        object_query asked = query_of(std::move(parts)...);
-        asked.check = [&out, left_out = asked.left_out](const frozen_object& one) {
-            out.push_back({std::string(one.borrowed_key()), Struct{}});
-            auto failure = one.read_into(out.back().content, left_out.get());
-            if (failure) out.pop_back();
-            return failure;
-        };
-        auto read = find_objects(of_, std::move(asked), {}, gaps);
+        auto read = find_objects(of_, filling(out, query_of(std::move(parts)...)), {}, gaps);
         if (!read) return fail(read.error());
         return out;
     }
+    // As `find`, with the cursor for the next page. A row that does not change is on exactly one page,
+    // whatever is written between the pages.
+    //
+    //   auto next = tasks.page(weft::order_by(&task::due), weft::first(20), weft::start_after(last.cursor));
+    template <class... Parts>
+    [[nodiscard]] result<result_page<Struct>> page(Parts... parts) const {
+        std::vector<keyed<Struct>> rows;
+        result_gaps* gaps = nullptr;
+        (take_gaps(gaps, parts), ...);
+        auto end = find_page(of_, filling(rows, query_of(std::move(parts)...)), {}, gaps);
+        if (!end) return fail(end.error());
+        return result_page<Struct>{std::move(*end), std::move(rows)};
+    }
+    // How many objects meet the conditions, on all pages. It reads only the fields of the conditions, so it
+    // also counts an object that `find` leaves out for another, unreadable field. Of result_gaps it fills in
+    // `is_complete`.
+    template <class... Parts>
+    [[nodiscard]] result<std::size_t> count(Parts... parts) const {
+        result_gaps* gaps = nullptr;
+        (take_gaps(gaps, parts), ...);
+        return count_objects(of_, query_of(std::move(parts)...), gaps);
+    }
+    // As `find`, but the result is kept current.
     template <class... Parts>
     [[nodiscard]] live_result<Struct> live(Parts... parts) const {
         static_assert(!(std::is_pointer_v<Parts> || ...), "a live result has gaps() and on_gaps()");
@@ -157,6 +213,21 @@ public:
             return one.read_into(content, left_out.get());
         };
         return live_result<Struct>({of_, std::move(asked)});
+    }
+
+    // Who wrote the value that a member has now, and when: `tasks.last_write("task:7", &task::owner)`.
+    // Further pointers lead into nested structs. Nothing if the member has no field, as an empty optional.
+    //
+    //   errors  not_found: no such object. wrong_type: counters, texts, sets, lists and maps do not record it
+    template <class T, class Owner, class... Inner>
+    [[nodiscard]] result<std::optional<write_stamp>>
+    last_write(std::string_view key, T Owner::* member, Inner... inner) const {
+        static_assert(std::same_as<Owner, Struct> &&
+                          std::is_object_v<inner_member_type<T, Inner...>>,
+                      "last_write needs a member of the collection's struct");
+        if (auto good = check(key); !good) return fail(good.error());
+        return last_write_of(of_, key,
+                             std::array{stored_member_of(member), stored_member_of(inner)...});
     }
 
 private:
@@ -181,6 +252,20 @@ private:
         to.order.push_back(std::move(part.by));
     }
     static void add(object_query& to, first_objects part) { to.count = part.count; }
+    static void add(object_query& to, page_start part) { to.cursor = std::move(part.cursor); }
+    template <std::predicate<const Struct&> Function>
+    static void add(object_query& to, Function part) {
+        add(to, where<Struct>(std::move(part)));
+    }
+    static object_query filling(std::vector<keyed<Struct>>& rows, object_query asked) {
+        asked.check = [&rows, left_out = asked.left_out](const frozen_object& one) {
+            rows.push_back({std::string(one.borrowed_key()), Struct{}});
+            auto failure = one.read_into(rows.back().content, left_out.get());
+            if (failure) rows.pop_back();
+            return failure;
+        };
+        return asked;
+    }
     static void add(object_query& /*to*/, result_gaps* /*part*/) {}
     template <class Part>
     static void take_gaps(result_gaps*& gaps, const Part& part) {

@@ -1,5 +1,7 @@
 #include "find/index_walk.hpp"
 
+#include "find/page_cursor.hpp"
+
 #include <cmath>
 
 namespace weft {
@@ -11,37 +13,59 @@ bool index_walk::step() {
 }
 
 walk_on index_walk::rank(const value& which, bool is_in_order) {
-    for (const ranked_key* one = at_.first_from({which, prefix_});
-         one != nullptr && std::is_eq(compare_as_sql(one->rank, which)) &&
-         one->key.name().starts_with(prefix_);
-         one = at_.next()) {
+    const ranked_key* one = at_.first_from({which, prefix_});
+    while (one != nullptr && std::is_eq(compare_as_sql(one->rank, which)) &&
+           one->key.name().starts_with(prefix_)) {
         if (!step()) return walk_on::stop;
-        if (const walk_on next = take_(one->key.name()); is_in_order && next != walk_on::next_key)
+        const walk_on next = take_(one->key.name());
+        if (!is_in_order || next == walk_on::next_key) {
+            one = at_.next();
+        } else if (next == walk_on::to_start_key) {
+            one = at_.first_from({which, std::string(start_->key.name()) + '\0'});
+        } else {
             return next;
+        }
     }
     return walk_on::next_rank;
 }
 
 // The keys of one rank ascend in both directions.
-void index_walk::ranks(const value& first, const std::optional<value>& end, bool descends,
-                       bool is_in_order) {
+void index_walk::ranks(const rank_probe& first, const std::optional<rank_probe>& end, bool descends,
+                       std::optional<walk_on> until) {
     const ranked_key* one = nullptr;
     if (descends) {
-        one = end ? at_.last_below({*end}) : at_.last();
+        one = end ? at_.last_below(*end) : at_.last();
     } else {
-        one = at_.first_from({first});
+        one = at_.first_from(first);
     }
-    while (one != nullptr && std::is_gteq(compare_as_sql(one->rank, first)) &&
-           (!end || std::is_lt(compare_as_sql(one->rank, *end))) && step()) {
+    while (one != nullptr && !rank_less()(*one, first) && (!end || rank_less()(*one, *end)) &&
+           step()) {
         const value which = one->rank;
-        if (rank(which, is_in_order) == walk_on::stop) return;
+        if (rank(which, until.has_value()) == until) return;
         one = descends ? at_.last_below({which}) : at_.first_from({which, {}, true});
     }
 }
 
-bool index_walk::with_value(const value& wanted) {
+// A member may round, as a float does. Then ranks just before the start read as its value, too. So the walk
+// first goes backwards, until an object really comes before the start.
+void index_walk::ranks_from_start(const rank_probe& first, const std::optional<rank_probe>& end,
+                                  const member_order& by) {
+    const value member = first_member_in(start_->rank, by);
+    const rank_probe split = std::is_lt(compare_as_sql(member, first.rank))
+                                 ? first
+                                 : rank_probe{member, {}, by.descends};
+    if (by.descends) {
+        ranks(split, end, false, walk_on::before_start);
+        ranks(first, split, true, walk_on::stop);
+    } else {
+        ranks(first, split, true, walk_on::before_start);
+        ranks(split, end, false, walk_on::stop);
+    }
+}
+
+bool index_walk::with_values(std::span<const value> wanted) {
     rank(value::absent(), false);
-    rank(wanted, true);
+    for (const value& one : wanted) rank(one, true);
     return !has_given_up_;
 }
 
@@ -52,18 +76,23 @@ bool index_walk::in_order(const member_order& by) {
     const value binaries = value::of_bytes({});
     const bool is_text = like.kind() == value_kind::text;
     const bool is_binary = like.kind() == value_kind::binary;
-    const value& first = is_binary ? binaries : is_text ? texts : numbers;
-    std::optional<value> end;
-    if (!is_binary) end = is_text ? binaries : texts;
+    const rank_probe first{is_binary ? binaries : is_text ? texts : numbers};
+    std::optional<rank_probe> end;
+    if (!is_binary && !like.is_absent()) end.emplace(rank_probe{is_text ? binaries : texts});
 
     // Values of other kinds are mostly unreadable. The index does not know their places.
     rank(value::absent(), false);
-    ranks(numbers, first, false, false);
-    if (end) ranks(*end, std::nullopt, false, false);
+    ranks({numbers}, first, false, {});
+    if (end) ranks(*end, std::nullopt, false, {});
     // Objects without the field have the member's default. But a NaN has their rank, and reads as null.
-    const bool are_nulls_alike = like.kind() != value_kind::real || by.member.absent == value();
+    const bool are_nulls_alike =
+        (like.kind() != value_kind::real && !like.is_absent()) || by.member.absent == value();
     if (!by.descends) rank(value(), are_nulls_alike);
-    ranks(first, end, by.descends, true);
+    if (start_ != nullptr) {
+        ranks_from_start(first, end, by);
+    } else {
+        ranks(first, end, by.descends, walk_on::stop);
+    }
     if (by.descends) rank(value(), are_nulls_alike);
     return !has_given_up_;
 }

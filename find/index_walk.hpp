@@ -10,8 +10,10 @@ namespace weft {
 // What an object says about those behind it in an index.
 enum class walk_on : std::uint8_t {
     next_key,
-    next_rank, // no later key of its rank belongs to the result
-    stop,      // nor does one of a later rank
+    next_rank,    // no later key of its rank belongs to the result
+    stop,         // nor does one of a later rank
+    before_start, // its rank, and all earlier ones, come before the start of the page
+    to_start_key, // of its rank, only the keys behind that of the start belong to the page
 };
 
 // Offers the keys with a prefix that an index has. It gives up after so many steps, because reading objects
@@ -20,25 +22,32 @@ class index_walk {
 public:
     using taker = std::function<walk_on(std::string_view key)>;
 
-    index_walk(const field_index& index, std::string_view prefix, std::size_t steps_max, taker take)
-        : at_(index.entries()), prefix_(prefix), steps_left_(steps_max), take_(std::move(take)) {}
+    // `start`, if not null, is the place behind which the page begins.
+    index_walk(const field_index& index, std::string_view prefix, std::size_t steps_max, taker take,
+               const ranked_key* start = nullptr)
+        : at_(index.entries()), prefix_(prefix), steps_left_(steps_max), take_(std::move(take)),
+          start_(start) {}
 
-    // Both give false if they have given up. The keys whose field may have that value.
-    [[nodiscard]] bool with_value(const value& wanted);
+    // Both give false if they have given up. The keys whose field may have one of these values.
+    [[nodiscard]] bool with_values(std::span<const value> wanted);
     // All keys that may come before the one that stops it. The member needs struct_member::ordered_like.
     [[nodiscard]] bool in_order(const member_order& by);
 
 private:
-    // These ignore what `take_` says unless the keys are `in_order`. `end` is not included.
+    // It ignores what `take_` says unless the keys are `in_order`.
     walk_on rank(const value& which, bool is_in_order);
-    void ranks(const value& first, const std::optional<value>& end, bool descends,
-               bool is_in_order);
+    // `end` is not included. It ends when `take_` says `until`; without that, the ranks are not in order.
+    void ranks(const rank_probe& first, const std::optional<rank_probe>& end, bool descends,
+               std::optional<walk_on> until);
+    void ranks_from_start(const rank_probe& first, const std::optional<rank_probe>& end,
+                          const member_order& by);
     [[nodiscard]] bool step();
 
     index_cursor at_;
     std::string_view prefix_;
     std::size_t steps_left_;
     taker take_;
+    const ranked_key* start_;
     bool has_given_up_ = false;
 };
 

@@ -13,24 +13,22 @@ constexpr type_id of_map{type_kind::map};
 constexpr std::size_t spare_matches = 1'000;
 constexpr std::size_t cached_matches = 256;
 
-struct object_rank {
-    value all;
-    std::size_t first_bytes = 0; // of the first order
+// An index, and the values of which each match has one.
+struct index_lookup {
+    const field_index* index = nullptr;
+    std::span<const value> values = {};
 };
 
-object_rank rank_by(const std::vector<member_order>& order, const frozen_object& one) {
-    std::string out;
-    std::size_t first_bytes = 0;
-    for (const member_order& by : order) {
-        std::size_t begin = out.size();
-        value member = by.member.read(one);
-        if (member.is_absent()) break; // unreadable: it might be the first
-        append_in_order(out, member);
-        if (begin == 0) first_bytes = out.size();
-        if (!by.descends) continue;
-        for (std::size_t at = begin; at < out.size(); ++at) out[at] = static_cast<char>(~out[at]);
+index_lookup lookup_for(const object_query& asked, const keyspace& state) {
+    for (const auto& [field, wanted] : asked.test.equal) {
+        if (const auto* index = index_for(state.indexes(), asked.prefix, field))
+            return {index, {&wanted, 1}};
     }
-    return {value::of_bytes(as_bytes(out)), first_bytes};
+    for (const auto& [field, wanted] : asked.test.among) {
+        if (const auto* index = index_for(state.indexes(), asked.prefix, field))
+            return {index, wanted};
+    }
+    return {};
 }
 
 std::string_view bytes_of_rank(const value& rank) { return as_text(rank.as_binary().value()); }
@@ -39,17 +37,46 @@ std::size_t capped_sum(std::size_t a, std::size_t b) { return a + std::min(b, SI
 
 } // namespace
 
+void matches::each_key(const frozen_state& state, const object_query& asked,
+                       const std::function<void(std::string_view key)>& visit) {
+    const state_view now = state.view();
+    const index_lookup by_value = lookup_for(asked, now.objects);
+    if (by_value.index == nullptr) {
+        for (const frozen_object& one : state.objects(asked.prefix)) {
+            if (asked.test.surely_holds(one)) visit(one.borrowed_key());
+        }
+        return;
+    }
+    auto take = [&, part = state.part()](std::string_view key) {
+        scanned_object found = map_or_first(now.objects, key, &now.conflicts);
+        if (found && asked.test.surely_holds({part, std::move(found)})) visit(key);
+        return walk_on::next_key;
+    };
+    (void)index_walk(*by_value.index, asked.prefix, SIZE_MAX, take).with_values(by_value.values);
+}
+
+// For an object that does not come behind the start.
+walk_on matches::pass_to_start(const object_rank& rank) const {
+    const std::string_view first = bytes_of_rank(rank.all).substr(0, rank.first_bytes);
+    const std::string_view start = bytes_of_rank(start_.value().rank);
+    if (!start.starts_with(first)) return walk_on::before_start;
+    return asked_.order.size() <= 1 && first == start ? walk_on::to_start_key : walk_on::next_key;
+}
+
 walk_on matches::add(const frozen_object& one) {
     if (one.type() != of_map) return walk_on::next_key;
     auto holds = [&] { return !asked_.test.holds || asked_.test.holds(one); };
-    if (!horizon_ && !holds()) return walk_on::next_key;
+    const bool is_bounded = horizon_ || start_; // then also an object that fails can steer a walk
+    if (!is_bounded && !holds()) return walk_on::next_key;
     object_rank rank = rank_by(asked_.order, one);
+    if (start_ && !rank_less()(*start_, rank_probe{rank.all, one.borrowed_key()}))
+        return pass_to_start(rank);
     if (horizon_ && rank_less()(*horizon_, rank_probe{rank.all, one.borrowed_key()})) {
         if (bytes_of_rank(rank.all).substr(0, rank.first_bytes) > bytes_of_rank(horizon_->rank))
             return walk_on::stop;
         return asked_.order.size() > 1 ? walk_on::next_key : walk_on::next_rank;
     }
-    if (horizon_ && !holds()) return walk_on::next_key;
+    if (is_bounded && !holds()) return walk_on::next_key;
     const ranked_key place{std::move(rank.all), child_key({one.borrowed_key(), of_map})};
     (void)order_.find_or_insert(place, [] { return no_payload{}; });
     (void)ranks_.find_or_insert(place.key, [&] { return place.rank; });
@@ -77,13 +104,14 @@ void matches::read_all(const frozen_state& state) {
 
 // At least doubles what is kept, so that all readings together cost about twice the last one.
 void matches::read_more(const frozen_state& state) {
-    const std::string known(horizon_ ? horizon_->key.name() : "");
-    const std::size_t wanted = capped_sum(order_.size(), std::max(order_.size(), asked_.count));
+    const std::string known(horizon_ ? horizon_->key.name() : start_ ? start_->key.name() : "");
+    const std::size_t wanted =
+        capped_sum(order_.size() + (is_page_ ? 1 : 0), std::max(order_.size(), asked_.count));
     if (!read_by_index(state, wanted)) read_by_scan(state, wanted, known);
     kept_max_ = SIZE_MAX;
 }
 
-// `known` is the key of the last horizon.
+// `known` is the key of the last horizon, or of the start.
 void matches::read_by_scan(const frozen_state& state, std::size_t wanted, std::string_view known) {
     if (asked_.order.empty()) {
         keep_at_most(wanted);
@@ -97,9 +125,7 @@ void matches::read_by_scan(const frozen_state& state, std::size_t wanted, std::s
 
 bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
     const state_view now = state.view();
-    auto index_of_field = [&](const std::string& field) {
-        return index_for(now.objects.indexes(), asked_.prefix, field);
-    };
+    const ranked_key* start = start_ ? &*start_ : nullptr;
     const auto part = state.part();
     bool is_mostly_shown = asked_.test.fields.empty();
     auto take = [&](std::string_view key) {
@@ -111,21 +137,19 @@ bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
         scanned_object found = map_or_first(now.objects, key, &now.conflicts);
         return found ? add({part, std::move(found)}) : walk_on::next_key;
     };
-    const auto equal = std::ranges::find_if(
-        asked_.test.equal, [&](const auto& one) { return index_of_field(one.first) != nullptr; });
-    const field_index* by_value =
-        equal == asked_.test.equal.end() ? nullptr : index_of_field(equal->first);
+    const index_lookup by_value = lookup_for(asked_, now.objects);
     const field_index* by_order =
-        asked_.order.empty() || asked_.order[0].member.ordered_like == value()
+        asked_.order.empty() || asked_.order[0].is_folded ||
+                asked_.order[0].member.ordered_like == value()
             ? nullptr
-            : index_of_field(asked_.order[0].member.field);
+            : index_for(now.objects.indexes(), asked_.prefix, asked_.order[0].member.field);
 
     // Whether another way reads at most so many objects.
     auto is_few = [&](std::size_t count) {
-        if (by_value != nullptr &&
-            index_walk(*by_value, asked_.prefix, count, [](std::string_view) {
+        if (by_value.index != nullptr &&
+            index_walk(*by_value.index, asked_.prefix, count, [](std::string_view) {
                 return walk_on::next_key;
-            }).with_value(equal->second))
+            }).with_values(by_value.values))
             return true;
         if (asked_.prefix == by_order->prefix()) return by_order->entries().size() <= count;
         scan_cursor at(now.objects, asked_.prefix, asked_.prefix + '\xFF');
@@ -138,22 +162,24 @@ bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
         const std::size_t steps_max =
             8 * wanted + 1'000 + (is_live_ ? 0 : by_order->entries().size() / 8);
         keep_at_most(wanted);
-        for (std::size_t steps = 2 * wanted + 8; steps <= steps_max && !is_few(steps / 2);
-             steps *= 4) {
-            if (index_walk(*by_order, asked_.prefix, steps, take).in_order(asked_.order[0]))
+        for (std::size_t steps = 2 * wanted + (start_ ? 16 : 8);
+             steps <= steps_max && !is_few(steps / 2); steps *= 4) {
+            if (index_walk(*by_order, asked_.prefix, steps, take, start).in_order(asked_.order[0]))
                 return true;
         }
     }
-    if (by_value == nullptr) return false;
+    if (by_value.index == nullptr) return false;
     is_mostly_shown = asked_.test.fields.size() == 1;
     keep_at_most(is_live_ ? SIZE_MAX
                           : capped_sum(wanted, asked_.order.empty() ? 0 : spare_matches));
-    return index_walk(*by_value, asked_.prefix, SIZE_MAX,
-                      [&](std::string_view key) {
-                          const walk_on next = take(key);
-                          return asked_.order.empty() ? next : walk_on::next_key;
-                      })
-        .with_value(equal->second);
+    return index_walk(
+               *by_value.index, asked_.prefix, SIZE_MAX,
+               [&](std::string_view key) {
+                   const walk_on next = take(key);
+                   return asked_.order.empty() ? next : walk_on::next_key;
+               },
+               start)
+        .with_values(by_value.values);
 }
 
 bool matches::is_in_view(const rank_probe& place) const {
@@ -183,10 +209,25 @@ ranked_keys::const_iterator matches::read_on(const frozen_state& state,
     ranked_keys::const_iterator at;
     while (horizon_ && at == order_.end()) {
         read_more(state);
-        at = last ? order_.lower_bound(*last) : order_.begin();
-        if (last && at != order_.end() && !rank_less()(*last, at->key)) ++at;
+        at = behind(last);
     }
     return at;
+}
+
+ranked_keys::const_iterator matches::behind(const std::optional<ranked_key>& last) const {
+    auto at = last ? order_.lower_bound(*last) : order_.begin();
+    if (last && at != order_.end() && !rank_less()(*last, at->key)) ++at;
+    return at;
+}
+
+result<page_end> matches::end_of_page(const frozen_state& state) {
+    if (asked_.count == 0)
+        return fail(errc::invalid_argument, "a page needs a `first` of at least 1");
+    if (shown_->empty()) return page_end{asked_.cursor};
+    const ranked_key& last = shown_->back().place;
+    return page_end{cursor_at(last, asked_),
+                    shown_->size() == asked_.count &&
+                        (behind(last) != order_.end() || read_on(state, last) != order_.end())};
 }
 
 void matches::show(const frozen_state& state) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "find/index_walk.hpp"
+#include "find/page_cursor.hpp"
 #include "find/query.hpp"
 #include "find/shown_rows.hpp"
 
@@ -18,7 +19,15 @@ namespace weft {
 //   cost    a key that is read again: O(log m) for m matches; some 80 bytes a match
 class matches {
 public:
-    matches(object_query asked, bool is_live) : asked_(std::move(asked)), is_live_(is_live) {}
+    enum class use : std::uint8_t { once, page, live };
+    // `start` is start_of the query.
+    matches(object_query asked, std::optional<ranked_key> start, use how)
+        : asked_(std::move(asked)), start_(std::move(start)), is_live_(how == use::live),
+          is_page_(how == use::page) {}
+
+    // Visits the keys of the objects for which the condition surely holds, in no order, and keeps nothing.
+    static void each_key(const frozen_state& state, const object_query& asked,
+                         const std::function<void(std::string_view key)>& visit);
 
     [[nodiscard]] const object_query& asked() const { return asked_; }
     // Forgets all, and reads as much of the collection as the result needs.
@@ -32,8 +41,12 @@ public:
     [[nodiscard]] bool shows(std::string_view key) const;
     // The objects that `shown` passes over.
     [[nodiscard]] const std::vector<unreadable_object>& unreadable() const { return unreadable_; }
+    // Where `shown` ends. `state` is that of the last `show`.
+    [[nodiscard]] result<page_end> end_of_page(const frozen_state& state);
 
 private:
+    [[nodiscard]] walk_on pass_to_start(const object_rank& rank) const;
+    [[nodiscard]] ranked_keys::const_iterator behind(const std::optional<ranked_key>& last) const;
     walk_on add(const frozen_object& one);
     void read_more(const frozen_state& state);
     [[nodiscard]] bool read_by_index(const frozen_state& state, std::size_t wanted);
@@ -44,7 +57,9 @@ private:
     [[nodiscard]] bool is_in_view(const rank_probe& place) const;
 
     object_query asked_;
+    std::optional<ranked_key> start_; // matches up to it are not kept
     bool is_live_;
+    bool is_page_;
     std::optional<ranked_key> horizon_; // matches behind it are not known
     std::size_t kept_max_ = SIZE_MAX;   // during a reading
     ranked_keys order_;

@@ -1,5 +1,7 @@
 #include "find/query.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
@@ -32,22 +34,107 @@ object_predicate any_of_two(object_predicate a, object_predicate b) {
     return [a = std::move(a), b = std::move(b)](const frozen_object& of) { return a(of) || b(of); };
 }
 
+std::vector<std::string> fields_of_member(const struct_member& member) {
+    return joined_lists(member.former, {member.field});
+}
+
+// An index does not know the default of a member, nor how the member rounds.
+bool can_index_find(const struct_member& member, const value& wanted) {
+    return member.is_exact && std::is_neq(compare_as_sql(member.absent, wanted)) &&
+           wanted != value();
+}
+
+bool is_less_as_sql(const value& a, const value& b) { return std::is_lt(compare_as_sql(a, b)); }
+
+template <class Decide>
+object_test test_by(std::vector<std::string> fields, const Decide& decide) {
+    auto may_be = [&](bool outcome) {
+        return [decide, outcome](const frozen_object& one) { return decide(one) != !outcome; };
+    };
+    return {may_be(true), std::move(fields), {}, may_be(false)};
+}
+
+// False if the member is unreadable.
+bool append_folded_texts(std::string& to, const struct_member& member, const frozen_object& of) {
+    auto append = [&to](const value& one) {
+        append_folded(to, one.as_text().value_or(""));
+        to += ' ';
+        return !one.is_absent();
+    };
+    if (!member.read_elements) return append(member.read(of));
+    const auto elements = member.read_elements(of);
+    return elements && std::ranges::all_of(*elements, append);
+}
+
 } // namespace
 
 object_test object_test::of(struct_member member, relation how, const value& wanted) {
-    object_test out{{}, joined_lists(std::move(member.former), {member.field})};
-    // An index does not know the default of a member, nor how the member rounds.
-    if (how == relation::equal && member.is_exact && member.absent != wanted && wanted != value())
+    object_test out = test_by(fields_of_member(member), [read = std::move(member.read), how,
+                                                         wanted](const frozen_object& one) {
+        const value has = read(one);
+        return has.is_absent() ? std::nullopt : std::optional(is_related(has, how, wanted));
+    });
+    if (how == relation::equal && can_index_find(member, wanted))
         out.equal.emplace_back(member.field, wanted);
-    auto may_be = [&](bool outcome) {
-        return [read = member.read, how, wanted, outcome](const frozen_object& one) {
-            value has = read(one);
-            return has.is_absent() || is_related(has, how, wanted) == outcome;
-        };
-    };
-    out.holds = may_be(true);
-    out.fails = may_be(false);
     return out;
+}
+
+object_test object_test::one_of(const struct_member& member, std::vector<value> wanted) {
+    std::ranges::sort(wanted, is_less_as_sql);
+    wanted.erase(std::unique(wanted.begin(), wanted.end(),
+                             [](const value& a, const value& b) { return !is_less_as_sql(a, b); }),
+                 wanted.end());
+    object_test out =
+        test_by(fields_of_member(member), [read = member.read, wanted](const frozen_object& one) {
+            const value has = read(one);
+            return has.is_absent()
+                       ? std::nullopt
+                       : std::optional(std::ranges::binary_search(wanted, has, is_less_as_sql));
+        });
+    if (std::ranges::all_of(wanted, [&](const value& one) { return can_index_find(member, one); }))
+        out.among.emplace_back(member.field, std::move(wanted));
+    return out;
+}
+
+object_test object_test::containing(const struct_member& member, value wanted) {
+    auto is_wanted = [wanted = std::move(wanted)](const value& one) {
+        return std::is_eq(compare_as_sql(one, wanted));
+    };
+    return test_by(fields_of_member(member), [read = member.read_elements,
+                                              is_wanted](const frozen_object& one) {
+        const auto all = read(one);
+        return all ? std::optional(std::ranges::any_of(*all, std::cref(is_wanted))) : std::nullopt;
+    });
+}
+
+object_test object_test::searching(std::vector<struct_member> members, std::string_view typed) {
+    constexpr std::size_t usual_bytes = 256;
+    const search_words words(typed);
+    if (words.empty()) members.clear();
+    std::vector<std::string> read;
+    for (const struct_member& one : members)
+        read = joined_lists(std::move(read), fields_of_member(one));
+    return test_by(std::move(read),
+                   [members, words](const frozen_object& one) -> std::optional<bool> {
+                       std::string folded;
+                       folded.reserve(usual_bytes);
+                       bool is_readable = true;
+                       for (const struct_member& member : members)
+                           is_readable = append_folded_texts(folded, member, one) && is_readable;
+                       if (words.are_in(folded)) return true;
+                       return is_readable ? std::optional(false) : std::nullopt;
+                   });
+}
+
+object_test
+object_test::by_function(std::vector<std::string> read,
+                         const std::function<std::optional<bool>(const frozen_object&)>& decide) {
+    return test_by(std::move(read), decide);
+}
+
+bool object_test::surely_holds(const frozen_object& one) const {
+    if (one.type() != type_id{type_kind::map}) return false;
+    return fails ? !fails(one) : !holds || holds(one);
 }
 
 object_test object_test::both(object_test a, object_test b) {
@@ -55,7 +142,7 @@ object_test object_test::both(object_test a, object_test b) {
     auto fails = any_of_two(failing(a), failing(b));
     return {all_of_two(std::move(a.holds), std::move(b.holds)),
             joined_lists(std::move(a.fields), b.fields), joined_lists(std::move(a.equal), b.equal),
-            std::move(fails)};
+            std::move(fails), joined_lists(std::move(a.among), b.among)};
 }
 
 object_test object_test::either(object_test a, object_test b) {

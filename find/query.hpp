@@ -1,13 +1,16 @@
 #pragma once
+#include "find/folding.hpp"       // IWYU pragma: export
+#include "find/struct_member.hpp" // IWYU pragma: export
 #include "replica/api/frozen_state.hpp"
 #include "replica/state/field_value.hpp"
 
 #include <compare>
 #include <cstddef>
 #include <functional>
+#include <initializer_list>
 #include <memory>
-#include <stdexcept>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -21,77 +24,6 @@
 // than a value, and comes first in an order.
 namespace weft {
 
-// One member of a struct with weft::fields.
-struct struct_member {
-    std::string field;
-    value absent;          // what `read` gives of a map without the field
-    bool is_exact = false; // `read` gives the field's own value, or `absent`
-    std::function<value(const frozen_object&)> read; // value::absent() if the field is unreadable
-    std::vector<std::string> former = {};            // the other fields that `read` reads
-    // Some value of the member, if `read` keeps the order of the field's values of that kind: numbers, texts
-    // or binaries. An index can then give the member's order. Else it is null.
-    value ordered_like = {};
-};
-
-// Whether a member of that type reads exactly as its field is stored, so that an index can find it.
-template <class T>
-inline constexpr bool is_exact_member =
-    std::same_as<T, std::string> || std::is_integral_v<T> || std::is_enum_v<T>;
-template <class T>
-inline constexpr bool is_exact_member<std::optional<T>> = is_exact_member<T>;
-
-// As struct_member::ordered_like. It is null for the types whose value_traits are the application's.
-template <class T>
-[[nodiscard]] value ordered_like() {
-    constexpr bool is_time = requires { typename value_traits<T>::moment; };
-    constexpr bool is_enum = requires { typename value_traits<T>::number; };
-    if constexpr (is_optional<T>) {
-        return ordered_like<typename T::value_type>();
-    } else if constexpr (std::is_arithmetic_v<T> || std::same_as<T, std::string> ||
-                         std::same_as<T, bytes> || (std::is_enum_v<T> && is_enum) ||
-                         (is_time && requires { typename T::clock; })) {
-        return comparable(value_traits<T>::wrap(T{}));
-    } else {
-        return {};
-    }
-}
-
-// Throws std::invalid_argument if weft::fields does not list the member.
-template <has_fields Struct, keepable T>
-[[nodiscard]] struct_member member_of(T Struct::* member) {
-    struct_member out;
-    static_assert(is_one_value<T>(), "where and order_by need a member that is one value");
-    former_fields former;
-    Struct defaults{};
-    struct_codec::each_field<Struct>([&](const auto& line, former_fields its) {
-        if constexpr (std::same_as<decltype(line.member), T Struct::*>) {
-            if (line.member != member) return;
-            out.field = line.name;
-            former = its;
-            struct_codec::clear_if_merged(line.kind, defaults.*member);
-        }
-    });
-    for (const former_field* one : former) out.former.emplace_back(one->name);
-    if (out.field.empty())
-        throw std::invalid_argument(
-            "where and order_by need a struct member that weft::fields lists");
-    out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(defaults.*member));
-    out.is_exact = is_exact_member<T> && former.empty();
-    if (former.empty()) out.ordered_like = ordered_like<T>();
-    out.read = [name = out.field, absent = out.absent, former](const frozen_object& of) {
-        value found = absent;
-        auto failure = of.with_field(name, former, [&](const stored_fields& all) {
-            value made;
-            const value* there = all.value_of(name, former, made);
-            if (there == nullptr) return;
-            auto content = value_traits<T>::unwrap(*there);
-            found = content ? comparable(value_traits<T>::wrap(*content)) : value::absent();
-        });
-        return failure ? value::absent() : found;
-    };
-    return out;
-}
-
 // The part of a condition that does not depend on the struct.
 struct object_test {
     std::function<bool(const frozen_object&)> holds; // empty: all objects pass
@@ -100,11 +32,26 @@ struct object_test {
     std::vector<std::pair<std::string, value>> equal = {};
     // The opposite of `holds`, except that both are true where an unreadable field decides.
     std::function<bool(const frozen_object&)> fails = {};
+    // As `equal`, for fields that have one of several values.
+    std::vector<std::pair<std::string, std::vector<value>>> among = {};
 
     // How a member is compared with a value.
     enum class relation : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
     // The test that `member` stands in that relation to `wanted`.
     [[nodiscard]] static object_test of(struct_member member, relation how, const value& wanted);
+    // The test that `member` equals one of these values.
+    [[nodiscard]] static object_test one_of(const struct_member& member, std::vector<value> wanted);
+    // The test that a member with `read_elements` has that element.
+    [[nodiscard]] static object_test containing(const struct_member& member, value wanted);
+    // The test that the texts of these members have all words of `typed`, as in search_words.
+    [[nodiscard]] static object_test searching(std::vector<struct_member> members,
+                                               std::string_view typed);
+    // Any test of these fields. `decide` gives nothing if an unreadable field would decide.
+    [[nodiscard]] static object_test
+    by_function(std::vector<std::string> read,
+                const std::function<std::optional<bool>(const frozen_object&)>& decide);
+    // Whether the object is a map that passes, and no unreadable field leaves that open.
+    [[nodiscard]] bool surely_holds(const frozen_object& one) const;
     // `both`, `either` and `opposite` are AND, OR and NOT.
     [[nodiscard]] static object_test both(object_test a, object_test b);
     [[nodiscard]] static object_test either(object_test a, object_test b);
@@ -132,7 +79,9 @@ class compared_member {
 
 public:
     // Throws as member_of does.
-    explicit compared_member(T Struct::* member) : member_(member_of(member)) {}
+    explicit compared_member(T Struct::* member) : member_(member_at(member)) {}
+    // `member` reads a T.
+    explicit compared_member(struct_member member) : member_(std::move(member)) {}
 
     condition<Struct> operator==(const T& to) const { return is(relation::equal, to); }
     condition<Struct> operator!=(const T& to) const { return is(relation::unequal, to); }
@@ -141,38 +90,118 @@ public:
     condition<Struct> operator>(const T& to) const { return is(relation::greater, to); }
     condition<Struct> operator>=(const T& to) const { return is(relation::at_least, to); }
 
+    // The member equals one of these values: is_one_of({"ada", "bob"}). It takes any container.
+    template <class Values = std::initializer_list<T>>
+    [[nodiscard]] condition<Struct> is_one_of(const Values& all) const {
+        std::vector<value> wanted;
+        for (const auto& one : all) wanted.push_back(comparable(value_traits<T>::wrap(one)));
+        return {object_test::one_of(member_, std::move(wanted))};
+    }
+    // The member is a set or vector with that element. To look into a string, use `search`.
+    template <has_elements Container = T>
+    [[nodiscard]] condition<Struct>
+    contains(const typename without_optional<Container>::value_type& element) const {
+        using traits = value_traits<std::remove_cvref_t<decltype(element)>>;
+        return {object_test::containing(member_, comparable(traits::wrap(element)))};
+    }
+
 private:
     [[nodiscard]] condition<Struct> is(relation how, const T& to) const {
+        static_assert(is_one_value<T>(), "a set cannot be compared: use contains");
         return {object_test::of(member_, how, comparable(value_traits<T>::wrap(to)))};
     }
 
     struct_member member_;
 };
 
-// Begins a condition on a member: `where(&task::owner) == "ada"`. Throws std::invalid_argument if
-// weft::fields does not list the member.
-template <class Struct, class T>
-[[nodiscard]] compared_member<Struct, T> where(T Struct::* member) {
-    return compared_member<Struct, T>(member);
+// Begins a condition on a member: `where(&task::owner) == "ada"`. Further pointers lead into nested structs:
+// `where(&task::place, &place::city)`. Throws std::invalid_argument if weft::fields does not list a member.
+template <class Struct, class T, class... Inner>
+    requires(!std::is_function_v<T>)
+[[nodiscard]] compared_member<Struct, inner_member_type<T, Inner...>> where(T Struct::* member,
+                                                                            Inner... inner) {
+    return compared_member<Struct, inner_member_type<T, Inner...>>(
+        weft::member_at(member, inner...));
+}
+
+// The condition that a function of the struct is true: `where<task>([](const task& t) { return …; })`.
+// `find` and `live` also take the bare function. Each candidate is built for it, so put cheaper conditions
+// first. A live result keeps the function, calls it from any thread, and asks again only when the object
+// changes. So its answer must depend on nothing else, and it must not call the replica.
+template <has_fields Struct, std::predicate<const Struct&> Function>
+    requires(!std::is_member_object_pointer_v<Function>)
+[[nodiscard]] condition<Struct> where(Function function) {
+    std::vector<std::string> names;
+    struct_codec::each_field<Struct>([&](const auto& line, former_fields former) {
+        names.emplace_back(line.name);
+        for (const former_field* one : former) names.emplace_back(one->name);
+    });
+    auto decide = [function =
+                       std::move(function)](const frozen_object& one) -> std::optional<bool> {
+        const std::optional<Struct> content = one.get<Struct>();
+        if (!content) return std::nullopt;
+        return static_cast<bool>(std::invoke(function, *content));
+    };
+    return {object_test::by_function(std::move(names), std::move(decide))};
+}
+
+// A member that `search` reads: a pointer, or a tuple of pointers into nested structs.
+template <class Struct>
+struct searched_member {
+    // The member is a string, or a set or vector of strings. It may be optional.
+    template <class T, class... Inner>
+    explicit searched_member(T Struct::* top, Inner... inner)
+        : member(weft::member_at(top, inner...)) {
+        using leaf = without_optional<inner_member_type<T, Inner...>>;
+        static_assert(
+            std::same_as<leaf, std::string> || requires {
+                requires std::same_as<typename leaf::value_type, std::string>;
+            }, "search needs members that are strings, or sets or vectors of strings");
+    }
+    // The same for a tuple.
+    template <class T, class... Inner>
+    explicit searched_member(std::tuple<T Struct::*, Inner...> path)
+        : searched_member(std::make_from_tuple<searched_member>(path)) {}
+
+    // The struct that has the member.
+    using owner = Struct;
+    struct_member member;
+};
+
+// The condition of a search box: `search(typed, &task::title, &task::note)`. Each typed word begins a word in
+// one of these members, whatever its case and accents. In scripts without spaces it may be anywhere. Without
+// a word, all objects pass. Give a nested member as `std::tuple(&task::place, &place::city)`.
+template <class First, class... More>
+    requires requires(First member) { searched_member(member); }
+[[nodiscard]] auto search(std::string_view typed, First member, More... more) {
+    using searched = decltype(searched_member(member));
+    return condition<typename searched::owner>{
+        object_test::searching({searched(member).member, searched(more).member...}, typed)};
 }
 
 // The part of an ordering that does not depend on the struct.
 struct member_order {
     struct_member member;
     bool descends = false;
+    bool is_folded = false; // texts are compared as fold_text gives them
 };
 // What order_by gives: an ascending order by one member.
 template <class Struct>
 struct ordering {
     member_order by;
     // The same order, with the greatest first.
-    [[nodiscard]] ordering descending() const { return {{by.member, true}}; }
+    [[nodiscard]] ordering descending() const { return {{by.member, true, by.is_folded}}; }
+    // The same order, but it ignores the case and the accents of texts. No index gives such an order.
+    [[nodiscard]] ordering folded() const { return {{by.member, by.descends, true}}; }
 };
 
 // With several orders, a later one breaks the ties of the earlier ones. The keys break the last ties.
-template <class Struct, class T>
-[[nodiscard]] ordering<Struct> order_by(T Struct::* member) {
-    return {{member_of(member)}};
+// Further pointers lead into nested structs, as in `where`.
+template <class Struct, class T, class... Inner>
+[[nodiscard]] ordering<Struct> order_by(T Struct::* member, Inner... inner) {
+    static_assert(is_one_value<inner_member_type<T, Inner...>>(),
+                  "order_by needs a member that is one value");
+    return {{weft::member_at(member, inner...)}};
 }
 
 // What `first` gives.
@@ -181,6 +210,22 @@ struct first_objects {
 };
 // Limits a query to its first `count` objects.
 [[nodiscard]] constexpr first_objects first(std::size_t count) { return {count}; }
+
+// What `start_after` gives.
+struct page_start {
+    std::string cursor;
+};
+// Lets a query go on behind an earlier page: give its page_end::cursor, and the same orders. An empty cursor
+// stands for the beginning.
+[[nodiscard]] inline page_start start_after(std::string cursor) { return {std::move(cursor)}; }
+
+// Where a page ends.
+struct page_end {
+    // The place of the last row in the order, as hexadecimal digits. It stays valid if that row changes or
+    // goes, after a restart, and at other members. An empty page keeps the cursor that it began with.
+    std::string cursor;
+    bool has_more = false; // whether a match follows
+};
 
 // What the result of a query lacks.
 struct result_gaps {
@@ -201,6 +246,7 @@ struct object_query {
     // Where `check` notes an element that a vector leaves out. The query reports it.
     std::shared_ptr<std::optional<element_fragment>> left_out =
         std::make_shared<std::optional<element_fragment>>();
+    std::string cursor = {}; // as in start_after
 };
 
 } // namespace weft

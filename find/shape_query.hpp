@@ -6,10 +6,15 @@
 
 namespace weft {
 
+struct shape_query : object_query {
+    bool is_page = false;
+    bool only_counts = false;
+};
+
 // Reads a query of records from JSON: docs/c.md, "Records". The query borrows the shape, and has no `check`.
 //
 //   {"where": {"all": [["owner", "=", "ada"], {"not": ["minutes", "<", 5]}]}, "order": ["-due"], "first": 10}
-[[nodiscard]] result<object_query> parse_query(std::string prefix, const shape_type& record,
-                                               std::string_view text);
+[[nodiscard]] result<shape_query> parse_query(std::string prefix, const shape_type& record,
+                                              std::string_view text);
 
 } // namespace weft

@@ -64,7 +64,7 @@ foreach folder, sources : programs
   if name in ['find', 'records']
     test(name + '_packed', program, env: {'WEFT_CACHE_BYTES': '0'}, timeout: 2400, suite: [name, 'compiled'],
       args: ['--color_output=no', '--log_level=test_suite',
-        '--run_test=!' + (name == 'records' ? 'record_model' : 'finding_in_packed_keys')])
+        '--run_test=!' + (name == 'records' ? 'record_model' : 'finding_in_packed_keys,lists_on_a_screen')])
   endif
   foreach part, which : parts
     test(part, program, args: ['--color_output=no', '--log_level=test_suite'] + which,

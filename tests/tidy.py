@@ -127,6 +127,7 @@ FOREIGN = [
                    "c_api/replicas.cpp"]),
     (r"fmt/", ["*.cpp"]),
     (r"expat", ["recovery/stores/s3_document.cpp"]),
+    (r"utf8proc", ["find/folding.cpp"]),
     (r"sqlite3", ["find/sqlite/*.cpp"]),
     (r"editline/", ["node/prompt.cpp"]),
     (r"tl/expected", ["base/result.hpp"]),

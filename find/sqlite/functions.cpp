@@ -1,6 +1,7 @@
 #include "find/sqlite/functions.hpp"
 
 #include "base/one_line.hpp"
+#include "find/folding.hpp"
 #include "find/sqlite/query_bounds.hpp"
 #include "find/yjs_fields.hpp"
 #include "json/text.hpp"
@@ -87,6 +88,19 @@ bool may_fold_to_ascii(std::string_view text) {
 
 // ---- functions that can take long
 
+// Fails the call unless it may take so many steps.
+bool may_take(sqlite3_context* context, const std::string& name, std::int64_t steps) {
+    constexpr std::int64_t steps_max = 200'000'000;
+    if (steps > steps_max) {
+        std::string why = name + "() of two such long texts would take too long";
+        sqlite3_result_error(context, why.c_str(), -1);
+        return false;
+    }
+    if (steps <= steps_max / 10'000 || query_bounds::running_may_go_on()) return true;
+    sqlite3_result_error_code(context, SQLITE_INTERRUPT);
+    return false;
+}
+
 // SQLite cannot interrupt a function. So a guard replaces each of these functions, and checks the arguments
 // first. It then calls SQLite's own function in a second database, which has no guards.
 class guarded_function {
@@ -99,7 +113,6 @@ public:
     }
 
     void call(sqlite3_context* context, std::span<sqlite3_value*> arguments) {
-        constexpr std::int64_t steps_max = 200'000'000;
         bool prints = name_ == "printf" || name_ == "format";
         std::int64_t steps =
             prints ? widths_in(arguments) : length_of(arguments[0]) * length_of(arguments[1]);
@@ -109,12 +122,7 @@ public:
             sqlite3_result_error(context, why.c_str(), -1);
             return sqlite3_result_error_code(context, SQLITE_TOOBIG);
         }
-        if (steps > steps_max) {
-            std::string why = name_ + "() of two such long texts would take too long";
-            return sqlite3_result_error(context, why.c_str(), -1);
-        }
-        if (steps > steps_max / 10'000 && !query_bounds::running_may_go_on())
-            return sqlite3_result_error_code(context, SQLITE_INTERRUPT);
+        if (!may_take(context, name_, steps)) return;
         auto is_text = [](sqlite3_value* one) { return sqlite3_value_type(one) == SQLITE_TEXT; };
         bool is_like = name_ == "like" && std::ranges::all_of(arguments, is_text);
         bool folds = is_like && (!is_ascii(argument_text(arguments[0])) ||
@@ -199,6 +207,37 @@ void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments
         ->call(context, {arguments, static_cast<std::size_t>(count)});
 }
 
+// ---- text without case and accents
+
+// A sort cannot be interrupted, so the texts are folded only up to their first difference.
+int compare_folded_texts(void* /*own*/, int a_size, const void* a, int b_size,
+                         const void* b) noexcept {
+    return compare_folded({static_cast<const char*>(a), static_cast<std::size_t>(a_size)},
+                          {static_cast<const char*>(b), static_cast<std::size_t>(b_size)});
+}
+
+// search(TYPED, TEXT, ...). SQLite keeps the words for as long as TYPED stays the same.
+void search_texts(sqlite3_context* context, int count, sqlite3_value** arguments) {
+    if (count < 2)
+        return sqlite3_result_error(
+            context, "search() takes the typed text, and then one or more columns", -1);
+    const std::string_view typed = argument_text(arguments[0]);
+    if (typed.size() > limits::sql_pattern_bytes_max)
+        return sqlite3_result_error(context, "the text to search() for is too long", -1);
+    std::string folded;
+    for (sqlite3_value* one : std::span(arguments + 1, arguments + count)) {
+        append_folded(folded, argument_text(one));
+        folded += ' ';
+        if (!may_take(context, "search", std::ssize(folded) * (std::ssize(typed) + 4))) return;
+    }
+    if (const auto* known = static_cast<const search_words*>(sqlite3_get_auxdata(context, 0)))
+        return sqlite3_result_int(context, known->are_in(folded) ? 1 : 0);
+    auto words = std::make_unique<search_words>(typed);
+    sqlite3_result_int(context, words->are_in(folded) ? 1 : 0);
+    sqlite3_set_auxdata(context, 0, words.release(),
+                        [](void* own) { delete static_cast<search_words*>(own); });
+}
+
 // ---- documents of editors
 
 // The updates in the column `json` of a row.
@@ -280,6 +319,9 @@ bool replace_functions(sqlite3* database) {
                replace("yjs_delta", call_safely<read_yjs_row<yjs_form::delta>>, arguments);
     };
     return std::ranges::all_of(guarded, guard) && add_readers(1) && add_readers(2) &&
+           replace("search", call_safely<search_texts>, -1) &&
+           sqlite3_create_collation(database, "folded", SQLITE_UTF8, nullptr,
+                                    compare_folded_texts) == SQLITE_OK &&
            replace("upper", call_safely<change_case<letter_case::upper>>) &&
            replace("lower", call_safely<change_case<letter_case::lower>>);
 }

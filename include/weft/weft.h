@@ -268,8 +268,13 @@ weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* shape,
                      uint32_t flags);
 // Finds the records whose keys begin with `prefix`; `query` may be null. Gives an object with "records", by
 // key and in order; "unreadable", those that are left out; and "is_complete", false before the first state.
+// A query with "start_after" also gets "cursor" and "has_more". One with "count" gets that, and no records.
 weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape, const char* query,
                     const weft_value** out);
+// Gives an object with the "member" or device that wrote the value of a record's member, and the "time"; or
+// null if it has no field. WEFT_WRONG_TYPE for counters, texts, sets, lists and maps, which do not record it.
+weft_code weft_last_write(weft_replica* replica, const char* key, weft_shape* shape,
+                          const char* member, const weft_value** out);
 
 // ---- events
 

@@ -352,6 +352,12 @@ FUNCTION(find, "htst") {
     return new_value(code, out);
 }
 
+FUNCTION(last_write, "htst") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_last_write(a->handle, a->texts[0], a->shape, a->texts[1], &out));
+    return new_value(code, out);
+}
+
 FUNCTION(sql, "htV") {
     const weft_value* out = NULL;
     weft_code code = LONG(weft_sql(a->handle, a->texts[0], a->values, a->count, &out));
@@ -412,14 +418,14 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),     LISTED(begin_exit),    LISTED(open),           LISTED(area),
-    LISTED(close),      LISTED(free),          LISTED(serve),          LISTED(link),
-    LISTED(commit),     LISTED(transact),      LISTED(in_transaction), LISTED(wait),
-    LISTED(get),        LISTED(peek),          LISTED(keys),           LISTED(count),
-    LISTED(contains),   LISTED(sql),           LISTED(attach),         LISTED(read_attachment),
-    LISTED(ask),        LISTED(watch),         LISTED(when),           LISTED(next),
-    LISTED(descriptor), LISTED(shape),         LISTED(read),           LISTED(find),
-    LISTED(log),        {NULL, NULL, 0, NULL},
+    LISTED(set_up),     LISTED(begin_exit), LISTED(open),           LISTED(area),
+    LISTED(close),      LISTED(free),       LISTED(serve),          LISTED(link),
+    LISTED(commit),     LISTED(transact),   LISTED(in_transaction), LISTED(wait),
+    LISTED(get),        LISTED(peek),       LISTED(keys),           LISTED(count),
+    LISTED(contains),   LISTED(sql),        LISTED(attach),         LISTED(read_attachment),
+    LISTED(ask),        LISTED(watch),      LISTED(when),           LISTED(next),
+    LISTED(descriptor), LISTED(shape),      LISTED(read),           LISTED(find),
+    LISTED(last_write), LISTED(log),        {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

@@ -18,7 +18,7 @@ from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, Fo
 from ._fields import Formerly, Key, Whole
 from ._objects import Counter, List, Map, Set, Text
 from ._pending import Pending
-from ._query import Condition, Gaps, where
+from ._query import Condition, Gaps, Page, WriteStamp, folded, search, where
 from ._replica import Replica, connect, open
 from ._sql import Connection, Cursor
 from ._waiting import Change, Watch
@@ -26,9 +26,10 @@ from ._waiting import Change, Watch
 __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict",
            "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly",
            "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked",
-           "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "Pending",
-           "ProgrammingError", "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning",
-           "Watch", "Whole", "WrongKey", "WrongType", "connect", "open", "register_converter", "where"]
+           "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "Page",
+           "Pending", "ProgrammingError", "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait",
+           "Warning", "Watch", "Whole", "WriteStamp", "WrongKey", "WrongType", "connect", "folded", "open",
+           "register_converter", "search", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

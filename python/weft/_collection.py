@@ -3,7 +3,7 @@ import dataclasses
 import functools
 import inspect
 import json
-from collections.abc import Callable, ItemsView, Iterator, Sequence, ValuesView
+from collections.abc import Callable, ItemsView, Iterator, ValuesView
 from functools import partial
 from typing import Any, TypeVar
 
@@ -11,7 +11,7 @@ from . import _native
 from ._errors import InvalidArgument, NotHereYet, WrongType, warn
 from ._fields import Record, Records, record_for
 from ._objects import MISSING, LiveMapping, Map
-from ._query import Condition, Gaps, comparable_field
+from ._query import Condition, Gaps, Order, Page, WriteStamp, field_named, query_of
 from ._store import DELETE, RECORD, Store, Write
 
 T = TypeVar("T")
@@ -83,31 +83,53 @@ class Collection(LiveMapping[T]):
             raise TypeError("update takes a mapping; to change fields of one object, use edit")
         self._store.write(*[self._write(key, None, value) for key, value in dict(other, **more).items()])
 
-    def find(self, *conditions: Condition, order_by: str | Sequence[str] = (), first: int | None = None,
+    def find(self, *conditions: Condition, order_by: Order = (), first: int | None = None, start_after: str = "",
              gaps: Gaps | None = None) -> dict[str, T]:
         """The objects that meet all conditions, by key: `find(weft.where("owner") == "ada", order_by="-due")`.
 
         A "-" orders downwards. Unreadable objects are left out with a warning, and a new member without its first
         state raises NotHereYet. With `gaps`, both are noted there instead."""
-        if not all(isinstance(one, Condition) for one in conditions):
-            raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
-        query: dict[str, Any] = {"order": [order_by] if isinstance(order_by, str) else list(order_by)}
-        for name in query["order"]:
-            comparable_field(self._record, name.removeprefix("-"), "<")
-        if conditions:
-            query["where"] = Condition("all", *conditions)._query(self._record)
-        found, noted = self._found(query if first is None else {**query, "first": first})
+        if start_after and first != 0:
+            return self.page(*conditions, order_by=order_by, first=first, start_after=start_after, gaps=gaps).rows
+        query = query_of(self._record, conditions, order_by)
+        found, noted, _ = self._found(query if first is None else {**query, "first": first})
         if first is not None and len(found) < first and noted.unreadable:  # these have taken places
-            found, noted = self._found(query)
+            found, noted, _ = self._found(query)
             found = dict(list(found.items())[:first])
-        if gaps is not None:
-            vars(gaps).update(vars(noted))
-        elif not noted.is_complete:
-            raise NotHereYet("this member awaits the state of its peers; with gaps=weft.Gaps(), find gives its own "
-                             "objects meanwhile")
-        elif noted.unreadable:
-            _warn_of(next(iter(noted.unreadable.values())))
+        _report(noted, gaps)
         return found
+
+    def page(self, *conditions: Condition, order_by: Order = (), first: int | None, start_after: str | None = "",
+             gaps: Gaps | None = None) -> Page[T]:
+        """As `find`, with a cursor for the next page. An object that does not change is on exactly one page."""
+        query = query_of(self._record, conditions, order_by)
+        out: Page[T] = Page({}, start_after or "", True)
+        unreadable: dict[str, str] = {}
+        while True:  # again if unreadable objects have taken places
+            limit = {} if first is None else {"first": first - len(out.rows)}
+            found, noted, answer = self._found({**query, **limit, "start_after": out.cursor})
+            out = Page(out.rows | found, answer["cursor"], answer["has_more"])
+            unreadable |= noted.unreadable
+            if not out.has_more or len(out.rows) == first:
+                _report(Gaps(unreadable, noted.is_complete), gaps)
+                return out
+
+    def count(self, *conditions: Condition, gaps: Gaps | None = None) -> int:
+        """How many objects meet all conditions. It builds none, so it can count one that `find` cannot read."""
+        query = json.dumps({**query_of(self._record, conditions), "count": True})
+        answer = _native.find(self._store.handle, self._prefix, _shape_of(self._record, True), query)
+        _report(Gaps({}, answer["is_complete"]), gaps)
+        return int(answer["count"])
+
+    def last_write(self, key: str, field: str) -> WriteStamp | None:
+        """Who wrote the value of a field, and when. None if the field is not stored.
+
+        Raises WrongType for counters, texts and containers that merge, because they do not record it."""
+        field_named(self._record, field)
+        if not self._is_own(key):
+            raise KeyError(key)
+        found = _native.last_write(self._store.handle, key, self._shape, field)
+        return None if found is None else WriteStamp(**found)
 
     def items(self) -> ItemsView[str, T]:
         """The keys with their objects, in the order of the keys. Unreadable objects are left out with a warning."""
@@ -125,7 +147,7 @@ class Collection(LiveMapping[T]):
         """Removes all objects with the prefix."""
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
-    def _found(self, query: dict[str, Any]) -> tuple[dict[str, T], Gaps]:
+    def _found(self, query: dict[str, Any]) -> tuple[dict[str, T], Gaps, dict[str, Any]]:
         text = json.dumps(query)
         computed = {one.name for one in self._record.members if one.keeps_default()}
         if not any(json.dumps(name)[1:] in text for name in computed):  # only conditions and orders need defaults
@@ -141,7 +163,7 @@ class Collection(LiveMapping[T]):
                 found[key] = self._record.read((key,), stored)
             except WrongType as why:
                 gaps.unreadable[key] = str(why)
-        return found, gaps
+        return found, gaps, answer
 
     def _readable(self) -> Iterator[tuple[str, T]]:
         has_warned = False
@@ -195,6 +217,16 @@ class Collection(LiveMapping[T]):
 
     def __repr__(self) -> str:
         return f"<Collection of {self._record.kind.__name__} under {self._prefix!r}>"
+
+
+def _report(noted: Gaps, gaps: Gaps | None) -> None:
+    if gaps is not None:
+        vars(gaps).update(vars(noted))
+    elif not noted.is_complete:
+        raise NotHereYet("this member awaits the state of its peers; with gaps=weft.Gaps(), find gives its own "
+                         "objects meanwhile")
+    elif noted.unreadable:
+        _warn_of(next(iter(noted.unreadable.values())))
 
 
 def _warn_of(reason: str) -> None:

@@ -2,11 +2,15 @@
 from __future__ import annotations
 
 import dataclasses
-from typing import Any, NoReturn
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Any, Generic, NoReturn, TypeVar
 
 from ._errors import InvalidArgument
-from ._fields import Field, Record
+from ._fields import Choice, Elements, Entries, Field, Maybe, Packed, Record, Rows, Values
 from ._values import to_http
+
+T = TypeVar("T")
 
 
 class Condition:
@@ -36,10 +40,42 @@ class Condition:
         if self._how in ("all", "any", "not"):
             parts = [one._query(record) for one in self._parts]
             return {self._how: parts[0] if self._how == "not" else parts}
+        if self._how == "search":
+            for name in self._parts[1:]:
+                field = _unwrapped(field_named(record, name))
+                field = _unwrapped(_element_of(field) or field)
+                if not isinstance(field, Choice) and field.kind is not object and not issubclass(field.kind, str):
+                    raise InvalidArgument(f"search needs strings, and {record.kind.__name__}.{name} holds none")
+            return {"search": self._parts}
         name, value = self._parts
-        field = comparable_field(record, name, "=" if self._how in ("=", "!=") else "<")
-        is_number = field.kind is int and type(value) is float
-        return [name, self._how, to_http(value if is_number else field.plain((name,), value))]
+        if self._how == "contains":
+            element = _element_of(_unwrapped(field_named(record, name)))
+            if element is None or not element.compares:
+                raise InvalidArgument(f"{record.kind.__name__}.{name} is no set or list of values that can be "
+                                      "compared; to look into a string, use weft.search")
+            return [name, "contains", _operand(element, name, value)]
+        field = comparable_field(record, name, "=" if self._how in ("=", "!=", "in") else "<")
+        if self._how == "in":
+            return [name, "in", [_operand(field, name, one) for one in value]]
+        return [name, self._how, _operand(field, name, value)]
+
+
+def _operand(field: Field, name: str, value: Any) -> Any:
+    is_number = field.kind is int and type(value) is float
+    return to_http(value if is_number else field.plain((name,), value))
+
+
+def _unwrapped(field: Field) -> Field:
+    return _unwrapped(field.inner) if isinstance(field, (Maybe, Packed)) else field
+
+
+def _element_of(field: Field) -> Field | None:
+    """None unless the field is a set or list of single values."""
+    if isinstance(field, Rows):
+        return None if isinstance(field.row, (Record, Entries)) else field.row
+    if isinstance(field, Values):
+        return None if field.is_fixed else field.elements[0]
+    return field.element if isinstance(field, Elements) else None
 
 
 class ComparedField:
@@ -64,17 +100,73 @@ class ComparedField:
     def __ge__(self, value: object) -> Condition:
         return Condition(">=", self._name, value)
 
+    def is_one_of(self, values: Iterable[object]) -> Condition:
+        """The field equals one of these values."""
+        if isinstance(values, (str, bytes)):
+            raise TypeError('is_one_of takes several values, such as ["open", "late"]')
+        return Condition("in", self._name, list(values))
+
+    def contains(self, element: object) -> Condition:
+        """The field is a set or list with that element."""
+        return Condition("contains", self._name, element)
+
 
 def where(field: str) -> ComparedField:
-    """Begins a condition of `Collection.find`: `weft.where("owner") == "ada"`."""
+    """Begins a condition of `Collection.find`: `weft.where("owner") == "ada"`. "place.city" names a nested field."""
     return ComparedField(field)
+
+
+def search(typed: str, field: str, /, *more: str) -> Condition:
+    """The condition of a search box: each typed word begins a word in one of these fields.
+
+    Case and accents do not count. Without a word, all objects pass."""
+    if not all(isinstance(one, str) for one in (typed, field, *more)):
+        raise TypeError('search takes a text and names of fields: weft.search(typed, "title", "note")')
+    return Condition("search", typed, field, *more)
+
+
+@dataclasses.dataclass(frozen=True)
+class Folded:
+    field: str
+
+
+def folded(field: str) -> Folded:
+    """An order that ignores case and accents: `order_by=weft.folded("name")`. "-name" orders downwards."""
+    return Folded(field)
+
+
+Order = str | Folded | Iterable[str | Folded]
+
+
+def query_of(record: Record, conditions: tuple[Condition, ...], order_by: Order = ()) -> dict[str, Any]:
+    """As the C library takes it."""
+    if not all(isinstance(one, Condition) for one in conditions):
+        raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
+    query: dict[str, Any] = {"order": []}
+    for one in [order_by] if isinstance(order_by, (str, Folded)) else order_by:
+        name = one.field if isinstance(one, Folded) else one
+        comparable_field(record, name.removeprefix("-"), "<")
+        query["order"].append({"folded": name} if isinstance(one, Folded) else name)
+    if conditions:
+        query["where"] = Condition("all", *conditions)._query(record)
+    return query
+
+
+def field_named(record: Record, name: str) -> Field:
+    """Dots lead into nested dataclasses."""
+    field: Field = record
+    for part in name.split(".") if isinstance(name, str) else [name]:
+        outer = _unwrapped(field)
+        fields = {one.name: one.field for one in outer.members} if isinstance(outer, Record) else {}
+        if part not in fields:
+            raise InvalidArgument(f"{record.kind.__name__} has no field {name!r}")
+        field = fields[part]
+    return field
 
 
 def comparable_field(record: Record, name: str, how: str) -> Field:
     """The field of that name, if its stored values compare as its objects do."""
-    field = next((one.field for one in record.members if one.name == name), None)
-    if field is None:
-        raise InvalidArgument(f"{record.kind.__name__} has no field {name!r}")
+    field = field_named(record, name)
     if field.compares not in (how, "<"):
         raise InvalidArgument(f"{record.kind.__name__}.{name} is a {field.kind.__name__}, whose stored form compares "
                               "differently: filter or sort the result in Python")
@@ -86,3 +178,18 @@ class Gaps:
     """What the result of `Collection.find` lacks. `unreadable` says why, by key."""
     unreadable: dict[str, str] = dataclasses.field(default_factory=dict)
     is_complete: bool = True  # False until a new member has its first state
+
+
+@dataclasses.dataclass
+class Page(Generic[T]):
+    """The result of `Collection.page`. Give `cursor` as `start_after` for the next page."""
+    rows: dict[str, T]
+    cursor: str
+    has_more: bool
+
+
+@dataclasses.dataclass(frozen=True)
+class WriteStamp:
+    """The member or device that wrote a value, and the time by its clock."""
+    member: str
+    time: datetime

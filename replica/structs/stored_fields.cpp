@@ -331,12 +331,17 @@ void stored_fields::note_stale_former(const entry& newest, std::string_view name
     }
 }
 
+const stored_fields::entry* stored_fields::field_of_value(std::string_view name,
+                                                          former_fields former) const {
+    const entry* newest = newest_of(name, former);
+    return newest != nullptr && is_shown(*newest) ? newest : nullptr;
+}
+
 const value* stored_fields::value_of(std::string_view name, former_fields former,
                                      value& made) const {
-    const entry* newest = former.empty() ? find(name) : newest_of(name, former);
+    const entry* newest = former.empty() ? find(name) : field_of_value(name, former);
     if (newest == nullptr) return nullptr;
     if (former.empty()) return content_of(*newest, made);
-    if (!is_shown(*newest)) return nullptr;
     note_stale_former(*newest, name, former);
     return converted(*newest, name, former, made);
 }

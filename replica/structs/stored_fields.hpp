@@ -63,6 +63,8 @@ public:
     // state or in `made`. Null if there is none. A list of values gives a JSON array.
     [[nodiscard]] const value* value_of(std::string_view name, former_fields former,
                                         value& made) const;
+    // The field from which `value_of` reads. Null if there is none.
+    [[nodiscard]] const entry* field_of_value(std::string_view name, former_fields former) const;
     // The elements of a set.
     [[nodiscard]] std::vector<value> set(std::string_view name, element_kind preferred) const;
     // A map below this one.

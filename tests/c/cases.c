@@ -426,6 +426,14 @@ static void records_are_read_written_and_found_by_a_shape(void) {
     CHECK(records->count == 2 && is(&records->names[0], "o:2") &&
           weft_field(found, "is_complete")->integer);
     CHECK(is(weft_field(&weft_field(found, "unreadable")->items[0], "key"), "o:3"));
+    OK(weft_find(r, "o:", shape,
+                 "{\"where\": {\"search\": [\"AD\", \"customer\"]}, \"count\": true}", &found));
+    CHECK(weft_field(found, "count")->integer == 1);
+    FAILS(weft_find(r, "o:", shape, "{\"where\": {\"search\": [\"1\", \"price\"]}}", &found),
+          INVALID_ARGUMENT, "needs strings");
+    OK(weft_last_write(r, "o:2", shape, "customer", &found));
+    CHECK(weft_field(found, "time")->kind == WEFT_TIME);
+    FAILS(weft_last_write(r, "o:1", shape, "lines", &found), WRONG_TYPE, "does not record");
 
     FAILS(weft_find(r, "o:", shape, "{\"order\": [\"custmer\"]}", &found), INVALID_ARGUMENT,
           "customer");

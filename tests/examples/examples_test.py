@@ -170,6 +170,9 @@ class Examples(unittest.TestCase):
     def test_attachments(self):
         self.assertEqual(self.output("attachments"), ["The pump leaks."])
 
+    def test_finding(self):
+        self.assertEqual(self.output("finding"), ["3 sites", "page: alter Hof; Ölmühle;", "page: Zeche;"])
+
     def test_readme(self):
         self.assertEqual(self.output("readme"), ["berlin counts 7, first tag red"])
 

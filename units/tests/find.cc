@@ -1,4 +1,6 @@
+#include "tests/find/folding_test.cpp"
 #include "tests/find/index_test.cpp"
+#include "tests/find/lists_test.cpp"
 #include "tests/find/live_test.cpp"
 #include "tests/find/paged_test.cpp"
 #include "tests/find/structs_test.cpp"

@@ -1,0 +1,63 @@
+#include "base/random.hpp"
+#include "find/folding.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include <array>
+
+namespace weft {
+
+BOOST_AUTO_TEST_SUITE(folding)
+
+BOOST_AUTO_TEST_CASE(case_accents_and_other_forms_of_a_letter_go) {
+    for (const auto& [text, folded] : std::to_array<std::pair<const char*, const char*>>({
+             {"@AZ[`az{ Alter HOF @AZ[", "@az[`az{ alter hof @az["},
+             {"Ölmühle, Straße", "olmuhle, strasse"},
+             {"Cafe\u0301 CAFÉ", "cafe cafe"},
+             {"Łódź Ærø İstanbul ırmak Đà Nẵng", "lodz aero istanbul irmak da nang"},
+             {"ΟΔΌΣ οδός Ёлка", "οδοσ οδοσ елка"},
+             {"ﬁ Ａ 𝐁 ½", "fi a b 1\u20442"},
+             {"Zu\u00ADcker", "zucker"},
+             {"\u05E9\u05C1\u05B8", "\u05E9"},
+             {"कुल", "कुल"},
+             {"A\xFF\xC3", "a\xFF\xC3"},
+         }))
+        BOOST_TEST(fold_text(text) == folded);
+}
+
+BOOST_AUTO_TEST_CASE(each_typed_word_begins_a_word) {
+    auto finds = [](const char* typed, const char* text) {
+        return search_words(typed).are_in(fold_text(text));
+    };
+    BOOST_TEST((finds("cafe", "Das Café") && finds("CAF da", "Das Café") && finds(" ,", "")));
+    BOOST_TEST((!finds("afe", "Café") && !finds("cafe bar", "Café") && !finds("hle", "Mühle")));
+    BOOST_TEST((finds("hof", "Bahnhof (Hof)") && finds("l'eau", "L’Eau") && finds("12", "A-123")));
+    BOOST_TEST(
+        (finds("京", "東京都") && finds("tower", "東京Tower") && finds("タワー", "Tokyoﾀﾜｰ")));
+    BOOST_TEST((finds("เทพ", "กรุงเทพ") && finds("서우", "서울") && !finds("울", "서울")));
+    BOOST_TEST((finds("🔥", "hot🔥") && !finds("🔥", "cold") && !finds("ква", "Москва")));
+}
+
+BOOST_AUTO_TEST_CASE(texts_fold_piece_by_piece_and_compare_as_their_folded_forms) {
+    constexpr std::array pieces{"a",  "A",      "ä",       "ss", "ß",   "\u0301",
+                                "한", "\uFDFA", "aaaaaaa", "𝐀",  "\xFF"};
+    random_generator dice(1);
+    auto text = [&] {
+        std::pair<std::string, std::string> out;
+        for (std::uint64_t left = dice.below(8); left > 0; --left) {
+            const char* piece = pieces.at(dice.below(pieces.size()));
+            out = {out.first + piece, out.second + fold_text(piece)};
+        }
+        return out;
+    };
+    for (int left = 5'000; left > 0; --left) {
+        const auto [a, folded_a] = text();
+        const auto [b, folded_b] = text();
+        BOOST_REQUIRE_EQUAL(fold_text(a), folded_a);
+        BOOST_REQUIRE((compare_folded(a + a, folded_a + b) <=> 0) == (folded_a <=> folded_b));
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft
