@@ -34,7 +34,8 @@ utf8proc_category_t category_of(char32_t code) {
 bool is_accent(char32_t code) {
     constexpr auto blocks = std::to_array<code_range>(
         {{0x0300, 0x06FF}, {0x1AB0, 0x1AFF}, {0x1DC0, 0x1DFF}, {0x20D0, 0x20FF}, {0xFE20, 0xFE2F}});
-    return is_among(code, blocks) && category_of(code) == UTF8PROC_CATEGORY_MN;
+    constexpr char32_t tatweel = 0x0640; // it only stretches an Arabic word
+    return code == tatweel || (is_among(code, blocks) && category_of(code) == UTF8PROC_CATEGORY_MN);
 }
 
 // Unicode does not take these letters apart, but people type them so. Empty for all others.
@@ -50,11 +51,16 @@ std::string_view plain_letters_of(char32_t code) {
         case U'œ': return "oe";
         case U'ŧ': return "t";
         case U'þ': return "th";
+        case U'\u02BB': // apostrophes that count as letters, as in Uzbek and Ukrainian
+        case U'\u02BC': return "'";
+        case U'\u06A9': return "\u0643"; // the Persian forms of kaf and yeh
+        case U'\u06CC': return "\u064A";
         default: return {};
     }
 }
 
 std::string fold_character(char32_t code) {
+    if (code == U'\u200B') return " "; // a space without width, which utf8proc would drop
     // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): the options are flags
     constexpr auto how = static_cast<utf8proc_option_t>(UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT |
                                                         UTF8PROC_CASEFOLD | UTF8PROC_IGNORE);
@@ -159,6 +165,11 @@ bool begins_word(std::string_view text, std::size_t at) {
            role_of_first(text.substr(at)) == word_role::unspaced;
 }
 
+// Folding has taken the voicing marks off the kana, so a match must not end before one.
+bool ends_before_voicing(std::string_view rest) {
+    return rest.starts_with("\u3099") || rest.starts_with("\u309A");
+}
+
 } // namespace
 
 // `to` always has room for the rest of the text, and for one more short_fold.
@@ -238,7 +249,8 @@ search_words::search_words(std::string_view typed) {
 bool search_words::are_in(std::string_view folded) const {
     return std::ranges::all_of(words_, [folded](const std::string& word) {
         std::size_t at = folded.find(word);
-        while (at != std::string_view::npos && !begins_word(folded, at))
+        while (at != std::string_view::npos &&
+               (!begins_word(folded, at) || ends_before_voicing(folded.substr(at + word.size()))))
             at = folded.find(word, at + 1);
         return at != std::string_view::npos;
     });

@@ -89,12 +89,23 @@ public:
     condition<Struct> operator<=(const T& to) const { return is(relation::at_most, to); }
     condition<Struct> operator>(const T& to) const { return is(relation::greater, to); }
     condition<Struct> operator>=(const T& to) const { return is(relation::at_least, to); }
+    // For a member inside an optional struct, which is null while that struct is empty.
+    condition<Struct> operator==(std::nullopt_t /*empty*/) const {
+        return {object_test::of(member_, relation::equal, {})};
+    }
+    condition<Struct> operator!=(std::nullopt_t empty) const { return !(*this == empty); }
 
     // The member equals one of these values: is_one_of({"ada", "bob"}). It takes any container.
     template <class Values = std::initializer_list<T>>
     [[nodiscard]] condition<Struct> is_one_of(const Values& all) const {
         std::vector<value> wanted;
-        for (const auto& one : all) wanted.push_back(comparable(value_traits<T>::wrap(one)));
+        for (const auto& one : all) {
+            if constexpr (std::convertible_to<decltype(one), T>) {
+                wanted.push_back(comparable(value_traits<T>::wrap(one)));
+            } else { // such as a string_view
+                wanted.push_back(comparable(value_traits<T>::wrap(T{one})));
+            }
+        }
         return {object_test::one_of(member_, std::move(wanted))};
     }
     // The member is a set or vector with that element. To look into a string, use `search`.

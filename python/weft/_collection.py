@@ -102,17 +102,15 @@ class Collection(LiveMapping[T]):
     def page(self, *conditions: Condition, order_by: Order = (), first: int | None, start_after: str | None = "",
              gaps: Gaps | None = None) -> Page[T]:
         """As `find`, with a cursor for the next page. An object that does not change is on exactly one page."""
-        query = query_of(self._record, conditions, order_by)
-        out: Page[T] = Page({}, start_after or "", True)
-        unreadable: dict[str, str] = {}
+        query = {**query_of(self._record, conditions, order_by), "start_after": start_after or ""}
+        limit = first
         while True:  # again if unreadable objects have taken places
-            limit = {} if first is None else {"first": first - len(out.rows)}
-            found, noted, answer = self._found({**query, **limit, "start_after": out.cursor})
-            out = Page(out.rows | found, answer["cursor"], answer["has_more"])
-            unreadable |= noted.unreadable
-            if not out.has_more or len(out.rows) == first:
-                _report(Gaps(unreadable, noted.is_complete), gaps)
-                return out
+            found, noted, answer = self._found(query if limit is None else {**query, "first": limit})
+            if first is None or len(found) == first or (len(found) < first and not answer["has_more"]):
+                _report(noted, gaps)
+                return Page(found, answer["cursor"], answer["has_more"])
+            keys = list(answer["records"])
+            limit = 2 * len(keys) if len(found) < first else keys.index(list(found)[first - 1]) + 1
 
     def count(self, *conditions: Condition, gaps: Gaps | None = None) -> int:
         """How many objects meet all conditions. It builds none, so it can count one that `find` cannot read."""

@@ -35,6 +35,10 @@ BOOST_AUTO_TEST_CASE(each_typed_word_begins_a_word) {
     BOOST_TEST(
         (finds("京", "東京都") && finds("tower", "東京Tower") && finds("タワー", "Tokyoﾀﾜｰ")));
     BOOST_TEST((finds("เทพ", "กรุงเทพ") && finds("서우", "서울") && !finds("울", "서울")));
+    BOOST_TEST(
+        (finds("カード", "カード") && !finds("カート", "カード") && finds("bar", "foo\u200Bbar")));
+    BOOST_TEST((finds("o'zbek", "O\u02BBzbek") &&
+                finds("\u0639\u0644\u06CC", "\u0639\u0640\u0644\u064A")));
     BOOST_TEST((finds("🔥", "hot🔥") && !finds("🔥", "cold") && !finds("ква", "Москва")));
 }
 

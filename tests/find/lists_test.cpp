@@ -94,13 +94,13 @@ twin_condition any_search(random_generator& dice) {
 twin_condition any_condition(random_generator& dice) {
     const int n = any_number(dice);
     const std::string text = any_text(dice);
-    switch (dice.below(14)) {
+    switch (dice.below(15)) {
         case 0: return {where(&site::state) == n, [=](const site& s) { return s.state == n; }};
         case 1:
             return {where(&site::state).is_one_of({n, 4}),
                     [=](const site& s) { return s.state == n || s.state == 4; }};
         case 2:
-            return {where(&site::name).is_one_of(std::set<std::string>{text, "Bahn"}),
+            return {where(&site::name).is_one_of(std::set<std::string_view>{text, "Bahn"}),
                     [=](const site& s) { return s.name == text || s.name == "Bahn"; }};
         case 3:
             return {where(&site::tags).contains(text),
@@ -115,8 +115,11 @@ twin_condition any_condition(random_generator& dice) {
             return {where(&site::office, &address::city) != text,
                     [=](const site& s) { return s.office != address{text}; }};
         case 7: return {where<site>(&site::is_late), &site::is_late};
-        case 8: return any_search(dice);
-        case 9: {
+        case 8:
+            return {where(&site::office, &address::city) != std::nullopt,
+                    [](const site& s) { return s.office.has_value(); }};
+        case 9: return any_search(dice);
+        case 10: {
             const twin_condition a = any_condition(dice);
             const twin_condition b = any_condition(dice);
             if (n < 3)

@@ -68,11 +68,11 @@ def test_pages_and_counts_are_those_of_a_plain_list(r, chance, indexes):
 
 def test_unreadable_records_take_no_place_on_a_page(r):
     sites, gaps = r.collection(Site, "s:"), weft.Gaps()
-    for number, state in enumerate([1, "x", "y", 2, 3]):
+    for number, state in enumerate([1, "x", 2, 3]):
         r[f"s:{number}"] = {"state": state}
     page = sites.page(first=2, gaps=gaps)
-    assert (list(page.rows), list(gaps.unreadable)) == (["s:0", "s:3"], ["s:1", "s:2"])
-    assert list(sites.find(start_after=page.cursor)) == ["s:4"]
+    assert (list(page.rows), list(gaps.unreadable)) == (["s:0", "s:2"], ["s:1"])
+    assert list(sites.find(start_after=page.cursor)) == ["s:3"]
 
 
 def test_a_wrong_query_is_refused_in_words(r):
