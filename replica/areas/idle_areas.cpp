@@ -9,26 +9,50 @@
 #include <algorithm>
 
 namespace weft {
+namespace {
+
+bool is_kept_by_caller(const held_area::in_memory& open) {
+    return open.shown.use_count() > 1 || open.engine.use_count() > 2;
+}
+
+bool has_any_channel(area_links& links, const std::string& area) {
+    return std::ranges::any_of(links.peers(),
+                               [&](const auto& e) { return links.has_channel(e.first, area); });
+}
+
+// Of the small areas that cannot close. If they counted, each other area would be loaded for each use.
+std::uint64_t bytes_in_use(area_set& areas) {
+    const std::uint64_t small_bytes = areas.member().options().cache->area_bytes_min();
+    std::uint64_t out = 0;
+    for (const std::string& name : areas.open_names()) {
+        const held_area::in_memory& open = *areas.find(name)->open;
+        const bool is_kept = is_kept_by_caller(open);
+        open.engine->with_core([&](core& c) {
+            const std::uint64_t size = c.data.history.objects().state_bytes();
+            if (size < small_bytes && (is_kept || is_in_use(c))) out += size;
+        });
+    }
+    return out;
+}
+
+} // namespace
 
 // Marks the area as closing, if it may close; then the caller closes it. `must`: too many areas are open, so
 // an area may close before its peers and the archive have all of it.
 bool area_set::begin_closing(held_area& area, bool must) {
     held_area::in_memory& open = *area.open;
-    auto is_kept = [&] { return open.shown.use_count() > 1 || open.engine.use_count() > 2; };
-    if (is_kept() || open.channels_to_come > 0 || disk_.full) return false;
+    if (is_kept_by_caller(open) || open.channels_to_come > 0 || disk_.full) return false;
     if (open.engine->with_core(
             [must](core& c) { return is_in_use(c) || (!must && is_costly_to_link(c)); }))
         return false;
     area_summary summary = summary_now(*this, area);
     if (summary.state_bytes > limits::area_stays_bytes) return false;
-    bool has_channel =
-        std::any_of(links_.peers().begin(), links_.peers().end(),
-                    [&](const auto& e) { return links_.has_channel(e.first, area.name); });
-    bool owes = (summary.only_here > 0 && has_channel) || summary.archived_at != archive_.hash;
+    bool owes = (summary.only_here > 0 && has_any_channel(links_, area.name)) ||
+                summary.archived_at != archive_.hash;
     if (!must && (owes || open.last.stopped)) return false;
     // From here on no caller gets the area. One may have written, or subscribed, just before.
     std::lock_guard hold(mutex_);
-    open.closing = !is_kept() && !area.asked_for;
+    open.closing = !is_kept_by_caller(open) && !area.asked_for;
     return open.closing;
 }
 
@@ -53,6 +77,8 @@ void area_set::close_idle(instant when, bool is_starting) {
     std::sort(by_use.begin(), by_use.end());
     bool too_many = open_.size() > limits::areas_open_max;
     std::uint64_t excess = excess_bytes();
+    if (excess > 0) excess -= std::min(excess, bytes_in_use(*this));
+    const bool is_crowded = excess > 0;
     const std::size_t open_before = open_.size();
     for (const auto& [used, name] : by_use) {
         bool must = (too_many && open_.size() > limits::areas_open_max * 7 / 8) ||
@@ -64,8 +90,9 @@ void area_set::close_idle(instant when, bool is_starting) {
         if (is_early && (excess == 0 || idle_ms < limits::crowded_area_idle_ms)) break;
         auto* area = member_ == nullptr ? nullptr : find(name);
         if (area == nullptr || !area->open) continue;
-        // It may have been opened for an exchange with a peer, which takes a round trip.
-        if (is_early && area->open->last.wants_links && idle_ms < limits::area_idle_ms_min)
+        // An exchange with a peer takes round trips. If it were cut off, it would begin again and again.
+        if (is_early && idle_ms < limits::area_idle_ms_min &&
+            (area->open->last.wants_links || has_any_channel(links_, name)))
             continue;
         if (!begin_closing(*area, must)) continue;
         const std::shared_ptr<driver> engine = area->open->engine;
@@ -73,10 +100,11 @@ void area_set::close_idle(instant when, bool is_starting) {
                            engine->with_core([](core& c) { return c.data.history.state_bytes(); }));
         (void)engine->close(); // the store reports a failure to its listener
     }
-    // Areas that the application keeps open must not keep the loop busy.
-    if (excess_bytes() > 0 && !by_use.empty() &&
-        (open_.size() < open_before ||
-         when.ms_since(by_use.back().first) < limits::area_idle_ms_min)) {
+    const bool may_close_more = is_crowded && !by_use.empty() &&
+                                (open_.size() < open_before ||
+                                 when.ms_since(by_use.back().first) < 2 * limits::area_idle_ms_min);
+    // While memory is short, each check opens only one area for the archive.
+    if (may_close_more || (excess_bytes() > 0 && !archive_.lacks.empty())) {
         pace_.next_idle_check = when.after_ms(limits::crowded_area_idle_ms);
         return;
     }

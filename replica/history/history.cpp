@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "base/unreadable_block.hpp"
+#include "replica/history/run_locality.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/object_path.hpp"
@@ -398,7 +399,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     formats_.hold(run.operations);
     keyspace::series left(state_, run.operations);
     const bool is_of_device = is_device_name(from.who.member);
-    std::uint64_t hot_bytes = state_.is_paged() ? state_.evictable_bytes() : 0;
+    const bool evicts = state_.is_paged() && !revisits_keys(run.operations);
+    std::uint64_t hot_bytes = evicts ? state_.evictable_bytes() : 0;
     std::string_view last_key;
     for (const change_view& change : run.changes) {
         for (const auto& e : change.dependencies) seen.advance(e.replica, e.counter);
@@ -408,7 +410,7 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
         std::optional<bool> is_concurrent; // found out only where it matters
         for (dot at{run.header.origin, change.first}; at.counter < change.end; ++at.counter) {
             const operation& op = left.next();
-            if (state_.is_paged() && std::exchange(last_key, op.path[0]) != op.path[0] &&
+            if (evicts && std::exchange(last_key, op.path[0]) != op.path[0] &&
                 evict_within_run(hot_bytes, change.stamp, replaying)) [[unlikely]]
                 left.forget_places();
             if (is_reserved(op.path.front())) [[unlikely]]

@@ -24,12 +24,16 @@ void history::thaw(std::span<const operation> coming) {
 // between two operations. `hot_bytes` is what was evictable before the run.
 bool history::evict_within_run(std::uint64_t& hot_bytes, hlc stamp, bool replaying) {
     constexpr std::uint64_t growth_bytes_min = 2'048;
-    if (!options_.cache ||
-        state_.evictable_bytes() <=
-            hot_bytes + std::max(options_.cache->budget_bytes() / 4, growth_bytes_min))
+    if (!options_.cache) return false;
+    key_cache& cache = *options_.cache;
+    const std::uint64_t goal_bytes = std::max(hot_bytes, cache.allowed_bytes(0));
+    if (state_.evictable_bytes() <=
+        goal_bytes + std::max(cache.budget_bytes() / 4, growth_bytes_min))
         return false;
-    state_.evict(options_.cache, hot_bytes, 2 * state_.memory_bytes(),
-                 replaying ? eviction_time_ms(stamp) : step_.now.ms_since({}), options_.blocks);
+    cache.time_packing([&] {
+        state_.evict(options_.cache, goal_bytes, 2 * state_.memory_bytes(),
+                     replaying ? eviction_time_ms(stamp) : step_.now.ms_since({}), options_.blocks);
+    });
     hot_bytes = std::max(hot_bytes, state_.evictable_bytes());
     return true;
 }

@@ -77,8 +77,13 @@ void pager::before_replay(const shared_bytes& run) {
 }
 
 std::uint64_t pager::allowed_bytes() const {
-    const std::uint64_t allowed =
-        cache_->allowed_bytes(counted_.hot_bytes, memory_ ? memory_->limit_bytes() : UINT64_MAX);
+    std::uint64_t room_bytes = UINT64_MAX; // beside what cannot be packed
+    if (memory_) {
+        const std::uint64_t used = memory_->used_bytes();
+        room_bytes = memory_->limit_bytes();
+        room_bytes -= std::min(room_bytes, used - std::min(used, cache_->usage().hot_bytes));
+    }
+    const std::uint64_t allowed = cache_->allowed_bytes(counted_.hot_bytes, room_bytes);
     // A long snapshot keeps the keys that were hot when it began, while writers replace all of them here.
     return history_.objects().is_paged() && snapshots_.in_progress() ? allowed / 2 : allowed;
 }

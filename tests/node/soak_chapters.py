@@ -202,6 +202,7 @@ class Expiry(Chapter):
     def __init__(self, test, nodes):
         super().__init__(test, nodes)
         self.acknowledged = {}  # the newest moment of each node's lasting key
+        self.hidden = 0  # seen during the run, because a linked cluster removes expired keys within seconds
 
     def step(self, name, rng):
         now_ms = int(time.time() * 1000)  # the right time, whatever the node's clock says
@@ -212,6 +213,10 @@ class Expiry(Chapter):
                       {"op": "set", "key": lasting, "value": moment},
                       {"op": "expire", "key": lasting, "expires_at_ms": moment}) == 200:
             self.acknowledged[name] = moment
+        if not self.hidden:
+            status, area = self.ask(name, "GET", f"/v1/status?area={SHARED}")
+            if status == 200 and area["expired_objects"]:
+                self.hidden = area["expired_objects"]
 
     def check(self):
         self.converged(SHARED)
@@ -222,9 +227,8 @@ class Expiry(Chapter):
                 one = lasting[f"lasting:{writer}"]
                 self.test.assertEqual(one["expires_at_ms"], one["value"])
                 self.test.assertGreaterEqual(one["value"], self.acknowledged[writer])
-        hidden = self.read("a", f"/v1/status?area={SHARED}")["expired_objects"]
-        self.test.assertGreater(hidden, 0)
-        return f"{hidden} keys have expired"
+        self.test.assertGreater(self.hidden, 0)
+        return "the brief keys have expired, and the lasting ones have not"
 
 
 class Registers(Chapter):

@@ -133,7 +133,10 @@ bool cold_keys::has_room_for_large(std::uint64_t slack_bytes) const {
            cache_->allowance_bytes() + slack_bytes;
 }
 
-std::uint64_t cold_keys::reserved_bytes() const { return expiring_bytes_; }
+std::uint64_t cold_keys::reserved_bytes() const {
+    constexpr std::uint64_t hidden_key_bytes = 80; // its timer becomes an entry, and joins an order
+    return expiring_bytes_ + (expiring_ * (hidden_key_bytes + written_key_bytes));
+}
 
 void cold_keys::end_growth(const keyspace& of) {
     sweep_.last_written.clear();

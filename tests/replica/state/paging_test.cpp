@@ -392,6 +392,8 @@ BOOST_FIXTURE_TEST_CASE(keys_are_packed_before_a_limit_below_the_budget_refuses_
     a.stop().value();
     a.options().cache_bytes = 8U << 20U;
     a.start().value();
+    a->map("large").put("text", std::string(600'000, 'x')).value();
+    a->map("large").expire_after(std::chrono::hours(1)).value();
     fill("");
     BOOST_TEST(a->status()->state_bytes > 1'500'000U);
 }
@@ -481,6 +483,12 @@ BOOST_AUTO_TEST_CASE(small_areas_close_early_when_they_take_too_much_memory) {
     }
     BOOST_TEST(a->status()->areas.open > 25U);
     BOOST_TEST((file_of(0).get() == content));
+
+    std::vector<register_handle<std::string>> held;
+    for (int area = 1; area < 60; ++area) (void)held.emplace_back(file_of(area)).get();
+    (void)file_of(0).get();
+    world.run_ms(1'000);
+    BOOST_TEST(a->status()->areas.open == 60U); // those that cannot close push out no other
 }
 
 BOOST_FIXTURE_TEST_CASE(reads_unpack_a_key_and_the_root_only_once, packing_member) {
@@ -510,6 +518,21 @@ BOOST_FIXTURE_TEST_CASE(unconfirmed_changes_are_reported_after_a_start_from_a_ch
     a.start().value();
     const missing_part unsafe = a->status()->only_here;
     BOOST_TEST((unsafe.changes >= 1'500 && unsafe.bytes > 0));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_run_that_goes_round_its_keys_unpacks_each_of_them_once, packing_member) {
+    fill("");
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+    b.start().value();
+    world.run_ms(5'000);
+    auto work = [&] { return a->freeze()->view().objects.cold()->work(); };
+    const std::uint64_t before = work();
+    b->transact([](transaction& t) {
+         for (int turn = 0; turn < 2'000; ++turn)
+             (void)t.map("k" + std::to_string(1'000 + (turn % 100))).put("n", turn);
+     }).value();
+    world.run_ms(500);
+    BOOST_TEST((work() > before + 4'000 && work() < before + 20'000), work() - before);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
