@@ -7,11 +7,9 @@
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <cstdint>
 #include <cstring>
 #include <functional>
-#include <mutex>
 #include <span>
 #include <utility>
 
@@ -80,54 +78,101 @@ std::string fold_character(char32_t code) {
     return out;
 }
 
+bool is_continuation_byte(char one) { return (static_cast<unsigned char>(one) & 0xC0U) == 0x80; }
+
 // A folded character that is no longer than the character itself, so that it can take its place.
 struct short_fold {
     std::array<char, 3> text{};
     std::uint8_t size = UINT8_MAX; // if it is longer
 };
 
-// The Basic Multilingual Plane in pages, each made at its first use. Asking utf8proc for each character would
+// For the first `Count` characters, made at the first use. Asking utf8proc for each character of a text would
 // take most of a search's time.
-const short_fold& short_fold_of(char32_t code) {
-    constexpr char32_t page_size = 256;
-    struct page {
-        std::atomic<const short_fold*> entries;
-        std::once_flag made;
-    };
-    static std::array<page, 256> pages;
-    page& its = pages[code / page_size];
-    if (its.entries.load(std::memory_order_acquire) == nullptr) [[unlikely]] {
-        std::call_once(its.made, [&its, first = code / page_size * page_size] {
-            auto* entries = new short_fold[page_size]; // for the life of the process
-            for (char32_t at = 0; at < page_size; ++at) {
-                const std::string folded = fold_character(first + at);
-                if (folded.size() > (first < 0x800 ? 2U : 3U)) continue;
-                std::ranges::copy(folded, entries[at].text.begin());
-                entries[at].size = static_cast<std::uint8_t>(folded.size());
-            }
-            its.entries.store(entries, std::memory_order_release);
-        });
-    }
-    return its.entries.load(std::memory_order_acquire)[code % page_size];
+template <char32_t Count>
+const short_fold* short_folds() {
+    static const short_fold* const all = [] {
+        auto* out = new short_fold[Count]; // for the life of the process
+        for (char32_t code = 0; code < Count; ++code) {
+            const std::string folded = fold_character(code);
+            if (folded.size() > (code < 0x800 ? 2U : 3U)) continue;
+            std::ranges::copy(folded, out[code].text.begin());
+            out[code].size = static_cast<std::uint8_t>(folded.size());
+        }
+        return out;
+    }();
+    return all;
 }
 
-// Copies the ASCII with which `text` begins in lower case, and gives its size. `to` has room for `text`.
-std::size_t fold_ascii(std::string_view text, char* to) {
-    constexpr std::uint64_t each = 0x0101'0101'0101'0101;
-    std::size_t at = 0;
-    for (std::uint64_t eight = 0; at + sizeof eight <= text.size(); at += sizeof eight) {
-        std::memcpy(&eight, &text[at], sizeof eight);
-        if ((eight & (each * 0x80)) != 0) break;
-        // The top bit of a byte is set in the first sum from 'A' on, and in the second behind 'Z'.
-        const std::uint64_t capitals =
-            (eight + (each * (0x80 - 'A'))) & ~(eight + (each * (0x7F - 'Z')));
-        eight |= (capitals & (each * 0x80)) >> 2U;
-        std::memcpy(to + at, &eight, sizeof eight);
+// Texts are read eight bytes at a time.
+constexpr std::uint64_t each_byte = 0x0101'0101'0101'0101;
+constexpr std::uint64_t top_bits = each_byte * 0x80;
+
+std::uint64_t eight_bytes_at(const char* at) {
+    std::uint64_t out = 0;
+    std::memcpy(&out, at, sizeof out);
+    return out;
+}
+
+// The top bit of a byte is set in the first sum from 'A' on, and in the second behind 'Z'.
+std::uint64_t lower_ascii(std::uint64_t eight) {
+    const std::uint64_t capitals =
+        (eight + (each_byte * (0x80 - 'A'))) & ~(eight + (each_byte * (0x7F - 'Z')));
+    return eight | ((capitals & top_bits) >> 2U);
+}
+
+// Takes characters from `text` while they have a short_fold, and gives the end of what it has written.
+char* fold_short(std::string_view& text, char* to) {
+    const short_fold* const of_two_bytes = short_folds<0x800>();
+    const char* at = text.data();
+    const char* const end = at + text.size();
+    auto bits = [&at](int which) { return static_cast<unsigned char>(at[which]) & 0x3FU; };
+    while (at != end) {
+        const auto lead = static_cast<unsigned char>(*at);
+        if (lead < 0x80 && end - at >= 8 && (eight_bytes_at(at) & top_bits) == 0) {
+            const std::uint64_t eight = lower_ascii(eight_bytes_at(at));
+            std::memcpy(to, &eight, sizeof eight);
+            at += 8;
+            to += 8;
+            continue;
+        }
+        const short_fold* known = of_two_bytes + lead;
+        int size = 1;
+        if (lead >= 0xC2 && lead < 0xE0 && end - at >= 2 && is_continuation_byte(at[1])) {
+            known = of_two_bytes + ((lead & 0x1FU) << 6U | bits(1));
+            size = 2;
+        } else if (lead >= 0xE0 && lead < 0xF0 && end - at >= 3 && is_continuation_byte(at[1]) &&
+                   is_continuation_byte(at[2]) && (lead > 0xE0 || bits(1) >= 0x20)) {
+            known = short_folds<0x10000>() + ((lead & 0x0FU) << 12U | bits(1) << 6U | bits(2));
+            size = 3;
+        } else if (lead >= 0x80) {
+            break;
+        }
+        const std::uint8_t folded_size = known->size;
+        if (folded_size > size) break;
+        std::memcpy(to, known, sizeof *known);
+        to += folded_size;
+        at += size;
     }
-    for (; at < text.size() && static_cast<unsigned char>(text[at]) < 0x80; ++at)
-        to[at] =
-            text[at] >= 'A' && text[at] <= 'Z' ? static_cast<char>(text[at] - 'A' + 'a') : text[at];
-    return at;
+    text = {at, end};
+    return to;
+}
+
+// As text.find(word, at). That would stop at each equal first byte, which in Cyrillic is every other one.
+// This compares two bytes of the word with eight places at once.
+std::size_t find_word(std::string_view text, std::string_view word, std::size_t at) {
+    const std::size_t last = word.size() - 1;
+    const std::size_t early = last > 1 ? 1 : 0;
+    auto differences = [&](std::size_t which) {
+        return eight_bytes_at(text.data() + at + which) ^
+               (each_byte * static_cast<unsigned char>(word[which]));
+    };
+    for (; at + last + 8 <= text.size(); at += 8) {
+        const std::uint64_t both = differences(early) | differences(last);
+        if (((both - each_byte) & ~both & top_bits) == 0) continue; // no byte is zero
+        const std::size_t found = text.substr(0, at + last + 8).find(word, at);
+        if (found != std::string_view::npos) return found;
+    }
+    return text.find(word, at);
 }
 
 enum class word_role : std::uint8_t {
@@ -155,8 +200,6 @@ word_role role_of_first(std::string_view text) {
                                                                              : word_role::letter;
 }
 
-bool is_continuation_byte(char one) { return (static_cast<unsigned char>(one) & 0xC0U) == 0x80; }
-
 bool begins_word(std::string_view text, std::size_t at) {
     if (at == 0) return true;
     std::size_t before = at - 1;
@@ -176,25 +219,13 @@ bool ends_before_voicing(std::string_view rest) {
 void append_folded(std::string& to, std::string_view text) {
     std::size_t end = to.size();
     to.resize(end + text.size() + sizeof(short_fold));
-    while (!text.empty()) {
-        if (static_cast<unsigned char>(text[0]) < 0x80) {
-            const std::size_t size = fold_ascii(text, &to[end]);
-            end += size;
-            text.remove_prefix(size);
-            continue;
-        }
+    for (;;) {
+        end = static_cast<std::size_t>(fold_short(text, &to[end]) - to.data());
+        if (text.empty()) break;
         const auto [code, size] = first_character(text);
-        if (size == 0) {
-            to[end++] = text[0];
-        } else if (const short_fold known = size < 4 ? short_fold_of(code) : short_fold();
-                   known.size <= size) {
-            std::memcpy(&to[end], known.text.data(), known.text.size());
-            end += known.size;
-        } else {
-            const std::string folded = fold_character(code);
-            to.resize(to.size() + folded.size());
-            end += folded.copy(&to[end], folded.size());
-        }
+        const std::string folded = size == 0 ? std::string(1, text[0]) : fold_character(code);
+        to.resize(to.size() + folded.size());
+        end += folded.copy(&to[end], folded.size());
         text.remove_prefix(std::max<std::size_t>(size, 1));
     }
     to.resize(end);
@@ -248,10 +279,10 @@ search_words::search_words(std::string_view typed) {
 
 bool search_words::are_in(std::string_view folded) const {
     return std::ranges::all_of(words_, [folded](const std::string& word) {
-        std::size_t at = folded.find(word);
+        std::size_t at = find_word(folded, word, 0);
         while (at != std::string_view::npos &&
                (!begins_word(folded, at) || ends_before_voicing(folded.substr(at + word.size()))))
-            at = folded.find(word, at + 1);
+            at = find_word(folded, word, at + 1);
         return at != std::string_view::npos;
     });
 }

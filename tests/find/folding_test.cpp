@@ -39,6 +39,12 @@ BOOST_AUTO_TEST_CASE(each_typed_word_begins_a_word) {
         (finds("カード", "カード") && !finds("カート", "カード") && finds("bar", "foo\u200Bbar")));
     BOOST_TEST((finds("o'zbek", "O\u02BBzbek") &&
                 finds("\u0639\u0644\u06CC", "\u0639\u0640\u0644\u064A")));
+    for (std::size_t before = 0; before < 20; ++before) {
+        const std::string text =
+            std::string(before, 'b') + "bab ab" + std::string(19 - before, 'c');
+        BOOST_TEST(
+            (finds("a", text.c_str()) && finds("ab", text.c_str()) && !finds("bc", text.c_str())));
+    }
     BOOST_TEST((finds("🔥", "hot🔥") && !finds("🔥", "cold") && !finds("ква", "Москва")));
 }
 
