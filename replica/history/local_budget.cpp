@@ -18,8 +18,13 @@ void local_changes::count_memory() {
 }
 
 std::uint64_t local_changes::state_bytes_in(std::uint64_t memory_bytes) const {
-    const std::uint64_t all = std::min(memory_bytes, UINT64_MAX / 2) + history_.saved_bytes();
-    return all - std::min(all, history_.objects().cold()->reserved_bytes());
+    std::uint64_t all = std::min(memory_bytes, UINT64_MAX / 2) + history_.saved_bytes();
+    // The system's limit can drop faster than keys are packed. Writers then pack more than they add.
+    if (options_.cache && options_.memory->is_of_system() &&
+        !options_.cache->exempts(history_.objects()))
+        all += std::min(options_.cache->usage().hot_bytes, history_.objects().evictable_bytes());
+    const cold_keys* cold = history_.objects().cold();
+    return all - std::min(all, cold != nullptr ? cold->reserved_bytes() : 0);
 }
 
 bool local_changes::needs_room() {

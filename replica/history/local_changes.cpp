@@ -156,7 +156,8 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         std::uint64_t of_others = all->used_bytes() - counted_.bytes();
         std::uint64_t limit = all->limit_bytes();
         std::uint64_t room = limit - std::min(limit, of_others);
-        if (history_.objects().is_paged()) [[unlikely]]
+        if (history_.objects().is_paged() || (begun_bytes_ > room / 2 && options_.cache))
+            [[unlikely]]
             room = state_bytes_in(room);
         allowed_bytes_ = std::min(allowed_bytes_, room);
     }

@@ -66,8 +66,7 @@ class OtherMachine(Case):
         node = Door(self, "a", under=("prlimit", f"--data={320 * MIB}"))
         self.assertEqual({node("set", f"kept{key}", content) for key in range(4_000)}, {"OK"})
         answers = (node("set", key, content, "ex", 3600) for key in range(4_000))
-        self.assertRegex(next(one for one in answers if one != "OK"), "^OOM")
-        self.assertIn("Keys that expire", node.weft("set", "new", content.decode()).err)
+        self.assertRegex(next(one for one in answers if one != "OK"), "^OOM.*Keys that expire")
         self.assertEqual(node("get", "kept0"), content)
 
     def test_by_default_a_cache_of_expiring_keys_is_not_packed(self):

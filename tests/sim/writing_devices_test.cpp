@@ -530,18 +530,18 @@ BOOST_AUTO_TEST_CASE(a_device_that_holds_the_member_up_is_shut_out_until_it_is_a
 
 BOOST_AUTO_TEST_CASE(the_time_to_unpack_its_keys_does_not_shut_a_device_out) {
     writer_story s([](replica_options& of) { of.cache_bytes = 0; });
-    add_in(s.tab, "a");
+    s.add_in(s.tab, "a");
     s.expect_confirmed(1);
     for (host* member : {&s.hub, &s.other}) {
         (*member)->area("a").engine().with_core([](core& c) {
-            if (!c.links.devices || c.links.devices->table().empty()) return;
+            if (!c.links.devices || c.links.devices->table().size() == 0) return;
             c.links.devices->table().begin()->second.device->commons->processor_ns =
                 [&c] { // over 1 s a thaw
                     return static_cast<std::int64_t>(c.state().cold()->work()) * 20'000'000;
                 };
         });
     }
-    add_in(s.tab, "a");
+    s.add_in(s.tab, "a");
     s.expect_confirmed(2);
     BOOST_TEST(s.hub.count("device.shut_out") + s.other.count("device.shut_out") == 0U);
 }
