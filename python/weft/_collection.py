@@ -102,7 +102,7 @@ class Collection(LiveMapping[T]):
     def page(self, *conditions: Condition, order_by: Order = (), first: int | None, start_after: str | None = "",
              gaps: Gaps | None = None) -> Page[T]:
         """As `find`, with a cursor for the next page. An object that does not change is on exactly one page."""
-        query = {**query_of(self._record, conditions, order_by), "start_after": start_after or ""}
+        query: dict[str, Any] = {**query_of(self._record, conditions, order_by), "start_after": start_after or ""}
         limit = first
         while True:  # again if unreadable objects have taken places
             found, noted, answer = self._found(query if limit is None else {**query, "first": limit})

@@ -120,8 +120,10 @@ class Areas(Case):
         hub = Node(self, "hub", "--archive", url, "--archive-interval", "0.2", *store)
         gateway = Node(self, "gw", "--join", hub.url, "--hold", "site:1")
         gateway.do("set", "door", "open", "--area", "site:1")
-        self.refused(gateway.weft("backup", self.place / "no"), DATA, "partial member")
         eventually("the office has it", lambda: "open" in hub.weft("get", "door", "--area", "site:1").out)
+        eventually("the gateway has its state",
+                   lambda: "not_here_yet" not in gateway.weft("backup", self.place / "no").err)
+        self.refused(gateway.weft("backup", self.place / "no"), DATA, "partial member")
         hub.do("set", "last", "word", "--area", "office")
         self.assertEqual(hub.stop(), DONE)  # which waits for the archive
         self.assertIn("2 of 2 areas: good", self.weft("backups", "verify", url, *store))
