@@ -166,7 +166,7 @@ struct twin_query {
             order.push_back(any_order(dice));
     }
     auto ask(const auto& call) const {
-        auto with = [&](auto... by) {
+        auto with = [&](const auto&... by) {
             return call(test.asked, by..., first(size), start_after(cursor));
         };
         return order.empty()       ? with()
@@ -238,7 +238,7 @@ struct office {
 
     // Follows one page while others write. False if it is the last one.
     bool compare_page(twin_query& query, random_generator& dice) {
-        const auto live = query.ask([&](auto... parts) { return sites.live(parts...); });
+        const auto live = query.ask([&](const auto&... parts) { return sites.live(parts...); });
         live_list<site> list;
         std::size_t count = SIZE_MAX;
         const auto rows = live.on_change([&](const live_change& one) { list.apply(one); }).value();
@@ -248,7 +248,7 @@ struct office {
             write(dice);
             if (!page.rows.empty()) write(page.rows.back().key, dice);
             world.run_ms(30);
-            page = query.ask([&](auto... parts) { return sites.page(parts...); }).value();
+            page = query.ask([&](const auto&... parts) { return sites.page(parts...); }).value();
             query.check(model, page, sites.count(query.test.asked).value());
             query.check(model, {page, {list.begin(), list.end()}}, count);
             query.check(model, live.page().value(), live.count().value());

@@ -11,6 +11,8 @@ namespace weft {
 namespace {
 
 constexpr std::uint64_t written_key_bytes = 48; // in `written_`
+// A larger key stays while it is written, also beyond the allowance. Each write would else unpack all of it.
+constexpr std::uint64_t repacked_bytes_max = 2U << 20U;
 
 // In the units of cold_keys::work. A moved block counts, because only a checkpoint frees its old file.
 constexpr std::uint64_t operation_work = 2;
@@ -172,7 +174,8 @@ void cold_keys::review(keyspace& of, std::int64_t now_ms) {
     for (const child_key& key : due) {
         usage& used = *written_.find(key);
         // Staying keys grow. The slack is for the last one that was admitted.
-        if (has_room_for_large(limits::packed_key_bytes_max) &&
+        if ((used.staying_bytes > repacked_bytes_max ||
+             has_room_for_large(limits::packed_key_bytes_max)) &&
             std::exchange(used.is_recent, false)) {
             used.stays_until_ms = now_ms + large_key_stays_ms;
         } else {
@@ -334,7 +337,8 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
         size += one.state_bytes + (at.timer() ? of.expiries_.weigh_timer(at).state_bytes : 0);
     }
     if (size > limits::packed_key_bytes_max ||
-        (size >= large_key_bytes && now_ms < used.stays_until_ms && has_room_for_large(0)) ||
+        (size >= large_key_bytes && now_ms < used.stays_until_ms &&
+         (size > repacked_bytes_max || has_room_for_large(0))) ||
         is_resident(of, key, entries)) {
         set_staying(used, size);
         if (used.stays_until_ms <= now_ms) used.stays_until_ms = now_ms + large_key_stays_ms;

@@ -446,6 +446,21 @@ BOOST_AUTO_TEST_CASE(many_large_keys_stay_in_memory_only_within_the_allowance) {
     cache->check_invariants();
 }
 
+BOOST_AUTO_TEST_CASE(keys_of_several_megabytes_stay_while_they_are_written_in_turn) {
+    const auto cache = std::make_shared<key_cache>(0);
+    keyspace state;
+    for (std::uint64_t turn = 1; turn <= 80; ++turn) {
+        const std::string key = std::to_string(turn % 4);
+        const std::string field = std::to_string(turn);
+        const std::array<std::string_view, 2> path{key, field};
+        (void)state.apply(operation_at(path, type_kind::lww_register, action::write,
+                                       value(std::string(1'000'000, 'x'))),
+                          {replica_id{1}, turn}, {}, {}, nullptr);
+        state.evict(cache, 0, 1U << 30U, static_cast<std::int64_t>(turn) * 1'000);
+        BOOST_REQUIRE(turn <= 4 || packed_objects(state) == 0);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_huge_key_is_packed_only_once_it_has_shrunk) {
     const auto cache = std::make_shared<key_cache>(0);
     keyspace state;
