@@ -188,6 +188,7 @@ class Recovery(Keyed):
         key = self.key()
         one = self.node("a", key, "--archive", self.place / "open")
         eventually("a warning", lambda: "archive.not_encrypted" in one.events())
+        one.do("set", "k", 1, "--ack", "disk")  # an empty replica has nothing to back up
         self.assertIn("without a key", self.done("backup", self.place / "one", "--dir", one.dir).err)
         self.assertEqual(self.done("backup", self.place / "two", "--dir", one.dir, "--key-file", key).err, "")
         for quiet in (self.node("b", key, "--archive", self.place / "closed", "--key-file", key),
