@@ -206,6 +206,10 @@ public:
     virtual void call_application(std::function<void()> what) { what(); }
     // Whether this thread runs such a call, and is not the loop's.
     [[nodiscard]] virtual bool in_application_call() const { return false; }
+    // Whether a caller on the loop's thread may wait now, by running it. Only a simulation allows that.
+    [[nodiscard]] virtual bool can_run_for_caller() const { return false; }
+    // Runs the loop until `is_answered`. Only if can_run_for_caller.
+    virtual void run_for_caller(const std::function<bool()>& /*is_answered*/) {}
 };
 
 // How much a log_event matters, in ascending order.

@@ -15,6 +15,8 @@ public:
     void end();
     // Blocks. Returns false after it has run the work that was given, and true when the answer is there.
     [[nodiscard]] bool wait();
+    // Whether the answer is there.
+    [[nodiscard]] bool has_ended() const { return (state_ & ended) != 0; }
 
 private:
     // Bits of state_.

@@ -242,16 +242,23 @@ live_objects::on_gaps(std::function<void(const result_gaps&)> callback) const {
 }
 
 result<scoped_subscription> live_objects::on_change(live_callback callback) const {
+    return on_change(std::move(callback), {});
+}
+
+result<scoped_subscription> live_objects::on_change(live_callback callback,
+                                                    std::function<void()> begins_empty) const {
     auto open = state_->of().lock();
     if (!open) return fail(open.error());
     if (auto now = state_->now(); !now) return fail(now.error());
-    auto delivered =
-        std::make_shared<std::shared_ptr<const shown_rows>>(std::make_shared<shown_rows>());
-    auto deliver = [kept = state_, delivered, callback = std::move(callback)] {
+    const auto nothing_yet = std::make_shared<const shown_rows>();
+    auto delivered = std::make_shared<std::shared_ptr<const shown_rows>>(nothing_yet);
+    auto deliver = [kept = state_, delivered, nothing_yet, callback = std::move(callback),
+                    begins_empty = std::move(begins_empty)] {
         auto still = kept->of().lock();
         auto now = kept->now(delivered->get());
         if (!still || !now || !*now) return;
         auto before = std::exchange(*delivered, (*now)->rows);
+        if (begins_empty && before == nothing_yet && (*delivered)->empty()) return begins_empty();
         std::exception_ptr thrown; // the other differences are delivered all the same
         for (live_change& one : differences(*before, **delivered)) {
             if (touch_feed::has_subscription_ended(**still)) break;

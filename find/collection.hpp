@@ -38,6 +38,9 @@ public:
     on_count(std::function<void(std::size_t)> callback) const;
     // As live_result::on_change.
     [[nodiscard]] result<scoped_subscription> on_change(live_callback callback) const;
+    // The same. If the result is empty at first, `begins_empty` is called.
+    [[nodiscard]] result<scoped_subscription> on_change(live_callback callback,
+                                                        std::function<void()> begins_empty) const;
     // As live_result::gaps.
     [[nodiscard]] result<result_gaps> gaps() const;
     // As live_result::on_gaps.
@@ -89,6 +92,23 @@ public:
     // it gets the differences between what it saw last and what is there when it is called.
     [[nodiscard]] result<scoped_subscription> on_change(live_callback callback) const {
         return objects_.on_change(std::move(callback));
+    }
+
+    // Calls `callback` with the whole result at first, also if it is empty, and then whenever it changes.
+    // The subscription keeps a copy of the rows, and reads only those that change.
+    [[nodiscard]] result<scoped_subscription>
+    on_items(std::function<void(const std::vector<keyed<Struct>>&)> callback) const {
+        struct follower {
+            decltype(callback) show;
+            live_list<Struct> rows = {};
+        };
+        auto kept = std::make_shared<follower>(follower{std::move(callback)});
+        return objects_.on_change(
+            [kept](const live_change& change) {
+                kept->rows.apply(change);
+                if (change.is_last) kept->show(kept->rows);
+            },
+            [kept] { kept->show(kept->rows); });
     }
 
     // What the result lacks now: unreadable objects, and whether its area has come.

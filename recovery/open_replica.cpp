@@ -533,9 +533,10 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
         return fail(errc::invalid_argument,
                     "`listen_devices` needs replica_home::device_transports");
     if (requested.ack.what != ack_level::kind::memory && !home.writers_can_wait)
-        return fail(errc::invalid_argument,
-                    "`ack` needs replica_home::writers_can_wait, because a write on the loop's "
-                    "thread cannot wait; use commit::when there");
+        return fail(
+            errc::invalid_argument,
+            "`ack` needs replica_home::writers_can_wait, because a write on the loop's "
+            "thread cannot wait; use commit::when there, or simulation_options::blocking_calls");
     if (!options.transports.empty() || !options.proxy.empty())
         return fail(
             errc::invalid_argument,

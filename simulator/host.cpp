@@ -95,6 +95,7 @@ result<void> host::start() {
                       archive_,
                       false};
     home.device_transports = &fresh->transports;
+    home.writers_can_wait = around_.may_block != nullptr;
     replica_options checked = options_;
     checked.checks_steps = true;
     auto opened = open_replica(std::move(home), checked);
@@ -103,6 +104,7 @@ result<void> host::start() {
         return fail(opened.error());
     }
     fresh->opened = std::move(*opened);
+    fresh->run.allow_blocking(around_.may_block);
     process_ = std::move(fresh);
     replica& r = *process_->opened;
     auto status = r.status();

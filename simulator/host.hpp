@@ -35,6 +35,8 @@ struct surroundings {
     random_generator& random;
     trace& happened;
     bool print = false; // every event
+    // Whether the test may make a blocking call now. Empty: never.
+    std::function<bool()> may_block = {};
 };
 
 // A change, as a subscriber of all keys saw it.

@@ -1,7 +1,9 @@
 #include "simulator/simulation.hpp"
 
 #include "base/check.hpp"
+#include "replica/api/touch_feed.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/state/device_text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,11 +19,22 @@ simulation::simulation(simulation_options options)
         trace_.add(as_bytes(to));
         trace_.add(body);
     };
+    if (!options.blocking_calls) return;
+    // A host could not run while the test holds its lock, inside a transaction or a read.
+    around_.may_block = [this] {
+        return std::ranges::none_of(
+            hosts_, [](const auto& one) { return one->up() && touch_feed::is_inside_call(**one); });
+    };
 }
 
 host& simulation::add(replica_options options, bool listens) {
-    if (options.listen.empty() && listens) options.listen = {"sim:" + options.name};
     std::string name = options.name;
+    if (auto invited = read_invitation(options.invitation); invited && name.empty())
+        name = invited->name;
+    const std::string address = "sim:" + name;
+    if (listens && options.listen.empty() && options.invitation.empty() &&
+        std::ranges::count(options.listen_devices, address) == 0)
+        options.listen = {address};
     hosts_.push_back(std::make_unique<host>(around_, std::move(name), std::move(options)));
     return *hosts_.back();
 }
@@ -56,6 +69,8 @@ void simulation::partition(std::span<const std::string> group, sim_partition how
         }
     }
 }
+
+void simulation::isolate(const host& one) { partition({&one.name(), 1}, sim_partition::lose); }
 
 bool simulation::equal() const {
     const host* first = nullptr;

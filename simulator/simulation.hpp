@@ -18,6 +18,9 @@ struct simulation_options {
     std::uint64_t seed = 1;
     sim_network_options network = {};
     bool print = false; // prints the events of all replicas
+    // A call that waits, such as `attach` or a write under replica_options::ack, lets virtual time pass until
+    // it is done. Without this option, and always in a callback, such calls are refused.
+    bool blocking_calls = false;
 };
 
 // Replicas on simulated machines, in one thread and in virtual time: real code above a simulated disk,
@@ -40,7 +43,7 @@ public:
     simulation& operator=(const simulation&) = delete;
 
     // Adds a machine with the name of the replica. The replica is not started yet. If `listens`, others can
-    // dial it at `sim:NAME`.
+    // dial it at `sim:NAME`. A device never listens, and without a name it takes that of its invitation.
     host& add(replica_options options, bool listens = true);
     // The machine of that name, which must exist.
     [[nodiscard]] host& at(std::string_view name) const;
@@ -67,6 +70,10 @@ public:
 
     // Separates the hosts in `group` from all other hosts, in both directions.
     void partition(std::span<const std::string> group, sim_partition how);
+    // Separates one host from all others, as a lost signal does. `heal` ends that.
+    void isolate(const host& one);
+    // Ends all partitions.
+    void heal() { network_.heal_all(); }
     // Whether all hosts that are up have the same vector and digest in each area that they share, none still
     // fetches a file that another has, and no own change of the common area waits for the log.
     [[nodiscard]] bool equal() const;

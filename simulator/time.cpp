@@ -1,5 +1,6 @@
 #include "simulator/time.hpp"
 
+#include "base/check.hpp"
 #include "base/unreadable_block.hpp"
 
 #include <algorithm>
@@ -10,6 +11,19 @@ namespace {
 
 constexpr std::uint64_t wall_ms_at_start = 1'767'225'600'000; // the first of January 2026
 constexpr std::int64_t task_ns = 1'000;
+
+// Holds a flag up until the end of a scope, which a test may leave by an exception.
+class raised_flag {
+public:
+    explicit raised_flag(bool& flag) : flag_(flag), before_(std::exchange(flag, true)) {}
+    raised_flag(const raised_flag&) = delete;
+    raised_flag& operator=(const raised_flag&) = delete;
+    ~raised_flag() { flag_ = before_; }
+
+private:
+    bool& flag_;
+    bool before_;
+};
 
 } // namespace
 
@@ -55,8 +69,13 @@ bool sim_timeline::run_one() {
     auto task = std::exchange(there.task, nullptr);
     there.number = 0;
     free_.push_back(next.where.slot);
-    task();
+    run_now(task);
     return true;
+}
+
+void sim_timeline::run_now(const std::function<void()>& task) {
+    const raised_flag running(is_in_event_);
+    task();
 }
 
 void sim_timeline::run_until(instant when) {
@@ -117,6 +136,7 @@ private:
 };
 
 sim_loop::~sim_loop() {
+    WEFT_CHECK(!has_blocked_caller_ && "a host cannot end while a call of its replica blocks");
     if (scheduled_) all_.cancel(next_task_at_);
 }
 
@@ -127,6 +147,18 @@ void sim_loop::post(std::function<void()> task) {
 
 std::unique_ptr<timer> sim_loop::make_timer(std::function<void()> task) {
     return std::make_unique<one_timer>(*this, std::move(task));
+}
+
+bool sim_loop::can_run_for_caller() const {
+    return may_block_ && !paused_ && !all_.is_in_event() && may_block_();
+}
+
+void sim_loop::run_for_caller(const std::function<bool()>& is_answered) {
+    const raised_flag blocked(has_blocked_caller_);
+    while (!is_answered()) {
+        const bool has_run = all_.run_one();
+        WEFT_CHECK(has_run && "a blocked call waits for something that cannot happen");
+    }
 }
 
 void sim_loop::resume() {

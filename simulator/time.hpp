@@ -35,6 +35,10 @@ public:
     // Lets the running event continue at `when`. If no other event is due until then, time moves on, and the
     // result is true. Otherwise the result is false, and the caller must schedule a new event with `at`.
     bool pass_to(instant when);
+    // Runs `task` at once, as an event.
+    void run_now(const std::function<void()>& task);
+    // Whether an event is running.
+    [[nodiscard]] bool is_in_event() const { return is_in_event_; }
 
 private:
     struct due {
@@ -56,6 +60,7 @@ private:
     std::vector<waiting> tasks_;
     std::vector<std::size_t> free_; // of tasks_
     std::uint64_t next_ = 1;
+    bool is_in_event_ = false;
 };
 
 // The clocks of one simulated machine.
@@ -112,6 +117,15 @@ public:
     std::unique_ptr<timer> make_timer(std::function<void()> task) override;
     // Always true: a simulation has one thread.
     bool in_loop_thread() const override { return true; }
+    // Calls at once.
+    void call_application(std::function<void()> what) override { all_.run_now(what); }
+
+    // Lets calls block between the events of the timeline, whenever `is_possible` agrees.
+    void allow_blocking(std::function<bool()> is_possible) { may_block_ = std::move(is_possible); }
+    // As loop::can_run_for_caller.
+    bool can_run_for_caller() const override;
+    // Runs the whole timeline. The loop must outlive the call.
+    void run_for_caller(const std::function<bool()>& is_answered) override;
 
     // Simulates a process that gets no processor. No task runs until `resume`; then all run in order.
     void pause() { paused_ = true; }
@@ -131,6 +145,8 @@ private:
     bool scheduled_ = false;
     sim_timeline::place next_task_at_;
     bool paused_ = false;
+    std::function<bool()> may_block_;
+    bool has_blocked_caller_ = false;
 };
 
 } // namespace weft

@@ -9,7 +9,8 @@ namespace weft {
 // none ever comes, because the replica closed before.
 template <class Outcome, class Start>
 [[nodiscard]] result<Outcome> waited_answer(engine_port& engine, Start start) {
-    if (auto possible = engine.may_wait(); !possible) return fail(possible.error());
+    const result<loop*> to_run = engine.may_wait();
+    if (!to_run) return fail(to_run.error());
     auto answered = std::make_shared<std::promise<result<Outcome>>>();
     auto outcome = answered->get_future();
     engine_port::begin_awaited([&] {
@@ -17,6 +18,9 @@ template <class Outcome, class Start>
             answered->set_value(std::move(how));
         });
     });
+    if (*to_run != nullptr)
+        (*to_run)->run_for_caller(
+            [&] { return outcome.wait_for(std::chrono::seconds(0)) == std::future_status::ready; });
     try {
         return outcome.get();
     } catch (const std::future_error&) { // the function is gone, and its promise broken

@@ -191,9 +191,8 @@ void replica::when_synced(std::string_view area, std::int64_t timeout_ms,
 }
 
 result<void> replica::wait_until_here(std::string_view area, std::int64_t timeout_ms) {
-    if (auto possible = member()->may_wait(); !possible) return possible;
-    return waited_for<result<void>>(
-        [&](auto answer) { when_synced(area, timeout_ms, std::move(answer)); });
+    return blocking_call<void>(
+        *member(), [&](auto answer) { when_synced(area, timeout_ms, std::move(answer)); });
 }
 
 void replica::release(std::string_view area, std::int64_t timeout_ms,
@@ -206,9 +205,8 @@ void replica::release(std::string_view area, std::int64_t timeout_ms,
 }
 
 result<void> replica::release(std::string_view area, std::int64_t timeout_ms) {
-    if (auto possible = member()->may_wait(); !possible) return possible;
-    return waited_for<result<void>>(
-        [&](auto answer) { release(area, timeout_ms, std::move(answer)); });
+    return blocking_call<void>(*member(),
+                               [&](auto answer) { release(area, timeout_ms, std::move(answer)); });
 }
 
 // The area may have no channels now.

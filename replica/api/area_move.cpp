@@ -196,8 +196,8 @@ result<std::vector<std::string>> unheard_in(replica& area, bool with_devices) {
     std::shared_ptr<driver> member = area.engine().member();
     // The transaction says why it cannot run inside of another one.
     if (!out || !with_devices || !member || holds_an_area_lock(*member)) return out;
-    if (!member->run().in_loop_thread()) {
-        (void)waited_for<result<void>>([&](auto answer) {
+    if (member->may_wait()) {
+        (void)blocking_call<void>(*member, [&](auto answer) {
             member->post_while_open<void>(std::move(answer), [&](const auto& self,
                                                                  const auto& done) {
                 area_set& all = *self->ties().all;

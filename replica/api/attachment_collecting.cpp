@@ -33,12 +33,12 @@ result<collect_report> collect_on_device(driver& member, driver& engine,
         features_of(*self).attachments().erase_unlisted(engine, how.dry_run ? 0 : before_ms, done);
     };
     collect_report out;
-    if (member.run().in_loop_thread()) {
+    if (member.run().in_loop_thread() && !member.run().can_run_for_caller()) {
         erase(&member, [](const result<files>&) {});
         return out;
     }
-    auto found = waited_for<result<files>>(
-        [&](auto answer) { member.post_while_open<files>(std::move(answer), erase); });
+    auto found = blocking_call<files>(
+        member, [&](auto answer) { member.post_while_open<files>(std::move(answer), erase); });
     if (!found) return fail(found.error());
     for (const found_part_file& one : *found) {
         if (one.written_ms >= before_ms) {

@@ -45,8 +45,7 @@ result<Outcome> ask_area_set(replica& area, Use use) {
 
 template <class Outcome, class Start>
 result<Outcome> wait_on(replica& area, Start start) {
-    if (auto possible = area.engine().may_wait(); !possible) return fail(possible.error());
-    return waited_for<result<Outcome>>(start);
+    return blocking_call<Outcome>(area.engine(), start);
 }
 
 result<untyped_handle> handle_of_place(const object_scope& in, const attachment_place& where) {

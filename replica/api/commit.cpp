@@ -71,12 +71,14 @@ result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
     if (level.what == ack_level::kind::memory) return {};
     auto engine = driver_.lock();
     if (!engine || engine->closed()) return fail(why_closed(engine));
-    if (auto possible = engine->may_wait(); !possible) return possible;
+    const result<loop*> to_run = engine->may_wait();
+    if (!to_run) return fail(to_run.error());
+    // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): `when` takes the callback over
+    auto start = [&](auto answer) { when(level, timeout_ms, std::move(answer)); };
+    if (*to_run != nullptr) return blocking_call<void>(*engine, start);
     if (others_) {
         engine.reset();
-        return waited_for<result<void>>(
-            // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): `when` takes the callback over
-            [&](auto answer) { when(level, timeout_ms, std::move(answer)); });
+        return waited_for<result<void>>(start);
     }
     core::committed change{first_, end_, stamp_};
     bool lent = level.what == ack_level::kind::disk && timeout_ms >= limits::lent_wait_ms_min;

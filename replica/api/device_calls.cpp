@@ -263,8 +263,7 @@ void replica::discard(std::string_view area, std::function<void(result<void>)> d
 }
 
 result<void> replica::discard(std::string_view area) {
-    if (auto possible = member()->may_wait(); !possible) return possible;
-    return waited_for<result<void>>([&](auto answer) { discard(area, std::move(answer)); });
+    return blocking_call<void>(*member(), [&](auto answer) { discard(area, std::move(answer)); });
 }
 
 } // namespace weft

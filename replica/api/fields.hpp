@@ -24,6 +24,28 @@ namespace weft {
 template <class Struct>
 struct fields;
 
+// Whether Pointer points to a member that Struct itself declares.
+template <class Struct, class Pointer>
+inline constexpr bool is_member_of = false;
+template <class Struct, class T>
+inline constexpr bool is_member_of<Struct, T Struct::*> = true;
+
+// A struct can instead list its fields itself. Names are then looked up in your namespace, not in weft's.
+//
+//   struct place {
+//       std::string name;
+//       static constexpr auto weft_fields = std::tuple(weft::field("name", &place::name));
+//   };
+template <class Struct>
+    requires requires { Struct::weft_fields; }
+struct fields<Struct> {
+    static constexpr auto list = Struct::weft_fields;
+    static_assert(
+        std::apply([](auto... one) { return (is_member_of<Struct, decltype(one.member)> || ...); },
+                   list),
+        "this struct only inherits weft_fields, so its own members would not be stored");
+};
+
 // A struct for which weft::fields is specialised.
 template <class Struct>
 concept has_fields = requires { fields<Struct>::list; };

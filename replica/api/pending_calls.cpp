@@ -79,10 +79,10 @@ void replica::when_uploaded(std::int64_t timeout_ms,
 }
 
 result<void> replica::wait_until_uploaded(std::int64_t timeout_ms) const {
-    if (auto possible = member()->may_wait(); !possible) return possible;
+    if (auto possible = member()->may_wait(); !possible) return fail(possible.error());
     if (auto outside = check_outside_of_areas(*member()); !outside) return outside;
-    auto outcome = waited_for<result<pending_status>>(
-        [&](auto answer) { when_uploaded(timeout_ms, std::move(answer)); });
+    auto outcome = blocking_call<pending_status>(
+        *member(), [&](auto answer) { when_uploaded(timeout_ms, std::move(answer)); });
     return outcome ? result<void>() : fail(outcome.error());
 }
 

@@ -87,7 +87,12 @@ void primary_task::end() {
 
 result<primary_task> replica::while_primary(primary_task::function job) {
     if (member()->closed()) return fail(member()->why_closed());
-    if (auto possible = member()->may_wait(); !possible) return fail(possible.error());
+    const result<loop*> to_run = member()->may_wait();
+    if (!to_run) return fail(to_run.error());
+    if (*to_run != nullptr)
+        return fail(
+            errc::invalid_argument,
+            "this job needs a thread, and a simulation has only one: pass callbacks instead");
     auto kept = std::make_shared<primary_task::state>(member(), std::move(job));
     std::promise<void> added;
     member()->run().post([&] {

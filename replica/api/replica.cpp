@@ -146,7 +146,7 @@ result<commit> replica::acknowledged(result<commit> made) const {
     if (!made || options.ack.what == ack_level::kind::memory) return made;
     auto is_on_loop = driver_->with_open_core(
         [this](core&) -> result<bool> { return driver_->run().in_loop_thread(); });
-    if (is_on_loop && *is_on_loop) return made;
+    if (is_on_loop && *is_on_loop && !driver_->run().can_run_for_caller()) return made;
     auto reached = made->wait(options.ack, options.ack_timeout_ms);
     return reached ? made : fail(reached.error());
 }
@@ -335,9 +335,8 @@ void replica::audit(audit_query asked, std::function<void(result<audit_page>)> d
 }
 
 result<audit_page> replica::audit(audit_query asked) {
-    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
-    return waited_for<result<audit_page>>(
-        [&](auto answer) { audit(std::move(asked), std::move(answer)); });
+    return blocking_call<audit_page>(
+        *driver_, [&](auto answer) { audit(std::move(asked), std::move(answer)); });
 }
 
 void replica::unsubscribe(subscription_id id) {
@@ -364,14 +363,13 @@ void replica::unsubscribe(subscription_id id) {
 }
 
 result<snapshot_info> replica::snapshot() {
-    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
-    return waited_for<result<snapshot_info>>([&](auto answer) { snapshot(std::move(answer)); });
+    return blocking_call<snapshot_info>(*driver_,
+                                        [&](auto answer) { snapshot(std::move(answer)); });
 }
 
 result<std::vector<peer_verification>> replica::verify(std::string_view peer) {
-    if (auto possible = driver_->may_wait(); !possible) return fail(possible.error());
-    return waited_for<result<std::vector<peer_verification>>>(
-        [&](auto answer) { verify(peer, std::move(answer)); });
+    return blocking_call<std::vector<peer_verification>>(
+        *driver_, [&](auto answer) { verify(peer, std::move(answer)); });
 }
 
 void replica::verify(std::string_view peer,
@@ -402,8 +400,8 @@ void replica::verify_now(std::string_view peer,
 }
 
 result<void> replica::claim_rights(const std::vector<std::string>& gone) {
-    if (auto possible = driver_->may_wait(); !possible) return possible;
-    return waited_for<result<void>>([&](auto answer) { claim_rights(gone, std::move(answer)); });
+    return blocking_call<void>(*driver_,
+                               [&](auto answer) { claim_rights(gone, std::move(answer)); });
 }
 
 void replica::claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done) {
@@ -523,9 +521,8 @@ void replica::when_peer_now(std::string_view peer, peer_wait what, std::int64_t 
 
 result<void> replica::wait_for_peer(std::string_view peer, peer_wait what,
                                     std::int64_t timeout_ms) {
-    if (auto possible = driver_->may_wait(); !possible) return possible;
-    return waited_for<result<void>>(
-        [&](auto answer) { when_peer(peer, what, timeout_ms, std::move(answer)); });
+    return blocking_call<void>(
+        *driver_, [&](auto answer) { when_peer(peer, what, timeout_ms, std::move(answer)); });
 }
 
 result<subscription_id> replica::on_peer_progress(progress_callback callback) {

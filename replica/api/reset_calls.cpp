@@ -5,19 +5,10 @@
 #include "replica/runtime/waited_for.hpp"
 
 namespace weft {
-namespace {
-
-template <class Outcome, class Start>
-result<Outcome> waited_for_mender(driver& engine, Start start) {
-    if (auto possible = engine.may_wait(); !possible) return fail(possible.error());
-    return waited_for<result<Outcome>>(start);
-}
-
-} // namespace
 
 result<reset_summary> replica::reset(const reset_options& asked) {
-    return waited_for_mender<reset_summary>(*driver_,
-                                            [&](auto answer) { reset(asked, std::move(answer)); });
+    return blocking_call<reset_summary>(*driver_,
+                                        [&](auto answer) { reset(asked, std::move(answer)); });
 }
 
 void replica::reset(reset_options asked, std::function<void(result<reset_summary>)> done) {
@@ -35,7 +26,7 @@ void replica::reset(reset_options asked, std::function<void(result<reset_summary
 }
 
 result<std::vector<void_change>> replica::void_changes() {
-    return waited_for_mender<std::vector<void_change>>(
+    return blocking_call<std::vector<void_change>>(
         *driver_, [&](auto answer) { void_changes(std::move(answer)); });
 }
 
@@ -46,7 +37,7 @@ void replica::void_changes(std::function<void(result<std::vector<void_change>>)>
 }
 
 result<std::uint64_t> replica::settle_void(void_action what, const std::vector<dot>& which) {
-    return waited_for_mender<std::uint64_t>(
+    return blocking_call<std::uint64_t>(
         *driver_, [&](auto answer) { settle_void(what, which, std::move(answer)); });
 }
 

@@ -165,12 +165,13 @@ error driver::refuse_inside(error why) {
     return why;
 }
 
-result<void> driver::may_wait() {
+result<loop*> driver::may_wait() {
     bool within = inside();
     // The loop is asked only while the replica is open: another thread may destroy both.
     auto looping = with_open_core([this](core&) -> result<bool> { return run().in_loop_thread(); });
     if (!looping) return fail(looping.error());
-    if (!within && !*looping) return {};
+    if (!within && !*looping) return nullptr;
+    if (!within && run().can_run_for_caller()) return &run();
     error why{
         errc::invalid_argument,
         "waiting in a transaction or on the event loop would deadlock; pass a callback instead"};

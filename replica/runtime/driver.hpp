@@ -196,7 +196,8 @@ public:
     [[nodiscard]] left_inside* left() { return lock_.left(); } // null: the outer call wants nothing
     [[nodiscard]] error refuse_inside(error why);
     // Refuses to wait inside with_core and on the loop: the loop could not do what is waited for.
-    [[nodiscard]] result<void> may_wait();
+    // Gives the loop if the caller has to run it while it waits, as in a simulation. Otherwise null.
+    [[nodiscard]] result<loop*> may_wait();
 
     // The calls of the application's callbacks.
     [[nodiscard]] callbacks& calls() { return *calls_; }

@@ -94,7 +94,7 @@ std::function<void(std::function<void()>)> engine_port::delivery() {
         [](const std::function<void()>& task) { task(); });
 }
 
-result<void> engine_port::may_wait() { return driver_.may_wait(); }
+result<loop*> engine_port::may_wait() { return driver_.may_wait(); }
 
 void engine_port::begin_awaited(const std::function<void()>& begin) {
     driver::caller_waits() = true;

@@ -170,7 +170,8 @@ public:
         };
     }
     // An error if this thread must not wait for the loop: it is the loop's, or it is inside a transaction.
-    [[nodiscard]] result<void> may_wait();
+    // Otherwise as driver::may_wait.
+    [[nodiscard]] result<loop*> may_wait();
     // Runs `begin`, which begins work that this thread then waits for. Callbacks that `outward` wraps
     // meanwhile are called directly, because the application's own loop may be the thread that waits.
     static void begin_awaited(const std::function<void()>& begin);

@@ -31,4 +31,20 @@ Outcome waited_for(Start start,
     return fail(errc::closed, "the replica's loop ended before it answered");
 }
 
+// The blocking form of a call that takes a callback. It is refused where driver::may_wait refuses.
+template <class Outcome, class Start>
+result<Outcome> blocking_call(driver& engine, Start start) {
+    const result<loop*> to_run = engine.may_wait();
+    if (!to_run) return fail(to_run.error());
+    const auto caller = std::make_shared<idle_thread>();
+    return waited_for<result<Outcome>>(
+        [&](auto answer) {
+            start(std::move(answer));
+            if (*to_run == nullptr) return;
+            driver::caller_waits() = false; // the loop's tasks begin work of their own
+            (*to_run)->run_for_caller([&] { return caller->has_ended(); });
+        },
+        caller);
+}
+
 } // namespace weft

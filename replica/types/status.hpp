@@ -47,9 +47,8 @@ enum class lag_level : std::uint8_t { normal, warning, critical }; // by the bou
 // The part of the log that a member or an archive lacks.
 struct missing_part {
     std::uint64_t operations = 0;
-    std::uint64_t changes =
-        0;                   // an estimate where much is missing, and an upper bound after a start
-    std::uint64_t bytes = 0; // an estimate where much is missing
+    std::uint64_t changes = 0; // an estimate where much is missing, and after a start
+    std::uint64_t bytes = 0;   // an estimate where much is missing
 };
 
 // Over the last seconds.

@@ -242,6 +242,8 @@ struct office {
         live_list<site> list;
         std::size_t count = SIZE_MAX;
         const auto rows = live.on_change([&](const live_change& one) { list.apply(one); }).value();
+        std::optional<std::vector<keyed<site>>> items;
+        const auto whole = live.on_items([&](const auto& now) { items = now; }).value();
         const auto counts = live.on_count([&](std::size_t now) { count = now; }).value();
         result_page<site> page;
         for (int round = 0; round < 2; ++round) {
@@ -251,6 +253,7 @@ struct office {
             page = query.ask([&](const auto&... parts) { return sites.page(parts...); }).value();
             query.check(model, page, sites.count(query.test.asked).value());
             query.check(model, {page, {list.begin(), list.end()}}, count);
+            query.check(model, {page, items.value()}, count);
             query.check(model, live.page().value(), live.count().value());
             BOOST_REQUIRE_EQUAL(live.page()->cursor, page.cursor);
         }

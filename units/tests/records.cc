@@ -1,3 +1,4 @@
+#include "tests/records/blocking_test.cpp"
 #include "tests/records/deeds.cpp"
 #include "tests/records/forms_test.cpp"
 #include "tests/records/members.cpp"

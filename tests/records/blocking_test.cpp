@@ -1,0 +1,106 @@
+// Calls that block in a simulation, and what else an application's own tests need.
+#include "tests/records/members.hpp"
+
+namespace weft::records {
+namespace {
+
+struct blocking_pair {
+    explicit blocking_pair(std::uint64_t seed = 1, bool blocks = true)
+        : world({.seed = seed, .blocking_calls = blocks}) {
+        a.start().value();
+        b.start().value();
+        world.run_ms(3'000);
+    }
+    [[nodiscard]] result<void> catch_up() const {
+        return b->wait_for_peer("a", peer_wait::until_it_gave_all, 2'000);
+    }
+
+    sim::simulation world;
+    sim::host& a = world.add({.name = "a"});
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+};
+
+struct listed_inside {
+    std::string name;
+    std::vector<listed_inside> parts = {};
+
+    static constexpr auto weft_fields = std::tuple(field("name", &listed_inside::name).as_key(),
+                                                   field("parts", &listed_inside::parts));
+};
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(blocking_in_a_simulation)
+
+BOOST_AUTO_TEST_CASE(each_acknowledged_write_survives_and_a_seed_gives_one_run) {
+    auto run = [](std::uint64_t seed) {
+        blocking_pair two(seed);
+        two.b.options().ack = ack_level::disk();
+        random_generator dice(seed);
+        std::int64_t acknowledged = 0;
+        for (int round = 0; round < 8; ++round) {
+            two.b.kill(true);
+            two.b.start().value();
+            BOOST_REQUIRE_EQUAL(two.b->counter("n").read().value(), acknowledged);
+            dice.chance(0.5) ? two.world.isolate(two.b) : two.world.heal();
+            for (auto left = dice.below(4); left > 0; --left, ++acknowledged)
+                two.b->counter("n").increment().value();
+        }
+        two.world.heal();
+        two.b->wait_until_uploaded(120'000).value();
+        BOOST_TEST(two.a->counter("n").read().value() == acknowledged);
+        return two.world.trace_hash();
+    };
+    for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+        const std::uint64_t hash = run(seed);
+        BOOST_TEST(run(seed) == hash);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_timeout_passes_in_virtual_time) {
+    blocking_pair two;
+    two.world.isolate(two.b);
+    const std::int64_t begun_ms = two.world.now_ms();
+    BOOST_TEST((two.catch_up().error().code == errc::timed_out));
+    BOOST_TEST((two.world.now_ms() - begun_ms) / 1'000 == 2);
+}
+
+BOOST_AUTO_TEST_CASE(a_call_is_refused_where_time_cannot_pass) {
+    BOOST_TEST((blocking_pair(1, false).catch_up().error().code == errc::invalid_argument));
+
+    blocking_pair two;
+    int refused = 0;
+    auto wait = [&](auto&&...) {
+        const auto done = two.catch_up();
+        refused += !done && done.error().code == errc::invalid_argument ? 1 : 0;
+    };
+    two.a->transact(wait).value();
+    two.a->area("x").transact(wait).value();
+    two.b.pause();
+    wait();
+    two.b.resume();
+    const scoped_subscription watching(*two.a, two.a->subscribe_key("n", wait));
+    two.a->counter("n").increment().value();
+    two.catch_up().value();
+    BOOST_TEST(refused == 4);
+    BOOST_TEST(!two.a->while_primary([](std::uint64_t, const std::stop_token&) {}).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_struct_that_lists_its_own_fields_is_followed_from_an_empty_list) {
+    blocking_pair two;
+    std::vector<std::string> shown;
+    const auto following =
+        two.b->documents<listed_inside>("p:").live().on_items([&](const auto& rows) {
+            shown.push_back(rows.empty() ? "none" : rows[0].content.parts.at(0).name);
+        });
+    two.world.run_ms(100);
+    two.a->documents<listed_inside>("p:").put("p:1", {"pump", {{"seal"}}}).value();
+    two.world.run_ms(100);
+    two.a->remove("p:1").value();
+    two.world.run_ms(100);
+    BOOST_TEST(shown == (std::vector<std::string>{"none", "seal", "none"}));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft::records
