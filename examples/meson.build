@@ -1,7 +1,7 @@
 # One idea each, whole programs; tests/examples/examples_test.py runs them and reads what they print.
 example_programs = []
 example_needs = [weft, precompiled['program']]
-foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'own_line', 'places', 'simulated']
+foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'own_line']
   example_programs += executable('example_' + name, name + '.cpp',
     dependencies: example_needs, override_options: without_work)
 endforeach
@@ -15,8 +15,11 @@ example_programs += executable('example_sites', 'sites/office.cpp',
 example_programs += executable('example_robots', 'robots/robots.cpp',
   dependencies: example_needs, override_options: without_work)
 
-example_programs += executable('example_tasks', 'tasks/tasks.cpp',
-  dependencies: example_needs, override_options: without_work)
+foreach name, source : {'office': 'inspections/office.cpp', 'tablet': 'inspections/tablet.cpp',
+  'tests': 'inspections/tests.cpp'}
+  example_programs += executable('example_inspections_' + name, source, include_directories: root,
+    dependencies: [name == 'office' ? weft_server : weft, precompiled['program']], override_options: without_work)
+endforeach
 
 example_board = executable('example_board', 'python/office.cpp',
   dependencies: example_needs, override_options: without_work)
@@ -29,7 +32,8 @@ example_programs += example_shop
 page_programs = {}
 foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', '../docs/devices.md'],
   'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md'],
-  'pending': ['all', '../docs/pending.md'], 'finding': ['first', '../docs/finding.md']}
+  'pending': ['all', '../docs/pending.md'], 'finding': ['first', '../docs/finding.md'],
+  'simulator': ['first', '../docs/simulator.md'], 'history': ['all', '../docs/history.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
@@ -38,7 +42,7 @@ foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', 
     dependencies: example_needs, override_options: without_work)}
 endforeach
 example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments'],
-  page_programs['pending'], page_programs['finding']]
+  page_programs['pending'], page_programs['finding'], page_programs['simulator'], page_programs['history']]
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

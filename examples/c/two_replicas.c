@@ -1,4 +1,4 @@
-// The README's program in C: two replicas write, and one waits until both have its change.
+// Two replicas write, and one waits until both have its change.
 // It keeps its data in the current directory.
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Runs the example programs and reads what they print. usage: examples_test.py BUILD-FOLDER [unittest arguments]"""
 import os
+import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -9,6 +11,8 @@ import threading
 import unittest
 
 BUILD = os.path.abspath(sys.argv.pop(1))
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+INSPECTIONS = ROOT / "examples/inspections"
 PATIENCE_S = 600  # only ends a program that hangs: the simulations compute for long under sanitizers
 
 
@@ -52,10 +56,36 @@ class Examples(unittest.TestCase):
         self.assertIn("north again: bound_exceeded", lines)
         self.assertEqual(lines[-1], "10 seats sold, 0 left")
 
-    def test_a_simulated_cluster_gives_the_same_each_time(self):
-        first = self.output("simulated")
-        self.assertIn("20 power cuts, two equal books after each", first[0])
-        self.assertEqual(self.output("simulated"), first)
+    def test_a_simulated_till_keeps_its_sale(self):
+        self.assertEqual(self.output("simulator"), ["the shop counts 3"])
+
+    def test_history_and_undo(self):
+        self.assertEqual(self.output("history"), ["office wrote job:1", "Call first. ", "planned", "Ada cancelled it"])
+
+    def test_the_inspections_pass_their_own_tests(self):
+        self.assertEqual(self.output("inspections_tests"), ["50 runs passed, 0 failed"])
+
+    def play(self, folder):
+        return subprocess.run([sys.executable, folder / "play.py", program("inspections_office"),
+                               program("inspections_tablet")], capture_output=True, encoding="utf-8")
+
+    def test_a_day_of_inspections(self):
+        played = self.play(INSPECTIONS)
+        self.assertEqual(played.returncode, 0, played.stdout + played.stderr)
+        self.assertIn("logged out, and erased the data", played.stdout)
+
+    def test_a_wrong_answer_ends_the_day(self):
+        shutil.copy(INSPECTIONS / "play.py", self.place)
+        pathlib.Path(self.place, "day.txt").write_text("office> revoke nobody\n")
+        played = self.play(pathlib.Path(self.place))
+        self.assertEqual(played.returncode, 1)
+        self.assertIn("answered: error: not_found", played.stderr)
+
+    def test_the_second_tutorial_quotes_the_inspections(self):
+        sources = " ".join(word for file in INSPECTIONS.glob("*.*") for word in file.read_text("utf-8").split())
+        blocks = re.findall(r"```(?:cpp|text)\n(.*?)```", (ROOT / "docs/device-tutorial.md").read_text("utf-8"), re.S)
+        self.assertGreater(len(blocks), 20)
+        self.assertEqual([block for block in blocks if " ".join(block.split()) not in sources], [])
 
     def test_three_plans_are_compared(self):
         lines = self.output("compare")
@@ -70,21 +100,10 @@ class Examples(unittest.TestCase):
             "gw1 reads site:2: 26 pumps", "office reads site:1: 9 pumps",
             "gw1 reads site:2: not_held", "office reads site:2: 26 pumps"])
 
-    def test_places_keep_both_edits(self):
-        self.assertEqual(self.output("places"),
-                         ["a: Berlin (DE), 3426354 people", "a: Berlin an der Spree (DE), 3685265 people"])
-
     def test_two_people_write_one_note(self):
         self.assertEqual(self.output("notes", self.place),
                          ["Meet at the harbour at one.", "Meet at the harbour at noon.", "both have 2 things to buy",
                           'tagged trip: "Boat"', 'tagged trip: "Tax"'])
-
-    def test_the_task_board_follows_both_members(self):
-        self.assertEqual([line for line in self.output("tasks", self.place) if line.startswith("board")], [
-            "board: Charge (day 1), Sweep (day 3), Paint (day 5)",
-            "board: Paint (day 0), Charge (day 1), Sweep (day 3)",
-            "board: Paint (day 0), Sweep (day 3), Weld (day 8)",
-            "board: Paint (day 0), Count bolts (day 2), Weld (day 8)"])
 
     def test_two_versions_of_a_till_keep_what_the_other_wrote(self):
         self.assertEqual([line.strip() for line in self.output("shop") if line.startswith(" ")], [
@@ -174,7 +193,8 @@ class Examples(unittest.TestCase):
         self.assertEqual(self.output("finding"), ["3 sites", "page: alter Hof; Ölmühle;", "page: Zeche;"])
 
     def test_readme(self):
-        self.assertEqual(self.output("readme"), ["berlin counts 7, first tag red"])
+        for _ in range(2):  # the second run finds the data of the first
+            self.assertEqual(self.output("readme"), ["Fix the old pump today, 45 minutes"])
 
 
 if __name__ == "__main__":

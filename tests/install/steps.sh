@@ -65,6 +65,8 @@ build_against_installed() {
     runs "pkg-config, shared" "$expected" "${installed[@]}" "$folder/app"
     (cd "$folder" && quietly "${installed[@]}" bash -euc "$(cd "$OLDPWD" && block pkg-config sh 2)")
     runs "pkg-config, static" "$expected" "$folder/app" # without LD_LIBRARY_PATH
+    (cd "$folder" && quietly "${installed[@]}" bash -euc "$(cd "$OLDPWD" && block "Compile faster" sh)")
+    runs "pkg-config, precompiled" "$expected" "${installed[@]}" "$folder/app"
 
     new_app find_package CMakeLists.txt cmake
     quietly "${installed[@]}" cmake -S "$folder" -B "$folder/build"
