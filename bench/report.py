@@ -329,7 +329,7 @@ def output(*command):
 def conditions():
     """The machine and the versions, in one sentence each."""
     cpu = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text()).group(1)
-    version = re.search(r"^  version: '([\d.]+)'", (ROOT / "meson.build").read_text(), re.M).group(1)
+    version = re.search(r"^  version: '([^']+)'", (ROOT / "meson.build").read_text(), re.M).group(1)
     if "## Not released yet" in (ROOT / "CHANGELOG.md").read_text():
         version = f"a development version after {version}"
     redis = re.search(r"v=(\S+)", output("redis-server", "--version")).group(1)
