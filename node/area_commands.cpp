@@ -132,6 +132,9 @@ void describe_move(CLI::App& app, const chosen_command& chosen) {
         ->needs(prefix);
     move.add_flag("--force", args.force,
                   "wait for no device; late edits that cannot stay go to the audit trail");
+    move.add_flag("--if-synced", args.if_synced,
+                  "move nothing while a device or member may have unsent edits")
+        ->excludes("--force");
     move.add_flag("--dry-run", args.dry_run, "say what would move, and move nothing");
     yes_option(move, args.yes);
     ack_options(move, args.from.ack, args.from.timeout_s);

@@ -522,6 +522,7 @@ struct area_move_command {
     std::vector<std::string> keys; // instead of a prefix
     std::string to;
     bool force = false;
+    bool if_synced = false;
     bool strip_prefix = false;
     bool dry_run = false;
     bool yes = false; // print no summary, and ask for no confirmation

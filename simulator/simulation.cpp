@@ -29,8 +29,12 @@ simulation::simulation(simulation_options options)
 
 host& simulation::add(replica_options options, bool listens) {
     std::string name = options.name;
-    if (auto invited = read_invitation(options.invitation); invited && name.empty())
+    if (auto invited = read_invitation(options.invitation); invited && name.empty()) {
         name = invited->name;
+        // A replacement of a device is another machine.
+        for (int number = 2; std::ranges::count(hosts_, name, &host::name) > 0; ++number)
+            name = invited->name + "-" + std::to_string(number);
+    }
     const std::string address = "sim:" + name;
     if (listens && options.listen.empty() && options.invitation.empty() &&
         std::ranges::count(options.listen_devices, address) == 0)

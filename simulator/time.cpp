@@ -156,6 +156,7 @@ bool sim_loop::can_run_for_caller() const {
 void sim_loop::run_for_caller(const std::function<bool()>& is_answered) {
     const raised_flag blocked(has_blocked_caller_);
     while (!is_answered()) {
+        WEFT_CHECK(!paused_ && "a host cannot pause while a call of its replica blocks");
         const bool has_run = all_.run_one();
         WEFT_CHECK(has_run && "a blocked call waits for something that cannot happen");
     }

@@ -28,13 +28,15 @@ std::string answer(office& desk, const std::string& command, std::istream& words
         desk.revoke(next_word(words));
         return "ok";
     }
-    if (command != "plan" && command != "note" && command != "show" && command != "reassign")
+    if (command != "plan" && command != "note" && command != "show" && command != "reassign" &&
+        command != "drop-missing")
         return "invite WHO, revoke WHO, plan WHO JOB SITE, note WHO JOB TEXT, show WHO JOB, "
-               "reassign WHO JOB TO";
+               "reassign WHO JOB TO, drop-missing WHO JOB";
 
     const std::string inspector = next_word(words);
     const std::string key = next_word(words);
     if (command == "show") return summary(desk.open(inspector, key));
+    if (command == "drop-missing") desk.drop_missing_photos(inspector, key);
     if (command == "plan") desk.plan(inspector, key, rest_of(words));
     if (command == "note") desk.add_note(inspector, key, rest_of(words));
     if (command == "reassign" && !desk.reassign(inspector, key, next_word(words)))

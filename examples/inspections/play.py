@@ -6,6 +6,7 @@ usage: play.py OFFICE-PROGRAM TABLET-PROGRAM
 In day.txt, `NAME> COMMAND` is typed into a program. The next line is its answer, unless the answer is "ok".
 `NAME [PART] TEXT` waits until that part of a tablet's screen shows the text."""
 import contextlib
+import itertools
 import pathlib
 import queue
 import re
@@ -14,8 +15,10 @@ import subprocess
 import sys
 import tempfile
 import threading
+import time
 
 PATIENCE_S = 300  # only ends a play that hangs
+STEP = re.compile(r"(\w+)(> | (?=\[))(.*)")
 
 
 class Program:
@@ -49,6 +52,14 @@ class Program:
             pass
         return line
 
+    def expect(self, command: str, expected: str) -> None:
+        """Tries again after "not now", as a person would."""
+        deadline = time.monotonic() + PATIENCE_S
+        while (answer := self.ask(command)) != expected:
+            if not answer.startswith("not now") or time.monotonic() > deadline:
+                sys.exit(f"expected: {expected}\nanswered: {answer}")
+            time.sleep(0.1)
+
     def wait_for(self, shown: str) -> None:
         while shown not in self.screen.values():
             self.next_line()
@@ -75,20 +86,15 @@ def start(name: str, folder: pathlib.Path) -> Program:
 
 def play(lines: list[str], folder: pathlib.Path, cleanup: contextlib.ExitStack) -> None:
     programs: dict[str, Program] = {}
-    answer = "ok"
-    for line in [*lines, ""]:
-        step = re.fullmatch(r"(\w+)(> | (?=\[))(.*)", line)
-        expected = line if line and not step and not line.startswith("#") else "ok"
-        if answer != expected:
-            sys.exit(f"expected: {expected}\nanswered: {answer}")
-        answer = "ok"
+    for line, following in itertools.pairwise([*lines, ""]):
         print(line, flush=True)
-        if step:
+        if step := STEP.match(line):
             name, kind, text = step.groups()
             if name not in programs:
                 programs[name] = cleanup.enter_context(contextlib.closing(start(name, folder)))
             if kind == "> ":
-                answer = programs[name].ask(text)
+                is_answer = following and not following.startswith("#") and not STEP.match(following)
+                programs[name].expect(text, following if is_answer else "ok")
             else:
                 programs[name].wait_for(text)
 

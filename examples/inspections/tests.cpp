@@ -108,6 +108,8 @@ void the_list_follows_the_search_and_the_office(company& c) {
 }
 
 void a_reassignment_waits_for_unsent_work(company& c) {
+    c.ada.edit([](inspection& job) { job.notes = "Begun."; });
+    c.world.run_ms(100);
     c.world.isolate(c.ada.machine);
     c.ada.take_photo("a roof");
     expect(!c.desk.reassign("ada", "job:1", "bob"));
@@ -117,6 +119,19 @@ void a_reassignment_waits_for_unsent_work(company& c) {
     std::ostringstream jpeg;
     c.bob.app->load_photo(c.bob.app->open("job:1").photos.at(0), jpeg);
     expect(jpeg.str() == "a roof" && c.ada.list.empty());
+}
+
+void the_job_of_a_lost_tablet_moves_without_its_unsent_photo(company& c) {
+    c.world.network().slow("ada", "office", 10);
+    std::string noise(300'000, ' ');
+    for (char& one : noise) one = static_cast<char>(c.world.random().next());
+    c.ada.take_photo(noise);
+    expect(c.world.run_until([&] { return c.desk.open("ada", "job:1").photos.size() == 1; }));
+    c.ada.lose_power();
+    c.desk.revoke("ada");
+    c.desk.drop_missing_photos("ada", "job:1");
+    expect(c.desk.reassign("ada", "job:1", "bob"));
+    expect(c.desk.open("bob", "job:1").photos.empty());
 }
 
 void a_revoked_tablet_gets_nothing_more(company& c) {
@@ -134,6 +149,7 @@ int main() {
     for (auto* test :
          {offline_work_survives_an_empty_battery, an_open_form_keeps_what_the_office_wrote,
           the_list_follows_the_search_and_the_office, a_reassignment_waits_for_unsent_work,
+          the_job_of_a_lost_tablet_moves_without_its_unsent_photo,
           a_revoked_tablet_gets_nothing_more}) {
         for (std::uint64_t seed = 1; seed <= 10; ++seed) {
             try {

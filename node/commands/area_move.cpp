@@ -29,6 +29,7 @@ move_tally move_keys(client& node, const area_move_command& args, bool dry_run) 
         std::string target = target_of({"move"}, {{"prefix", args.prefix},
                                                   {"key", key},
                                                   {"force", args.force ? "true" : ""},
+                                                  {"if_synced", args.if_synced ? "true" : ""},
                                                   {"to", args.to},
                                                   {"strip_prefix", args.strip_prefix ? "true" : ""},
                                                   {"dry_run", dry_run ? "true" : "false"},

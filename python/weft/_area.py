@@ -264,11 +264,12 @@ class Area(Keys, Map):
         """Sends a message to the members that are linked now."""
         self.ask("POST", "messages", body={"topic": topic, "text": text})
 
-    def move(self, key: str, to: str, *, force: bool = False) -> None:
+    def move(self, key: str, to: str, *, force: bool = False, if_synced: bool = False) -> None:
         """Moves a key and its attachments into the area `to`, as `weft area move --key` does, or raises why it stays.
 
+        With `if_synced` it stays while a device or member may have unsent edits.
         With `force` it waits for no device, and late edits that cannot stay readable go to the audit trail."""
-        for left in self.ask("POST", "move", key=key, to=to, force=force)["left"]:
+        for left in self.ask("POST", "move", key=key, to=to, force=force, if_synced=if_synced)["left"]:
             raise_error(left["code"], f"{key!r} stays: {left['detail']}".replace("--force", "force=True").encode())
 
     def reset(self, source: str | None = None, *, write_again: bool = False, accept_loss: bool = False,

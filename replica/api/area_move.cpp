@@ -190,25 +190,32 @@ struct unheard_holders {
     std::vector<std::string> of_new;
 };
 
+// With `probes`, a device that was heard a moment ago must answer, too: it may have lost its signal since.
+// Does nothing where the caller cannot wait.
+void await_device_answers(driver& member, const std::string& area, bool probes) {
+    auto ask = [&](const std::shared_ptr<driver>& self, const auto& done) {
+        area_set& all = *self->ties().all;
+        device_door* door = features_of(all).door();
+        if (door == nullptr) return done({});
+        if (probes) {
+            for (const std::string& device : unheard_devices(all, nullptr, area))
+                door->probe(device);
+        }
+        if (unheard_devices(all, door, area).empty()) return done({});
+        all.wait({[&all] { return !features_of(all).door()->awaits_answers(); },
+                  all.now().after_ms(limits::silence_ms_max), [done](bool) { done({}); }});
+    };
+    (void)blocking_call<void>(
+        member, [&](auto answer) { member.post_while_open<void>(std::move(answer), ask); });
+}
+
 // Members come first.
-result<std::vector<std::string>> unheard_in(replica& area, bool with_devices) {
+result<std::vector<std::string>> unheard_in(replica& area, bool with_devices, bool probes) {
     auto out = area.holders_without_link();
     std::shared_ptr<driver> member = area.engine().member();
     // The transaction says why it cannot run inside of another one.
     if (!out || !with_devices || !member || holds_an_area_lock(*member)) return out;
-    if (member->may_wait()) {
-        (void)blocking_call<void>(*member, [&](auto answer) {
-            member->post_while_open<void>(std::move(answer), [&](const auto& self,
-                                                                 const auto& done) {
-                area_set& all = *self->ties().all;
-                if (unheard_devices(all, features_of(all).door(), area.area_name()).empty() ||
-                    features_of(all).door() == nullptr)
-                    return done({});
-                all.wait({[&all] { return !features_of(all).door()->awaits_answers(); },
-                          all.now().after_ms(limits::silence_ms_max), [done](bool) { done({}); }});
-            });
-        });
-    }
+    await_device_answers(*member, area.area_name(), probes);
     return on_loop_of<std::vector<std::string>>(*member, [&](area_set& all) {
         for (const std::string& name :
              unheard_devices(all, features_of(all).door(), area.area_name()))
@@ -307,6 +314,8 @@ private:
                     state.conflicts.all().at(place).waits())
                     out = {errc::outdated, "a conflict waits for a person: settle it first"};
             }
+            if (!unheard_.of_old.empty() && what_.if_synced)
+                out = waits_for(unheard_.of_old, "it is to move only if synced");
             if (!unheard_.of_old.empty() && may_lose_unseen_edits(state.objects, key))
                 out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
@@ -381,8 +390,9 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
     }
     moved_attachments files(from, **target, what.dry_run);
     for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
-        auto of_old = unheard_in(from, !what.force); // for each try, because files take time
-        auto of_new = unheard_in(**target, !what.force);
+        // For each try, because files take time. The old area comes last, so its answer is the freshest.
+        auto of_new = unheard_in(**target, !what.force, false);
+        auto of_old = unheard_in(from, !what.force, what.if_synced);
         if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
         const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
         batch_mover mover(what, unheard, files, keys_max);

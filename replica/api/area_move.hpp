@@ -20,6 +20,8 @@ struct area_move {
     std::optional<std::string> key = {}; // only this key moves; it must begin with `prefix`
     // Keys move although a device may have edits that cannot stay readable. Those go to the audit trail.
     bool force = false;
+    // Every key stays while a holder or a device may have edits that are not here. `force` skips the devices.
+    bool if_synced = false;
 };
 
 // A key that stays where it was, whole.

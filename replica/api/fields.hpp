@@ -40,10 +40,14 @@ template <class Struct>
     requires requires { Struct::weft_fields; }
 struct fields<Struct> {
     static constexpr auto list = Struct::weft_fields;
-    static_assert(
-        std::apply([](auto... one) { return (is_member_of<Struct, decltype(one.member)> || ...); },
-                   list),
-        "this struct only inherits weft_fields, so its own members would not be stored");
+    static_assert(std::is_empty_v<Struct> ||
+                      std::apply(
+                          [](auto... one) {
+                              return (is_member_of<Struct, decltype(one.member)> || ...);
+                          },
+                          list),
+                  "weft_fields names only members of a base class: list this struct's own, or "
+                  "specialise weft::fields");
 };
 
 // A struct for which weft::fields is specialised.

@@ -207,9 +207,11 @@ void device_door::on_received(const received& got) {
 
 result<void> device_door::deliver(session_id id, const message& what) {
     if (const auto* hello = std::get_if<hello_message>(&what)) return let_in(id, *hello);
-    if (const auto* beat = std::get_if<heartbeat_message>(&what);
-        beat != nullptr && beat->ping != 0)
-        send_heartbeat(id, beat->ping);
+    if (const auto* beat = std::get_if<heartbeat_message>(&what)) {
+        guest& one = guests_.at(id);
+        if (one.probed && std::cmp_greater_equal(beat->pong, one.probed->ns)) one.owes_pong = false;
+        if (beat->ping != 0) send_heartbeat(id, beat->ping);
+    }
     const auto* carried = std::get_if<area_message>(&what);
     if (carried == nullptr) return {};
     auto frame = decode_area_frame(carried->content.view);
@@ -603,7 +605,7 @@ bool device_door::has_all_of(const std::string& device, const std::string& area)
     guest& one = guests_.at(*found->second.link);
     const instant now = member_.now();
     if (now.ms_since(one.heard) <= recently_heard_ms)
-        return account.has_offered && !account.ahead_in.contains(area);
+        return !one.owes_pong && account.has_offered && !account.ahead_in.contains(area);
     if (one.pinged <= one.heard) {
         one.pinged = now;
         send_heartbeat(*found->second.link, 0);
@@ -611,9 +613,24 @@ bool device_door::has_all_of(const std::string& device, const std::string& area)
     return false;
 }
 
+void device_door::probe(const std::string& device) {
+    constexpr std::int64_t apart_ms = 10; // the answers count towards limits::device_frames_per_s
+    const auto found = known_.find(std::string(device_name_prefix) + device);
+    const std::optional<session_id> link =
+        found == known_.end() ? std::nullopt : found->second.link;
+    if (!link) return;
+    guest& one = guests_.at(*link);
+    if (one.probed && member_.now().ms_since(*one.probed) < apart_ms) return;
+    one.probed = member_.now();
+    one.owes_pong = true;
+    send_heartbeat(*link, 0);
+}
+
 bool device_door::awaits_answers() const {
     return std::ranges::any_of(guests_, [now = member_.now()](const auto& e) {
         const guest& one = e.second;
+        if (one.owes_pong && one.probed && now.ms_since(*one.probed) < recently_heard_ms)
+            return true;
         return one.keep_alive_ms > 0 && one.pinged > one.heard &&
                now.ms_since(one.heard) > recently_heard_ms &&
                now.ms_since(one.pinged) < recently_heard_ms / 2;

@@ -42,6 +42,8 @@ public:
     // Whether that device is linked, and has given all its changes of the area. A quiet link may be dead: it
     // gets a ping, and counts once the answer has come.
     [[nodiscard]] bool has_all_of(const std::string& device, const std::string& area);
+    // Pings that device, however recently it was heard. `has_all_of` is false until it has answered.
+    void probe(const std::string& device);
     // Whether such an answer may still come soon.
     [[nodiscard]] bool awaits_answers() const;
 
@@ -78,6 +80,8 @@ private:
         std::int64_t keep_alive_ms = 0; // 0 unless the link is quiet
         bool is_metered = false;
         instant pinged = {};
+        std::optional<instant> probed = {};
+        bool owes_pong = false;                 // for the ping of `probed`
         instant sends_since = instant::never(); // data has come, but no heartbeat behind it
         std::vector<device_wait> told_waits = {};
         std::uint64_t told_loss_ms = 0;

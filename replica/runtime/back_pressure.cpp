@@ -8,6 +8,8 @@ namespace weft {
 result<void> back_pressure::wait_for_room(loop& run) {
     if (has_room(limits::unlogged_bytes_max)) return {};
     if (run.in_loop_thread()) {
+        if (run.can_run_for_caller())
+            run.run_for_caller([this] { return has_room(limits::unlogged_bytes_max); });
         if (has_room(limits::unlogged_on_loop_bytes_max)) return {};
         return fail(errc::over_budget,
                     "callbacks on the event loop have filled the buffer of unlogged writes; return "

@@ -134,7 +134,7 @@ void api::move(const http_request& request, const reply_function& reply) {
     what.keys_max = std::min(*limit, what.keys_max);
     for (auto [name, into] :
          {std::pair("strip_prefix", &what.strip_prefix), std::pair("dry_run", &what.dry_run),
-          std::pair("force", &what.force)}) {
+          std::pair("force", &what.force), std::pair("if_synced", &what.if_synced)}) {
         auto parameter = flag(request, name);
         if (!parameter) return reply(refusal(parameter.error()));
         *into = *parameter;

@@ -63,7 +63,7 @@ class Examples(unittest.TestCase):
         self.assertEqual(self.output("history"), ["office wrote job:1", "Call first. ", "planned", "Ada cancelled it"])
 
     def test_the_inspections_pass_their_own_tests(self):
-        self.assertEqual(self.output("inspections_tests"), ["50 runs passed, 0 failed"])
+        self.assertEqual(self.output("inspections_tests"), ["60 runs passed, 0 failed"])
 
     def play(self, folder):
         return subprocess.run([sys.executable, folder / "play.py", program("inspections_office"),

@@ -57,6 +57,8 @@ def test_a_record_is_reassigned_with_its_photo(hub):
     hub.add_device("tab", write="tech:1")
     old, new = hub.area("tech:1"), hub.area("tech:2")
     photo = old.attach("job", "photo", b"a pump")
+    with pytest.raises(weft.OperationalError, match="only if synced.*'device/tab'"):
+        old.move("job", "tech:2", if_synced=True)
     old.expire("job", 3600)
     with pytest.raises(weft.OperationalError, match="'device/tab'.*force=True"):
         old.move("job", "tech:2")

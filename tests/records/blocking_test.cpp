@@ -65,6 +65,49 @@ BOOST_AUTO_TEST_CASE(a_timeout_passes_in_virtual_time) {
     BOOST_TEST((two.world.now_ms() - begun_ms) / 1'000 == 2);
 }
 
+BOOST_AUTO_TEST_CASE(a_fast_writer_waits_for_the_log) {
+    const blocking_pair two;
+    for (int i = 0; i < 30; ++i)
+        BOOST_REQUIRE(two.a->lww_register("k").set(std::string(500'000, 'x')));
+}
+
+BOOST_AUTO_TEST_CASE(a_move_if_synced_takes_each_earlier_edit_along_or_is_refused) {
+    for (const auto line : {line_kind::unmetered, line_kind::metered}) {
+        sim::simulation world({.blocking_calls = true});
+        sim::host& hub = world.add({.name = "hub", .listen_devices = {"sim:hub"}});
+        hub.start().value();
+        replica_options options;
+        options.line = line;
+        options.invitation =
+            hub->add_device("tab", {.grants = {.write = {"a"}}}).value().invitation;
+        BOOST_TEST(world.add(options).name() == "tab");
+        sim::host& tab = world.add(options);
+        BOOST_TEST(tab.name() == "tab-2");
+        tab.start().value();
+        replica from = hub->area("a");
+        for (int round = 0; round < 30; ++round) {
+            const std::string key = "job:" + std::to_string(round);
+            tab->area("a").remove_wins_map(key).put({{"state", "open"}}).value();
+            tab->wait_until_uploaded(600'000).value();
+            world.run_ms(20);
+            if (round % 2 == 0) world.isolate(tab);
+            tab->area("a").remove_wins_map(key).put("state", "done").value();
+            world.run_ms(world.random().between(0, round % 3 == 0 ? 5 : 4'000));
+            auto moves = [&] {
+                return move_to_area(from, {.to = "b", .key = key, .if_synced = true})
+                           .value()
+                           .keys == 1;
+            };
+            if (!moves()) {
+                world.heal();
+                BOOST_REQUIRE(world.run_until(moves, 600'000));
+            }
+            BOOST_TEST(hub->area("b").map(key).get<std::string>("state").value().value() == "done",
+                       key);
+        }
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_call_is_refused_where_time_cannot_pass) {
     BOOST_TEST((blocking_pair(1, false).catch_up().error().code == errc::invalid_argument));
 
