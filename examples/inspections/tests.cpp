@@ -136,9 +136,9 @@ void the_job_of_a_lost_tablet_moves_without_its_unsent_photo(company& c) {
 
 void a_revoked_tablet_gets_nothing_more(company& c) {
     c.desk.revoke("ada");
-    c.desk.plan("ada", "job:2", "Dam");
+    c.desk.add_note("ada", "job:1", "The code is 1234.");
     c.world.run_ms(60'000);
-    expect(c.ada.list.size() == 1 && c.ada.label.starts_with("blocked"));
+    expect(c.ada.app->open("job:1").notes.empty() && c.ada.label.starts_with("blocked"));
 }
 
 } // namespace

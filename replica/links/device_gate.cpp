@@ -52,6 +52,7 @@ public:
     verdict operator()(const heartbeat_message& beat) const {
         heartbeat_message out;
         out.ping = beat.ping;
+        if (at_door_) out.pong = beat.pong; // shows only that the device is there
         if (!at_door_) out.applied = beat.applied;
         return out;
     }
