@@ -137,9 +137,13 @@ std::optional<pending_status> pending_work::pending() {
     pending_status out;
     out.reason = rejoin.value_or("");
     if (areas_.view().is_removed()) out.reason = "this member was removed from its cluster";
+    // The member that has confirmed a change may be lost, although its link has not timed out yet.
+    bool a_member_lacks_causes = false;
     if (device_ != nullptr) {
         const std::vector<device_wait> waits = device_->status_of_device(areas_.member()).waits;
         if (!waits.empty()) out.reason = about_area(waits.front().area, waits.front().why.detail);
+        a_member_lacks_causes = std::ranges::any_of(
+            waits, [](const device_wait& one) { return one.why.code == errc::not_here_yet; });
     }
     std::int64_t budget_bytes = counted_at_once_bytes;
     std::uint64_t weight = 0;
@@ -149,7 +153,7 @@ std::optional<pending_status> pending_work::pending() {
     }
     out.changes = (weight + change_weight - 1) / change_weight;
     // A full member that asks for a file may be the successor of the one that has noted it.
-    out.uploaded = out.areas.empty() && !rejoin &&
+    out.uploaded = out.areas.empty() && !rejoin && !a_member_lacks_causes &&
                    (device_ == nullptr || !device_->fears_restore()) &&
                    !areas_.view().glance().hears_of_restore &&
                    !(areas_.is_partial() && attachments_.is_asked_by_full_member());

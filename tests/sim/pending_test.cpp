@@ -329,6 +329,24 @@ BOOST_AUTO_TEST_CASE(a_photo_that_the_member_has_no_room_for_blocks_both) {
     s.expect_idle();
 }
 
+BOOST_AUTO_TEST_CASE(a_silent_members_confirmation_is_doubted_while_the_change_waits_at_another) {
+    device_story s;
+    host& tab = s.open_device("tab", {.write = {"a"}}, {"sim:hub-door", "sim:other-door"});
+    device_story::add_in(s.hub, "a");
+    s.expect_count(s.other, "a", 1);
+    s.network().partition("hub", "other", sim_partition::lose);
+    device_story::add_in(s.hub, "a");
+    s.expect_count(tab, "a", 2);
+    device_story::add_in(tab, "a");
+    s.run_ms(3'000);
+    s.hub.kill(true);
+    BOOST_TEST(pending_at(tab).changes == 0U);
+    BOOST_TEST(!pending_at(tab).uploaded);
+    s.heal();
+    s.start(s.hub);
+    s.wait_until([&] { return pending_at(tab).uploaded; }, 120'000);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::sim
