@@ -602,7 +602,8 @@ private:
     }
     template <class Part>
     static bool release_below(node_pointer& which, std::size_t& left, Part& part) {
-        if (!which.shared() && which->height == 0) {
+        const bool is_own = !which.shared(); // asked once: another thread may let go at any moment
+        if (is_own && which->height == 0) {
             entry* all = items<entry>(which.get());
             for (; which->count > 0; --which->count) {
                 entry& last = all[which->count - 1];
@@ -610,7 +611,7 @@ private:
                 std::destroy_at(&last);
                 if (left > 0) --left;
             }
-        } else if (!which.shared()) {
+        } else if (is_own) {
             fence* all = items<fence>(which.get());
             for (; which->count > 0; --which->count) {
                 fence& last = all[which->count - 1];

@@ -373,6 +373,42 @@ BOOST_AUTO_TEST_CASE(timers_stay_with_their_entries_and_come_when_they_are_due) 
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_map_is_released_while_another_thread_drops_its_copy) {
+    using map = ordered_map<std::string, std::shared_ptr<int>>;
+    constexpr int rounds = 20'000;
+    const auto counted = std::make_shared<int>();
+    map copy;
+    std::atomic<int> step = 0;
+    auto await = [&](int wanted) { // it spins first, so that both threads go on at the same moment
+        for (int spins = 0; step != wanted; ++spins) {
+            if (spins > 5'000) step.wait(wanted - 1);
+        }
+    };
+    auto advance = [&] {
+        ++step;
+        step.notify_one();
+    };
+    const std::jthread other([&] {
+        for (int round = 0; round < rounds; ++round) {
+            await(2 * round + 1);
+            copy = {};
+            advance();
+        }
+    });
+    for (int round = 0; round < rounds; ++round) {
+        map mine;
+        const std::string key = "no address";
+        mine.find_or_insert(key, [&] { return std::shared_ptr(counted); });
+        copy = mine;
+        advance();
+        for (std::atomic<int> delay = round % 64; delay > 0;) --delay;
+        std::size_t left = 5;
+        (void)mine.release(left, [](auto&, std::size_t&) { return true; });
+        await(2 * round + 2);
+    }
+    BOOST_TEST(counted.use_count() == 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace
