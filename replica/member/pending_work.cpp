@@ -70,6 +70,21 @@ peer_progress progress_in(const core& c, const std::string& peer) {
     return {peer};
 }
 
+// Whether one member cannot take what another has confirmed. That other member may be lost, although its link
+// has not timed out yet. A wait can outlive its reason, so the sessions decide.
+bool confirmed_change_waits(area_set& areas, const std::vector<device_wait>& told) {
+    auto is_lacked = [](core& c) {
+        return std::ranges::any_of(c.links.sessions, [&](const auto& e) {
+            return e.second.open &&
+                   !e.second.their_applied.covers(c.links.holders.of_full().confirmed());
+        });
+    };
+    return std::ranges::any_of(told, [&](const device_wait& one) {
+        const std::shared_ptr<driver> engine = areas.engine_of(one.area);
+        return one.why.code == errc::not_here_yet && engine && engine->with_core(is_lacked);
+    });
+}
+
 } // namespace
 
 std::string_view to_string(sync_state state) {
@@ -137,13 +152,9 @@ std::optional<pending_status> pending_work::pending() {
     pending_status out;
     out.reason = rejoin.value_or("");
     if (areas_.view().is_removed()) out.reason = "this member was removed from its cluster";
-    // The member that has confirmed a change may be lost, although its link has not timed out yet.
-    bool a_member_lacks_causes = false;
     if (device_ != nullptr) {
         const std::vector<device_wait> waits = device_->status_of_device(areas_.member()).waits;
         if (!waits.empty()) out.reason = about_area(waits.front().area, waits.front().why.detail);
-        a_member_lacks_causes = std::ranges::any_of(
-            waits, [](const device_wait& one) { return one.why.code == errc::not_here_yet; });
     }
     std::int64_t budget_bytes = counted_at_once_bytes;
     std::uint64_t weight = 0;
@@ -153,10 +164,12 @@ std::optional<pending_status> pending_work::pending() {
     }
     out.changes = (weight + change_weight - 1) / change_weight;
     // A full member that asks for a file may be the successor of the one that has noted it.
-    out.uploaded = out.areas.empty() && !rejoin && !a_member_lacks_causes &&
-                   (device_ == nullptr || !device_->fears_restore()) &&
-                   !areas_.view().glance().hears_of_restore &&
-                   !(areas_.is_partial() && attachments_.is_asked_by_full_member());
+    out.uploaded =
+        out.areas.empty() && !rejoin &&
+        (device_ == nullptr || (!device_->fears_restore() &&
+                                !confirmed_change_waits(areas_, device_->own().status().waits))) &&
+        !areas_.view().glance().hears_of_restore &&
+        !(areas_.is_partial() && attachments_.is_asked_by_full_member());
     const attachment_traffic files = attachments_.measure_traffic();
     out.incoming_attachments = files.wanted;
     out.incoming_bytes = files.wanted_bytes;

@@ -1,4 +1,5 @@
 // Calls that block in a simulation, and what else an application's own tests need.
+#include "replica/api/area_move.hpp"
 #include "tests/records/members.hpp"
 
 namespace weft::records {

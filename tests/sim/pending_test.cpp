@@ -342,8 +342,13 @@ BOOST_AUTO_TEST_CASE(a_silent_members_confirmation_is_doubted_while_the_change_w
     s.hub.kill(true);
     BOOST_TEST(pending_at(tab).changes == 0U);
     BOOST_TEST(!pending_at(tab).uploaded);
-    s.heal();
+    s.isolate(tab); // so the wait at "other" outlives its link
+    s.run_ms(60'000);
+    s.network().heal("hub", "other");
     s.start(s.hub);
+    s.expect_count(s.other, "a", 3, 120'000);
+    s.heal();
+    s.run_ms(120'000);
     s.wait_until([&] { return pending_at(tab).uploaded; }, 120'000);
 }
 
