@@ -3,7 +3,9 @@
 #include "base/check.hpp"
 #include "crdt/json_scanner.hpp"
 
+#include <algorithm>
 #include <charconv>
+#include <cstdlib>
 #include <limits>
 #include <string>
 
@@ -18,6 +20,18 @@ std::optional<std::string_view> only_field(std::string_view text, std::string_vi
     return text.substr(begins.size(), text.size() - begins.size() - 1);
 }
 
+// What IEEE 754 rounds a number to that no double can hold: an infinity or a zero. The standard libraries
+// differ in what from_chars gives for it, and strtod depends on the locale.
+double beyond_doubles(std::string_view number) {
+    const std::string_view digits = number.substr(0, number.find_first_of("eE"));
+    const std::string exponent(number.substr(std::min(digits.size() + 1, number.size())));
+    const auto point = static_cast<long long>(std::min(digits.find('.'), digits.size()));
+    const auto first = static_cast<long long>(digits.find_first_of("123456789"));
+    const bool is_huge = std::strtoll(exponent.c_str(), nullptr, 10) > first - point;
+    const double size = is_huge ? std::numeric_limits<double>::infinity() : 0.0;
+    return number.starts_with('-') ? -size : size;
+}
+
 value number_in(std::string_view text) {
     const char* end = text.data() + text.size();
     std::int64_t whole = 0;
@@ -29,9 +43,8 @@ value number_in(std::string_view text) {
         read.ec == std::errc() && read.ptr == end)
         return large;
     double real = 0;
-    // Beyond the range of a double, libc++ would give infinity and libstdc++ nothing. Members must agree.
     const auto read = std::from_chars(text.data(), text.data() + text.size(), real);
-    return read.ec == std::errc() ? real : 0.0;
+    return read.ec == std::errc::result_out_of_range ? beyond_doubles(text) : real;
 }
 
 value value_in(std::string_view text) {

@@ -1,4 +1,5 @@
 #include "base/limits.hpp"
+#include "crdt/json_array.hpp"
 #include "crdt/value.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -332,6 +333,23 @@ BOOST_AUTO_TEST_CASE(values_print_as_json) {
     BOOST_TEST(to_string(value::of_time_ms(-5)) == R"({"time":-5})");
     BOOST_TEST(to_string(value(UINT64_MAX)) == "18446744073709551615");
     BOOST_TEST(to_string(json("[59.910, 10.75]")) == "[59.910,10.75]");
+}
+
+BOOST_AUTO_TEST_CASE(a_number_beyond_a_double_rounds_to_an_infinity_or_a_zero) {
+    const std::string zeros(400, '0');
+    const std::vector<std::pair<std::string, double>> cases{{"1e999", infinity},
+                                                            {"1.8E+308", infinity},
+                                                            {"1" + zeros, infinity},
+                                                            {"1" + zeros + "e-5", infinity},
+                                                            {"0.1e1" + zeros, infinity},
+                                                            {"1e-999", 0.0},
+                                                            {"0." + zeros + "1e5", 0.0},
+                                                            {"1e-1" + zeros, 0.0},
+                                                            {"0e999", 0.0}};
+    for (const auto& [text, wanted] : cases) {
+        const auto read = elements_of_json(json("[" + text + ",-" + text + "]"));
+        BOOST_TEST((read == std::vector{value(wanted), value(-wanted)}), text);
+    }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -3,7 +3,6 @@
 #include "base/system/process.hpp"
 #include "base/system/sockets.hpp"
 #include "base/system/windows/calls.hpp"
-#include "crdt/json_array.hpp"
 #include "recovery/stores/object_store.hpp"
 #include "tests/recovery/temporary_directory.hpp"
 
@@ -133,11 +132,6 @@ BOOST_AUTO_TEST_CASE(dates_reach_beyond_those_of_the_c_library) {
         BOOST_TEST(parts.tm_mday == 31);
         BOOST_TEST(utc_seconds(parts) == unix_s);
     }
-}
-
-BOOST_AUTO_TEST_CASE(a_number_beyond_a_double_reads_as_on_linux) {
-    const auto read = elements_of_json(value::of_json("[1e999]").value());
-    BOOST_TEST((read == std::vector{value(0.0)}));
 }
 
 BOOST_AUTO_TEST_CASE(the_machine_is_known) {
