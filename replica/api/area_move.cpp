@@ -4,9 +4,8 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/moved_attachments.hpp"
-#include "replica/devices/device_serving.hpp"
+#include "replica/api/unheard_writers.hpp"
 #include "replica/history/undo_plan.hpp"
-#include "replica/member/member_features.hpp"
 #include "replica/state/shown_objects.hpp"
 
 #include <algorithm>
@@ -184,47 +183,33 @@ bool may_lose_unseen_edits(const keyspace& state, std::string_view key) {
     return state.moment_of(key) != never_ms;
 }
 
-// The holders and devices of both areas whose newest edits may not be here.
-struct unheard_holders {
-    std::vector<std::string> of_old;
-    std::vector<std::string> of_new;
+// Who may have edits of one area that are not here. To ask them takes a round trip, so a batch does it only
+// once it has met a key for which that matters.
+struct unheard_in_area {
+    writer_check check;
+    std::vector<std::string> names = {};
+    bool must_ask = false; // the try at the batch does not count
+
+    result<void> find(replica& area) {
+        check.asks = std::exchange(must_ask, false) || check.asks;
+        return unheard_writers(area, check).map([&](auto found) { names = std::move(found); });
+    }
+    [[nodiscard]] bool hinder() {
+        must_ask = names.empty() && !check.asks;
+        return !names.empty();
+    }
 };
 
-// With `probes`, a device that was heard a moment ago must answer, too: it may have lost its signal since.
-// Does nothing where the caller cannot wait.
-void await_device_answers(driver& member, const std::string& area, bool probes) {
-    auto ask = [&](const std::shared_ptr<driver>& self, const auto& done) {
-        area_set& all = *self->ties().all;
-        device_door* door = features_of(all).door();
-        if (door == nullptr) return done({});
-        if (probes) {
-            for (const std::string& device : unheard_devices(all, nullptr, area))
-                door->probe(device);
-        }
-        if (unheard_devices(all, door, area).empty()) return done({});
-        all.wait({[&all] { return !features_of(all).door()->awaits_answers(); },
-                  all.now().after_ms(limits::silence_ms_max), [done](bool) { done({}); }});
-    };
-    (void)blocking_call<void>(
-        member, [&](auto answer) { member.post_while_open<void>(std::move(answer), ask); });
-}
+struct unheard_holders {
+    unheard_in_area of_old;
+    unheard_in_area of_new;
 
-// Members come first.
-result<std::vector<std::string>> unheard_in(replica& area, bool with_devices, bool probes) {
-    auto out = area.holders_without_link();
-    std::shared_ptr<driver> member = area.engine().member();
-    // The transaction says why it cannot run inside of another one.
-    if (!out || !with_devices || !member || holds_an_area_lock(*member)) return out;
-    await_device_answers(*member, area.area_name(), probes);
-    return on_loop_of<std::vector<std::string>>(*member, [&](area_set& all) {
-        for (const std::string& name :
-             unheard_devices(all, features_of(all).door(), area.area_name()))
-            out->push_back(std::string(device_name_prefix) + name);
-        return out;
-    });
-}
+    [[nodiscard]] bool must_ask() const { return of_old.must_ask || of_new.must_ask; }
+};
 
-error waits_for(const std::vector<std::string>& holders, const std::string& what) {
+error waits_for(const std::vector<std::string>& holders, const std::string& what,
+                const std::string& way_out =
+                    ". With --force it moves now, and their late edits go to the audit trail") {
     if (is_device_name(holders.front())) {
         constexpr std::size_t named_max = 10;
         std::string names;
@@ -235,18 +220,18 @@ error waits_for(const std::vector<std::string>& holders, const std::string& what
             names += " and " + std::to_string(holders.size() - named_max) + " more";
         return {errc::unreachable, what + ", and " + names +
                                        " may have edited it: move it when those devices are linked "
-                                       "with this member and have caught up. With --force it moves "
-                                       "now, and their late edits go to the audit trail"};
+                                       "with this member and have caught up" +
+                                       way_out};
     }
     return {errc::unreachable, what + ", and '" + holders.front() +
                                    "' may have edited it: move it when all holders are linked with "
-                                   "this member"};
+                                   "this member and have caught up"};
 }
 
 // One try at a batch, inside its transaction.
 class batch_mover {
 public:
-    batch_mover(const area_move& what, const unheard_holders& unheard, moved_attachments& files,
+    batch_mover(const area_move& what, unheard_holders& unheard, moved_attachments& files,
                 std::size_t keys_max)
         : what_(what), unheard_(unheard), files_(files), keys_max_(keys_max) {}
 
@@ -262,7 +247,9 @@ public:
                 return {};
             }
             last = *key;
-            if (auto why = hindrance(from, to, *key)) {
+            auto why = hindrance(from, to, *key);
+            if (unheard_.must_ask()) return {};
+            if (why) {
                 batch.left.push_back({*key, std::move(*why)});
             } else if (auto done = move_key(from, to, *key); !done) {
                 failed_at = *key;
@@ -314,10 +301,11 @@ private:
                     state.conflicts.all().at(place).waits())
                     out = {errc::outdated, "a conflict waits for a person: settle it first"};
             }
-            if (!unheard_.of_old.empty() && what_.if_synced)
-                out = waits_for(unheard_.of_old, "it is to move only if synced");
-            if (!unheard_.of_old.empty() && may_lose_unseen_edits(state.objects, key))
-                out = waits_for(unheard_.of_old, "it has an expiry, or objects in a list");
+            if (what_.if_synced && unheard_.of_old.hinder()) {
+                out = waits_for(unheard_.of_old.names, "it is to move only if synced", "");
+            } else if (may_lose_unseen_edits(state.objects, key) && unheard_.of_old.hinder()) {
+                out = waits_for(unheard_.of_old.names, "it has an expiry, or objects in a list");
+            }
             if (state.objects.find(path, {type_kind::bounded_counter}) != nullptr)
                 out = {errc::wrong_type, "a bounded counter cannot be removed"};
             if (auto named = files_.of_key(state.objects, key); !named) out = named.error();
@@ -327,8 +315,8 @@ private:
             return error{errc::invalid_argument, "nothing is left of the key without the prefix"};
         look(to, [&](const state_view& state) {
             std::string_view path[] = {new_key(key)};
-            if (!unheard_.of_new.empty() && state.objects.is_hidden(path[0]))
-                out = waits_for(unheard_.of_new,
+            if (state.objects.is_hidden(path[0]) && unheard_.of_new.hinder())
+                out = waits_for(unheard_.of_new.names,
                                 "the other area hides an expired or moved object of that name");
             if (shown_types(state, path).empty()) return;
             out = {errc::outdated, "the other area has the key '" + std::string(path[0]) +
@@ -368,7 +356,7 @@ private:
     }
 
     const area_move& what_;
-    const unheard_holders& unheard_;
+    unheard_holders& unheard_;
     moved_attachments& files_;
     std::uint64_t file_bytes_ = 0;
     std::size_t keys_max_;
@@ -389,20 +377,21 @@ result<moved_batch> move_to_area(replica& from, const area_move& what) {
         if (auto here = area->check_synced(); !here) return fail(here.error());
     }
     moved_attachments files(from, **target, what.dry_run);
+    unheard_holders unheard{.of_old = {{.with_devices = !what.force, .asks = what.if_synced}},
+                            .of_new = {{.with_devices = !what.force}}};
     for (std::size_t keys_max = std::max<std::size_t>(what.keys_max, 1);;) {
         // For each try, because files take time. The old area comes last, so its answer is the freshest.
-        auto of_new = unheard_in(**target, !what.force, false);
-        auto of_old = unheard_in(from, !what.force, what.if_synced);
-        if (!of_old || !of_new) return fail((of_old ? of_new : of_old).error());
-        const unheard_holders unheard{std::move(*of_old), std::move(*of_new)};
+        if (auto found = unheard.of_new.find(**target); !found) return fail(found.error());
+        if (auto found = unheard.of_old.find(from); !found) return fail(found.error());
         batch_mover mover(what, unheard, files, keys_max);
         bool rolled_back = false;
         auto done = from.transact(std::vector{what.to}, [&](transaction& t) -> result<void> {
             if (auto moved = mover.move(t, t.area(what.to)); !moved) return moved;
-            rolled_back = what.dry_run || mover.batch.keys == 0 || files.has_uncopied();
+            rolled_back =
+                what.dry_run || mover.batch.keys == 0 || files.has_uncopied() || unheard.must_ask();
             return rolled_back ? fail(errc::aborted, "nothing is to be written") : result<void>();
         });
-        if (rolled_back && files.has_uncopied()) {
+        if (rolled_back && (files.has_uncopied() || unheard.must_ask())) {
             files.copy();
             continue;
         }

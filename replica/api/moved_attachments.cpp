@@ -18,7 +18,13 @@ result<std::vector<attachment_entry>> moved_attachments::of_key(const keyspace& 
     for (const std::string& sha256 : hashes) {
         if (auto tried = outcomes_.find(sha256); tried != outcomes_.end() && !tried->second)
             return fail(tried->second.error());
-        if (auto entry = find_attachment_entry(state, sha256)) out.push_back(std::move(*entry));
+        auto entry = find_attachment_entry(state, sha256, collected_entries::included);
+        if (entry && entry->collected_ms) // only this area could get it back
+            return fail(errc::not_here_yet,
+                        shown_attachment(from_.area_name(), *entry) +
+                            " was collected: 'weft attachments collect' with this --area fetches "
+                            "it from the archive. Or attach it again, or remove its reference");
+        if (entry) out.push_back(std::move(*entry));
     }
     return out;
 }

@@ -52,7 +52,7 @@ public:
     verdict operator()(const heartbeat_message& beat) const {
         heartbeat_message out;
         out.ping = beat.ping;
-        if (at_door_) out.pong = beat.pong; // shows only that the device is there
+        out.pong = beat.pong; // shows only how recent the word of the device is
         if (!at_door_) out.applied = beat.applied;
         return out;
     }

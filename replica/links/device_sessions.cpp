@@ -243,11 +243,13 @@ void device_sessions::take_runs() {
         std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms)); // they return credit
 }
 
-// The member sends no ping of its own accord. One follows the answer, so that the device compares digests.
-// An empty vector is stated only by a ping.
+// The member pings of its own accord only before a move. A ping follows the answer, so that the device
+// compares digests. An empty vector is stated only by a ping.
 void device_sessions::on_heartbeat(session& s, const heartbeat_message& beat) {
     s.their_applied.join(beat.applied);
     await_backlog(s);
+    if (beat.pong != 0)
+        s.beats.answered = {std::min(s.beats.pinged.ns, static_cast<std::int64_t>(beat.pong))};
     if (beat.ping == 0) return;
     heartbeats_.send(s, beat.ping);
     if (history_.applied().empty() ||

@@ -109,6 +109,54 @@ BOOST_AUTO_TEST_CASE(a_move_if_synced_takes_each_earlier_edit_along_or_is_refuse
     }
 }
 
+// The writer is a device, a partial or a full member. Its edit is behind a backlog, or its link is dead.
+BOOST_AUTO_TEST_CASE(a_guarded_move_waits_for_each_kind_of_writer) {
+    for (std::uint64_t seed = 0; seed < 24; ++seed) {
+        const bool expires = seed / 3 % 2 == 0;
+        sim::simulation world({.seed = seed + 1, .blocking_calls = true});
+        sim::host& hub =
+            world.add({.name = "hub", .listen = {"sim:hub"}, .listen_devices = {"sim:door"}});
+        hub.start().value();
+        replica from = hub->area("a");
+        replica_options options;
+        options.line = seed / 6 % 2 == 0 ? line_kind::metered : line_kind::unmetered;
+        options.rate_bytes_per_s = 20'000;
+        if (seed % 3 == 0) {
+            options.invitation =
+                hub->add_device("tab", {.grants = {.write = {"a"}}}).value().invitation;
+        } else {
+            options.name = "van";
+            options.join = {"sim:hub"};
+            if (seed % 3 == 1) options.hold = std::vector<std::string>{"a"};
+        }
+        from.remove_wins_map("job").put({{"state", "open"}}).value();
+        if (expires) from.untyped("job").expire_at(std::int64_t{1} << 42U).value();
+        sim::host& writer = world.add(options);
+        writer.start().value();
+        writer->area("a").counter("visits").increment().value();
+        world.run_ms(world.random().between(10'000, 60'000));
+
+        if (seed / 12 == 0) world.isolate(writer);
+        std::string noise(200'000, ' ');
+        for (char& one : noise) one = static_cast<char>(world.random().between('!', '~'));
+        writer->area("a").lww_register("backlog").set(noise).value();
+        writer->area("a").remove_wins_map("job").put("state", "done").value();
+        world.run_ms(20);
+        auto moves = [&] {
+            return move_to_area(from, {.to = "b", .key = "job", .if_synced = !expires})
+                       .value()
+                       .keys == 1;
+        };
+        for (int tries = 0; tries < 1'000 && !moves(); ++tries) {
+            world.heal();
+            world.run_ms(300);
+        }
+        BOOST_TEST(hub->area("b").map("job").get<std::string>("state").value().value_or("") ==
+                       "done",
+                   "seed " << seed);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_call_is_refused_where_time_cannot_pass) {
     BOOST_TEST((blocking_pair(1, false).catch_up().error().code == errc::invalid_argument));
 

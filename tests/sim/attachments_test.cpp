@@ -188,6 +188,19 @@ BOOST_AUTO_TEST_CASE(a_reference_works_only_in_its_area_and_keeps_its_key_there)
     BOOST_TEST((status_at(s.hub, "other", what).keys == std::vector<std::string>{"note:1"}));
 }
 
+BOOST_AUTO_TEST_CASE(a_key_that_names_a_collected_file_does_not_move) {
+    hub_story s;
+    const attachment what = attach_in(s, s.hub, "site", {"note:1", "photo"}, noise_of(1'000, 1));
+    replica site = s.hub->area("site");
+    BOOST_REQUIRE(site.map("note:1").put("photo", "none"));
+    s.world.run_ms(1'000);
+    BOOST_REQUIRE_EQUAL(collect_attachments(site, {.unused_ms = 0}).value().freed, 1U);
+    s.world.run_ms(5'000);
+    BOOST_REQUIRE(site.map("note:1").put("photo", what.text()));
+    const moved_batch moved = move_to_area(site, {.to = "other", .key = "note:1"}).value();
+    BOOST_TEST(moved.left.at(0).why.detail.find("was collected") != std::string::npos);
+}
+
 BOOST_AUTO_TEST_CASE(a_field_of_an_object_in_a_list_is_named_by_its_position) {
     hub_story s;
     BOOST_REQUIRE(

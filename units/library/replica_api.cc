@@ -27,6 +27,7 @@
 #include "replica/api/store_access.cpp"
 #include "replica/api/touch_feed.cpp"
 #include "replica/api/transaction.cpp"
+#include "replica/api/unheard_writers.cpp"
 #include "replica/api/untyped.cpp"
 #include "replica/api/untyped_records.cpp"
 #include "replica/structs/member_tree.cpp"
