@@ -11,6 +11,7 @@
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/mender.hpp"
 #include "replica/state/paging/limits.hpp"
 #include "replica/storage/block_store.hpp"
 
@@ -538,7 +539,9 @@ void area_set::before_close(driver& engine) {
     summary.doubted = area->summary.doubted;
     hooks_->complete_summary(engine, summary);
     if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);
-    bool lists_void = engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
+    const bool lists_void =
+        (engine.mending() && engine.mending()->has_set_aside()) ||
+        engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
     summary.closed = !engine.ties().opens_at_start && !lists_void;
     std::lock_guard hold(mutex_);
     area->open->closing = true;

@@ -4,6 +4,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/mender.hpp"
 #include "replica/state/paging/key_cache.hpp"
 
 #include <algorithm>
@@ -42,6 +43,8 @@ std::uint64_t bytes_in_use(area_set& areas) {
 bool area_set::begin_closing(held_area& area, bool must) {
     held_area::in_memory& open = *area.open;
     if (is_kept_by_caller(open) || open.channels_to_come > 0 || disk_.full) return false;
+    // Just after a start, the core has not counted its void changes yet.
+    if (open.engine->mending() && open.engine->mending()->has_set_aside()) return false;
     if (open.engine->with_core(
             [must](core& c) { return is_in_use(c) || (!must && is_costly_to_link(c)); }))
         return false;

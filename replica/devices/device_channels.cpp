@@ -76,7 +76,8 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
         channels->take(from, *closes);
     } else if (const auto* offered = std::get_if<area_offer>(&frame)) {
         for (const auto& [area, hash] : offered->areas) {
-            if (!hold(from, area) || state_hash_of(areas_, area) == hash) continue;
+            if (!hold(from, area)) continue;
+            if (state_hash_of(areas_, area) == hash && !doubts_summaries_) continue;
             if (!channels->has(from, area)) accounts_.at(from)->ahead_in.insert(area);
             want(from, area);
         }
@@ -141,6 +142,13 @@ bool device_channels::open(session_id id, const std::string& area) {
 
 void device_channels::tick(instant now) {
     now_ = now;
+    if (!doubts_summaries_ && areas_.store().found_damage()) {
+        doubts_summaries_ = true;
+        // An area that does not open gives its devices a wait, which takes their confirmations back.
+        for (const auto& [area, all] : by_area_) {
+            for (session_id id : all.links) want(id, area);
+        }
+    }
     for (std::size_t opened = 0; opened < device_channels_at_once; ++opened) {
         auto chosen = offers_.next(now);
         if (!chosen) return;

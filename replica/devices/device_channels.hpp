@@ -62,6 +62,8 @@ private:
     std::map<std::string, holders> by_area_;
     instant now_;
     bool is_refusing_ = false; // a channel is being closed that was never granted
+    // The volume is damaged somewhere, so the summary of a closed area does not show that its data is there.
+    bool doubts_summaries_ = false;
 };
 
 } // namespace weft

@@ -124,10 +124,11 @@ private:
         if (op.what == action::forget && op.extra->to != at.replica)
             refuse(rule::own_forget, errc::forbidden,
                    "it drops what is kept of another's increments");
-        if (op.what == action::reset && !resets_only_seen(op, at))
+        // What the run has seen is known only once its causes are here. It is judged again then.
+        const bool judges_reset = op.what == action::reset && !out_.breaks(rule::causes);
+        if (judges_reset && !resets_only_seen(op, at))
             refuse(rule::seen_resets, errc::forbidden, "it resets increments that it has not seen");
-        if (op.what == action::reset && !out_.breaks(rule::causes) &&
-            !out_.breaks(rule::seen_resets) && !states_true_sums(op))
+        if (judges_reset && !out_.breaks(rule::seen_resets) && !states_true_sums(op))
             refuse(rule::seen_resets, errc::forbidden, "it resets increments that were not made");
         if (op.what == action::insert && !names_only_known_types(op))
             refuse(rule::valid_content, errc::invalid_argument,

@@ -366,6 +366,30 @@ class Writers(DeviceCase):
         self.reads(tab, "tab:7", "k", "kept")
 
 
+class IdleAreas(DeviceCase):
+    def fill(self, node, area, count):
+        values = [os.urandom(400_000).hex() for _ in range(count)]
+        for number, text in enumerate(values):
+            self.assertEqual(node.ops({"op": "set", "key": f"k{number}", "value": text}, query=f"?area={area}")[0], 200)
+
+    def test_damage_at_the_member_takes_uploaded_back(self):
+        tab = self.device("tab", "--write", "a")
+        self.fill(self.hub, "before", 1)
+        mark = os.urandom(20).hex()
+        tab.do("set", "k", mark, "--area", "a")
+        for _ in range(3):  # so that the area's summary lies apart from the mark
+            tab.do("set", "more", os.urandom(20_000).hex(), "--area", "a")
+        tab.do("pending", "--wait")
+        self.fill(self.hub, "behind", 14)
+        tab.stop()
+        self.hub.stop()
+        (file,) = [one for one in self.hub.dir.glob("areas-*") if mark.encode() in one.read_bytes()]
+        file.write_bytes(file.read_bytes().replace(mark.encode(), mark[::-1].encode()))
+        self.hub = self.member("hub", door=self.hub.door)
+        tab.start()
+        eventually("the device keeps its work", lambda: not json.loads(tab.do("pending", "--json"))["uploaded"])
+
+
 class Restores(DeviceCase):
     def metrics(self):
         with urllib.request.urlopen(self.hub.http_url + "/metrics", timeout=PATIENCE_S) as answer:

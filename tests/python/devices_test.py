@@ -1,5 +1,7 @@
 import datetime
 import math
+import subprocess
+import sys
 
 import pytest
 import weft
@@ -51,6 +53,33 @@ def test_a_device_hears_of_a_wait_and_gives_up(hub):
         pytest.raises(weft.Forbidden, area.retry_void, change)
         assert area.drop_void(change) == 1
         device.wait(timeout=PATIENCE_S)  # it writes nothing, so it needs no grant
+
+
+def test_void_changes_stay_pending_if_a_start_has_to_close_areas(hub):
+    others = [f"b:{number}" for number in range(12)]
+    with weft.open("d", invitation=hub.add_device("d", write=["a", *others]), timeout=PATIENCE_S) as device:
+        for name in ["a", *others]:
+            device.area(name).wait_until_synced(PATIENCE_S)
+        device.ask("POST", "link", "hub", "pause")
+        device.area("a")["k"] = 1
+        hub.change_device("d", read="a", write=others)
+        with device.watch_waiting() as waits:
+            device.ask("POST", "link", "hub", "resume")
+            waits.next(PATIENCE_S)
+        assert device.area("a").reset()["listed"] == 1
+    subprocess.run([sys.executable, "-c", """if True:
+        import os, weft
+        device = weft.open("d", cache_bytes=64 << 20)
+        areas = [device.area(f"b:{number}") for number in range(12)]
+        for area in areas:
+            for key in "klmn":
+                area[key] = "x" * 850_000
+            area.wait("disk")
+        os._exit(0)"""], check=True)
+    hub.close()
+    with weft.open("d", cache_bytes=64 << 20, stop_wait_s=0) as device, device.watch_pending() as answers:
+        while answers.next(PATIENCE_S).void_changes != 1:
+            pass
 
 
 def test_a_record_is_reassigned_with_its_photo(hub):
