@@ -1,4 +1,5 @@
-// What an application does with its records, on weft and on SQLite. Prints a table in Markdown.
+// What an application does with its records, on weft and on SQLite, and how fast they reach a second
+// replica. Prints tables in Markdown.
 // usage: bench_records [ORDERS]      30,000 by default; the files lie in the temporary directory
 #include "base/check.hpp"
 #include "bench/support/sqlite_orders.hpp"
@@ -92,13 +93,57 @@ void measure(const std::string& folder, std::size_t all) {
                std::filesystem::file_size(folder + "/sqlite") / all);
 }
 
+// One thread writes, a record a transaction. The clock stops when a second replica has all on its disk.
+void replicate(const std::string& folder, std::size_t all) {
+    auto to = open_replica(
+                  folder + "/to",
+                  {.name = "to", .listen = {"tcp://127.0.0.1:0"}, .cache_bytes = unlimited_cache})
+                  .value();
+    auto from =
+        open_replica(folder + "/from",
+                     {.name = "from", .peers = to->listening(), .cache_bytes = unlimited_cache})
+            .value();
+    from->wait_for_peer(to->listening().at(0), peer_wait::until_it_gave_all).value();
+    auto orders = from->documents<order>("order:");
+    auto print_median = [&](const char* name, const work& one) {
+        const std::size_t each = all / rounds;
+        std::vector<double> rates;
+        for (std::size_t round = 0; round < rounds; ++round) {
+            const auto began = std::chrono::steady_clock::now();
+            for (std::size_t at = 0; at < each; ++at) one(round * each + at);
+            from->last_commit()
+                .value()
+                .wait(ack_level::replicated(2), std::chrono::minutes(10))
+                .value();
+            const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
+            rates.push_back(static_cast<double>(each) / took.count());
+        }
+        std::ranges::sort(rates);
+        fmt::print("| {} | {:.0f} ({:.0f} to {:.0f}) |\n", name, rates[rounds / 2], rates.front(),
+                   rates.back());
+    };
+
+    fmt::print("| {} orders | reach a second replica, a second |\n| --- | --- |\n", all);
+    print_median("new orders",
+                 [&](std::size_t at) { orders.put(order_key(at), order_of(at)).value(); });
+    print_median("updates of one field", [&](std::size_t at) {
+        orders.update(order_key(at * 7'919 % all), [](order& one) { ++one.placed; }).value();
+    });
+    auto copies = to->documents<order>("order:");
+    for (std::size_t at = 0; at < all; ++at)
+        WEFT_CHECK(copies.get(order_key(at)).value() == orders.get(order_key(at)).value());
+    fmt::print("\n");
+}
+
 } // namespace
 
 int main(int count, char** given) try {
     std::string folder = std::filesystem::temp_directory_path() / "weft-records-XXXXXX";
     WEFT_CHECK(::mkdtemp(folder.data()) != nullptr);
     const std::size_t orders = count > 1 ? std::stoul(given[1]) : 30'000;
-    measure(folder, std::max(orders / rounds, std::size_t{1}) * rounds);
+    const std::size_t all = std::max(orders / rounds, std::size_t{1}) * rounds;
+    measure(folder, all);
+    replicate(folder, all);
     std::filesystem::remove_all(folder);
 } catch (const std::exception& why) {
     std::puts(why.what());

@@ -1,20 +1,22 @@
 #!/usr/bin/env python3
 """Upgrades clusters of an older release, member by member, while programs write and read at every member. At the end
 all members must be equal, and nothing that was acknowledged may be missing. Then an old program is started by mistake,
-and a reader comes back that was off during an upgrade.
+and a reader comes back that was off during an upgrade. Devices of each release work at a member of the other.
 
 usage: tests/node/upgrade.py PATH_TO_WEFT PATH_TO_OLDER_WEFT [ORDER...]
 
 An ORDER names the members as they are upgraded, such as `cab`; without any, all six are tried. Each second one kills
 the old processes instead of stopping them."""
 import itertools
+import json
+import os
 import pathlib
 import subprocess
 import sys
 import threading
 import time
 
-from program import DATA, PATIENCE_S, WEFT, Case, Node, eventually, main, reserve_port
+from program import DATA, PATIENCE_S, WEFT, Case, Node, eventually, main, reserve_port, run
 
 OLDER = pathlib.Path(sys.argv.pop(1)).resolve()
 ORDERS = sys.argv[1:] or ["".join(order) for order in itertools.permutations("abc")]
@@ -23,6 +25,7 @@ BETWEEN_WRITES = 100  # acknowledged by each writer before the next member is up
 
 # 0.1.0 says its version, and reads all types. What came before it does not.
 READS_LESS = subprocess.run([OLDER, "--version"], capture_output=True, check=False).returncode != 0
+HAS_DEVICES = b"--invitation" in subprocess.run([OLDER, "serve", "--help"], capture_output=True, check=False).stdout
 
 
 class Member(Node):
@@ -38,6 +41,10 @@ class Member(Node):
 
     def status(self):
         return self.http("GET", "/v1/status")[1]
+
+    def own(self, *words):
+        """Runs a command of the release that the node runs."""
+        return subprocess.check_output([self.program, *map(str, words), "--dir", self.dir], text=True)
 
     def read(self, key):
         status, got = self.http("GET", f"/v1/objects/{key}")
@@ -160,6 +167,60 @@ class Upgrade(Case):
                 self.setUp()
                 self.upgraded_under_load(order, kill=number % 2 == 1)
                 self.doCleanups()
+
+    def devices_at(self, program):
+        """An old and a new device share an area. Each side is killed and upgraded while work is unsent."""
+        if not HAS_DEVICES:
+            self.skipTest("that release has no devices")
+        run("secret", "new", self.place / "devices.key")
+        hub = Member(self, "hub", "--listen-devices", f"tls://127.0.0.1:{reserve_port()}",
+                     "--device-key", self.place / "devices.key", program=program)
+        hub.own("incr", "visits", 0, "--area", "jobs")
+        tabs, photos = [], {}
+        for name, release in (("old", OLDER), ("new", WEFT)):
+            invitation = self.place / f"{name}.invite"
+            hub.own("device", "add", name, "--write", "jobs", "--max-attachment-bytes", "1GB", "--file", invitation)
+            tabs.append(Member(self, name, "--invitation", invitation, program=release, listen=None))
+            eventually("it has its area", lambda: tabs[-1].read("visits?area=jobs"))
+
+        def work(*nodes):
+            for node in nodes:
+                key = f"job:{len(photos)}"
+                photos[key] = os.urandom(1_500_000)
+                (self.place / "photo").write_bytes(photos[key])
+                node.own("attach", key, "photo", self.place / "photo", "--area", "jobs")
+                node.own("incr", "visits", "--area", "jobs")
+
+        def all_have_everything():
+            for node in (hub, *tabs):
+                eventually("each change has come once", lambda: node.read("visits?area=jobs")["value"] == len(photos))
+                for key, content in photos.items():
+                    node.own("attachment", "get", key, "photo", "--area", "jobs", "--output", self.place / "copy")
+                    self.assertEqual((self.place / "copy").read_bytes(), content)
+            eventually("equal digests", lambda: 1 == len(
+                {json.loads(node.own("status", "--area", "jobs", "--json"))["digest"] for node in (hub, *tabs)}))
+            for tab in tabs:
+                if tab.program == WEFT:
+                    tab.do("pending", "--wait")
+
+        work(hub, *tabs)
+        all_have_everything()
+        hub.kill()
+        work(*tabs)
+        self.upgrade(tabs[0], kill=True)
+        for tab in tabs:
+            self.assertIn("NO: ", tab.do("pending"))
+        hub.start()
+        all_have_everything()
+        work(hub, *tabs)
+        self.upgrade(hub, kill=True)
+        all_have_everything()
+
+    def test_devices_of_both_releases_at_an_old_member(self):
+        self.devices_at(OLDER)
+
+    def test_devices_of_both_releases_at_a_new_member(self):
+        self.devices_at(WEFT)
 
     def started_by_mistake(self, has_text):
         members = self.cluster("ab", program=WEFT)
