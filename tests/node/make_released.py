@@ -10,7 +10,10 @@ archive of the first two, with its key, and `changes.bundle` holds the changes f
 
 `office.tar.gz` has the encrypted directories of a member and of its device, with their keys and the member's archive.
 They hold attachments, an editor's document, a moved element and a revoked device. The device has a change and an
-attachment that the member lacks. `office.json` says what they read."""
+attachment that the member lacks. `office.json` says what they read.
+
+`packed.tar.gz` is the directory of a killed node with packed keys, an index, and a key that has moved to another area.
+`packed.json` says what it reads."""
 import json
 import pathlib
 import secrets
@@ -74,6 +77,24 @@ class Make(Case):
         self.assertEqual(tab.stop(), 0)
         self.pack("office", "office", "tab", "archive", "dir.key", "archive.key", "devices.key", "stolen.invite")
         (OUT / "office.json").write_text(json.dumps(expected, indent=1, sort_keys=True) + "\n")
+
+    def test_write_packed_keys(self):
+        node = Node(self, "packed", "--cache-bytes", "0", cluster="golden")
+        areas = ("", "site:1")
+        for area in areas:
+            node.do("index add", "job:", "state", "--area", area)
+            for number in [*range(20)] * 2:  # twice, so that a checkpoint is worth its time
+                node.do("put", f"job:{number}", "state", number % 4, "--area", area)
+        self.assertEqual(node.stop(), 0)
+        self.assertTrue(list(node.dir.glob("blocks/*checkpoint*")))
+        node.start().do("area move", "--key", "job:3", "--area", "site:1", "--to", "site:2")
+        node.do("delete", "job:3")
+        for area in areas:
+            node.do("put", "job:0", "state", 3, "--area", area)
+        expected = {area: read(node, area) for area in (*areas, "site:2")}
+        node.kill()
+        self.pack("packed", "packed")
+        (OUT / "packed.json").write_text(json.dumps(expected, sort_keys=True) + "\n")
 
     def test_write(self):
         (self.place / "key").write_text("0123456789abcdef" * 4 + "\n")

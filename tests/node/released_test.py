@@ -90,6 +90,22 @@ class Released(Case):
     def test_0_4_0(self):
         self.opens(RELEASED / "0.4.0")
 
+    def test_0_5_0(self):
+        self.opens(RELEASED / "0.5.0")
+
+    def test_packed_keys_of_0_5_0(self):
+        self.unpack(RELEASED / "0.5.0", "packed")
+        for budget in ("0", "unlimited"):
+            node = Node(self, "packed", "--cache-bytes", budget, cluster="golden")
+            self.has_areas(node, {"areas": json.loads((RELEASED / "0.5.0/packed.json").read_text())})
+            for area in ("", "site:1"):
+                found = node.do("sql", "select key from job where state = 3", "--csv", "--area", area)
+                self.assertCountEqual(found.split()[1:], [f"job:{number}" for number in (0, 7, 11, 15, 19)])
+            self.assertEqual(node.stop(), 0)
+
+    def test_the_archive_of_0_5_0(self):
+        self.restores(RELEASED / "0.5.0")
+
     def test_the_archive_of_0_4_0(self):
         self.restores(RELEASED / "0.4.0")
 
@@ -118,7 +134,7 @@ class Released(Case):
         self.has_areas(node, expected)
 
     def test_bundles(self):
-        for version in (RELEASED / "0.1.0", RELEASED / "0.2.0", RELEASED / "0.3.0", RELEASED / "0.4.0"):
+        for version in (RELEASED / name for name in ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0")):
             node = Node(self, version.name, cluster="golden")
             node.do("apply", version / "changes.bundle")
             self.assertEqual(node.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
@@ -131,6 +147,9 @@ class Released(Case):
 
     def test_a_partial_member_of_0_4_0(self):
         self.is_partial(RELEASED / "0.4.0")
+
+    def test_a_partial_member_of_0_5_0(self):
+        self.is_partial(RELEASED / "0.5.0")
 
     def is_partial(self, version):
         self.unpack(version, "partial")
@@ -152,6 +171,9 @@ class Released(Case):
 
     def test_a_member_and_primary_of_0_4_0(self):
         self.is_member_and_primary(RELEASED / "0.4.0")
+
+    def test_a_member_and_primary_of_0_5_0(self):
+        self.is_member_and_primary(RELEASED / "0.5.0")
 
     def is_member_and_primary(self, version):
         expected = json.loads((version / "expected.json").read_text())["member"]
@@ -177,11 +199,17 @@ class Released(Case):
             self.has_photo(node, key)
 
     def test_an_encrypted_office_of_0_4_0_and_its_device(self):
-        self.unpack(RELEASED / "0.4.0", "office")
+        self.is_office_with_device(RELEASED / "0.4.0")
+
+    def test_an_encrypted_office_of_0_5_0_and_its_device(self):
+        self.is_office_with_device(RELEASED / "0.5.0")
+
+    def is_office_with_device(self, version):
+        self.unpack(version, "office")
         encrypted = ("--dir-key", self.place / "dir.key")
         office = Node(self, "office", *encrypted, "--listen-devices", "tls://127.0.0.1:0",
                       "--device-key", self.place / "devices.key", cluster="golden")
-        self.reads_as_the_office(office, RELEASED / "0.4.0")
+        self.reads_as_the_office(office, version)
         door = ("--peer", re.search(r"devices on (\S+)", office.ready).group(1))
         tab = Node(self, "tab", *encrypted, *door, listen=None)
         self.assertEqual(tab.value("milk", "--area", "prices"), 1.2)
@@ -191,10 +219,16 @@ class Released(Case):
         eventually("the revoked device is refused", lambda: "revoked" in stolen.do("status"))
 
     def test_the_archive_of_an_office_of_0_4_0(self):
-        self.unpack(RELEASED / "0.4.0", "office")
+        self.restores_the_office(RELEASED / "0.4.0")
+
+    def test_the_archive_of_an_office_of_0_5_0(self):
+        self.restores_the_office(RELEASED / "0.5.0")
+
+    def restores_the_office(self, version):
+        self.unpack(version, "office")
         told = run("restore", self.place / "archive", "--key", self.place / "archive.key", "--dir", self.place / "new")
         self.assertEqual(told.returncode, DONE, told.err)
-        self.reads_as_the_office(Node(self, "new"), RELEASED / "0.4.0")
+        self.reads_as_the_office(Node(self, "new"), version)
 
 
 class LastCommitOf040(Case):

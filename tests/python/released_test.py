@@ -18,6 +18,13 @@ def test_a_tablet_of_0_4_0(tmp_path):
     assert printed.splitlines() == ["Pump 3 12.50 ['mend', 'look']", "image/png b'a pump'", "no wages", "forbidden"]
 
 
+def test_jobs_of_0_5_0(tmp_path):
+    printed = subprocess.check_output([sys.executable, RELEASED / "0.5.0/jobs.py", tmp_path], text=True, timeout=300)
+    assert printed.splitlines() == [
+        "offline 3 ['job:0', 'job:1', 'job:2']", "['job:1', 'job:2'] True ['job:0'] False", "['job:2'] 2", "device/tab",
+        "Job(site='alter Hof', parts=['valve'], signed=Signature(by='tab'))"]
+
+
 @dataclass
 class Line:
     price: int
