@@ -179,7 +179,7 @@ class Upgrade(Case):
         tabs, photos = [], {}
         for name, release in (("old", OLDER), ("new", WEFT)):
             invitation = self.place / f"{name}.invite"
-            hub.own("device", "add", name, "--write", "jobs", "--max-attachment-bytes", "1GB", "--file", invitation)
+            hub.own("device", "add", name, "--write", "jobs", "--file", invitation)
             tabs.append(Member(self, name, "--invitation", invitation, program=release, listen=None))
             eventually("it has its area", lambda: tabs[-1].read("visits?area=jobs"))
 
