@@ -2,7 +2,7 @@
 #include <cstdint>
 
 // mimalloc takes 32 MiB of addresses for each thread, and a node has up to twenty threads. Under `ulimit -v`
-// that leaves little for the data, and ends the process when one more thread begins to work.
+// or `-d` that leaves little for the data, and ends the process when one more thread begins to work.
 namespace weft {
 
 // Under a tight limit, executes this program anew with the C library's allocator, in one arena. Call it first

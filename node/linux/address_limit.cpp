@@ -1,5 +1,6 @@
 #include "node/address_limit.hpp"
 
+#include "base/system/machine.hpp"
 #include "recovery/working_memory.hpp"
 
 #include <algorithm>
@@ -7,18 +8,21 @@
 #include <filesystem>
 #include <string>
 #include <sys/auxv.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 namespace weft {
 namespace {
 
 // From here on, the reserve that grows with the state is enough for all threads.
-constexpr rlim_t ample_address_bytes = rlim_t{8} << 30U;
+constexpr std::int64_t ample_address_bytes = std::int64_t{8} << 30U;
 // Tells the new process what LD_PRELOAD was, so that the programs which it starts get that.
 constexpr const char* outer_preload_name = "WEFT_OUTER_PRELOAD";
 
 bool is_allocator_changed = false;
+
+bool is_tight(address_kind which) {
+    return address_limit_bytes(which).value_or(ample_address_bytes) < ample_address_bytes;
+}
 
 void restore_environment(const std::string& preload) {
     preload.empty() ? ::unsetenv("LD_PRELOAD") : ::setenv("LD_PRELOAD", preload.c_str(), 1);
@@ -33,8 +37,7 @@ void fit_allocator_to_address_limit(char** argv) {
         is_allocator_changed = true;
         return restore_environment(outer);
     }
-    rlimit limit{};
-    if (::getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur >= ample_address_bytes) return;
+    if (!is_tight(address_kind::all) && !is_tight(address_kind::writable)) return;
     const char* given = std::getenv("LD_PRELOAD");
     const std::string preload = given == nullptr ? "" : given;
     const bool can_preload = ::getauxval(AT_BASE) != 0 && ::getauxval(AT_SECURE) == 0;

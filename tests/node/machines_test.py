@@ -75,6 +75,15 @@ class OtherMachine(Case):
         self.assertRegex(next(one for one in answers if one != "OK"), "^OOM")
         self.assertEqual(node.status()["cache"]["disk_bytes"], 0)
 
+    def test_under_ulimit_d_the_threads_of_a_packing_node_leave_room(self):
+        noise = random.Random(1).randbytes(100_000)
+        node = Door(self, "a", under=("prlimit", f"--data={256 * MIB}"))
+        self.assertEqual({node("set", key, noise) for key in range(2_000)}, {"OK"})
+        node.do("snapshot")
+        node.do("backup", self.place / "backups")
+        status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+        self.assertLess(int(status.split("VmData:")[1].split()[0]), 190 * 1024)
+
     def test_under_ulimit_writes_are_refused(self):
         noise = random.Random(1).randbytes(100_000)
         for name, limit in (("data", 256), ("as", 600)):
