@@ -19,6 +19,7 @@
 #include "replica/history/undo_plan.hpp"
 #include "replica/runtime/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
+#include "replica/state/moved_documents.hpp"
 #include "replica/state/state_release.hpp"
 #include "replica/storage/block_store.hpp"
 
@@ -361,8 +362,9 @@ private:
 
     void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
         if (undoes() && earlier_.history.is_undone(key)) return;
+        const bool has_left = is_emptied_by_move(begun_, key); // that counts as deleted
         // A key that was begun anew keeps its own expiry, and gets nothing back that would have expired.
-        bool is_anew = record_.deleted && is_there(begun_, key);
+        bool is_anew = record_.deleted && is_there(begun_, key) && !has_left;
         if (is_anew && then_.moment_of(key) <= started_ms_) return;
         std::set<type_id> types;
         for (const keyspace* state : {&then_, &begun_}) {
@@ -380,7 +382,7 @@ private:
             const object* begun = find(begun_);
             bool survived =
                 begun != nullptr && begun->live() && !earlier_.history.is_deleted(key, type);
-            if (record_.deleted && survived) continue;
+            if (record_.deleted && survived && !has_left) continue;
             if (undoes() && earlier_.history.came_back(key, type)) continue;
             make_undo_plan({key}, type,
                            {find(then_), begun, find(now), &then_.root_of(key), &now.root_of(key)},

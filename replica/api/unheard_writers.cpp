@@ -14,8 +14,8 @@ namespace {
 using writer_names = std::vector<std::string>;
 
 constexpr std::int64_t writers_answer_ms = 3'000;
-constexpr std::int64_t device_pings_apart_ms =
-    10; // the answers count towards limits::device_frames_per_s
+// The answers count towards limits::device_frames_per_s.
+constexpr std::int64_t device_pings_apart_ms = 10;
 
 // By what they have said so far.
 result<writer_names> holders_with_backlog(driver& member, driver& area) {
@@ -36,6 +36,21 @@ result<writer_names> holders_with_backlog(driver& member, driver& area) {
     });
 }
 
+// At the common area, replica::when_peer would go on to wait for all other areas.
+void when_holder_gave_all(replica& area, const std::string& holder,
+                          const std::function<void(result<void>)>& done) {
+    constexpr peer_wait what = peer_wait::until_it_gave_all;
+    driver& engine = area.engine();
+    if (!engine.is_common()) return area.when_peer(holder, what, writers_answer_ms, done);
+    const auto asked = engine.with_open_core([&](core& c) -> result<void> {
+        return c.links.peers.find(holder).map([&](peer_id peer) {
+            c.wait_for_peer(peer, what, engine.now(), engine.now().after_ms(writers_answer_ms),
+                            done);
+        });
+    });
+    if (!asked) done(asked);
+}
+
 // Asks all holders at once, and gives those whose changes did not come in time.
 result<writer_names> late_holders(driver& member, replica& area) {
     auto holders = area.engine().with_open_core(
@@ -47,13 +62,13 @@ result<writer_names> late_holders(driver& member, replica& area) {
         auto late = std::make_shared<writer_names>(*holders);
         auto awaited = std::make_shared<std::atomic<std::size_t>>(holders->size());
         for (std::size_t i = 0; i < holders->size(); ++i) {
-            area.when_peer((*holders)[i], peer_wait::until_it_gave_all, writers_answer_ms,
-                           [late, awaited, answer, i](const result<void>& came) {
-                               if (came) (*late)[i].clear();
-                               if (--*awaited > 0) return;
-                               std::erase(*late, "");
-                               answer(std::move(*late));
-                           });
+            when_holder_gave_all(area, (*holders)[i],
+                                 [late, awaited, answer, i](const result<void>& came) {
+                                     if (came) (*late)[i].clear();
+                                     if (--*awaited > 0) return;
+                                     std::erase(*late, "");
+                                     answer(std::move(*late));
+                                 });
         }
     });
 }
@@ -69,15 +84,18 @@ void for_each_writing_device(driver& area, const std::function<void(core&, sessi
 }
 
 // The answer to a ping of the whole link overtakes changes. One in the area's channel states the device's
-// vector. Gives the time from which pings count.
-instant ping_devices_in(driver& area) {
-    const instant since = area.now().after_ms(-device_pings_apart_ms);
+// vector. A device that was pinged a moment before `since` is left for a later call.
+void ping_devices_in(driver& area, instant since) {
+    const instant before = std::min(since, area.now().after_ms(-device_pings_apart_ms));
+    bool is_any_due = false;
+    for_each_writing_device(area,
+                            [&](core&, session& s) { is_any_due |= s.beats.pinged < before; });
+    if (!is_any_due) return;
     area.happened(woken{}); // a ping carries the time of the newest step
     for_each_writing_device(area, [&](core& c, session& s) {
-        if (s.beats.pinged < since) c.links.heartbeats.send(s, 0);
+        if (s.beats.pinged < before) c.links.heartbeats.send(s, 0);
     });
     area.happened(woken{});
-    return since;
 }
 
 // A channel that opened later has stated the vector in its Hello.
@@ -90,24 +108,39 @@ writer_names late_devices(driver& area, instant since) {
     return out;
 }
 
-// Gives the late devices if it `asks`. Otherwise it waits only for those that were silent for a while.
+writer_names with_unheard_devices(area_set& all, const std::string& area, writer_names out) {
+    for (std::string& name : unheard_devices(all, features_of(all).door(), area)) {
+        name.insert(0, device_name_prefix);
+        if (std::ranges::count(out, name) == 0) out.push_back(std::move(name));
+    }
+    return out;
+}
+
+// Gives the devices that stay unheard. Unless it `asks`, it waits only for those that were silent for a
+// while.
 result<writer_names> await_device_answers(driver& member, const std::shared_ptr<driver>& area,
                                           bool asks) {
     auto ask = [&](const std::shared_ptr<driver>& self, const auto& done) {
         area_set& all = *self->ties().all;
         device_door* door = features_of(all).door();
-        if (door == nullptr || area->closed()) return done(writer_names());
-        std::function<writer_names()> late = [] { return writer_names(); };
-        if (asks) {
+        if (asks && door != nullptr) {
             for (const std::string& device : unheard_devices(all, nullptr, area->area()))
                 door->probe(device);
-            late = [area, since = ping_devices_in(*area)] { return late_devices(*area, since); };
         }
-        if (unheard_devices(all, door, area->area()).empty() && late().empty())
-            return done(writer_names());
+        auto late = [area, asks, since = all.now()] {
+            if (!asks) return writer_names();
+            ping_devices_in(*area, since);
+            return late_devices(*area, since);
+        };
+        const writer_names unheard = with_unheard_devices(all, area->area(), late());
+        if (unheard.empty() || door == nullptr) return done(unheard);
         all.wait(
-            {[&all, late] { return !features_of(all).door()->awaits_answers() && late().empty(); },
-             all.now().after_ms(writers_answer_ms), [done, late](bool) { done(late()); }});
+            {[&all, late] { return late().empty() && !features_of(all).door()->awaits_answers(); },
+             all.now().after_ms(writers_answer_ms),
+             [&all, area, late, done](bool) {
+                 if (!all.is_running()) return done(fail(errc::closed, "the replica is closed"));
+                 done(with_unheard_devices(all, area->area(), late()));
+             }});
     };
     return blocking_call<writer_names>(
         member, [&](auto answer) { member.post_while_open<writer_names>(std::move(answer), ask); });
@@ -124,15 +157,9 @@ result<writer_names> unheard_writers(replica& area, writer_check how) {
     if (how.asks)
         out = can_wait ? late_holders(*member, area) : holders_with_backlog(*member, area.engine());
     if (!out || !out->empty() || !how.with_devices) return out;
-    if (can_wait) out = await_device_answers(*member, area.engine().shared_from_this(), how.asks);
-    if (!out) return out;
-    return on_loop_of<writer_names>(*member, [&](area_set& all) {
-        for (std::string& name : unheard_devices(all, features_of(all).door(), area.area_name())) {
-            name.insert(0, device_name_prefix);
-            if (std::ranges::count(*out, name) == 0) out->push_back(std::move(name));
-        }
-        return out;
-    });
+    if (can_wait) return await_device_answers(*member, area.engine().shared_from_this(), how.asks);
+    return on_loop_of<writer_names>(
+        *member, [&](area_set& all) { return with_unheard_devices(all, area.area_name(), {}); });
 }
 
 } // namespace weft

@@ -353,6 +353,14 @@ class Writers(DeviceCase):
         tab.do("incr", "k", "--area", "tab:7")
         self.reads(self.hub, "tab:7", "k", 2)
 
+    def test_a_revert_of_deletions_brings_back_a_moved_document(self):
+        self.invite("tab7", "--write", "a")  # so the emptied document stays
+        self.hub.ops({"op": "put", "key": "job", "type": "remove_wins_map", "value": {"t": "Pump"}}, query="?area=a")
+        later = self.hub.ops({"op": "set", "key": "k", "value": 1}, query="?area=a")[1]["change"]
+        self.hub.do("area move", "--key", "job", "--area", "a", "--to", "b")
+        self.hub.do("revert", "--all", "--deleted", "--before", later, "--yes", "--area", "a")
+        self.assertEqual(self.hub.value("job", "--area", "a"), {"t": "Pump"})
+
     def test_a_revert_skips_what_only_grows(self):
         self.hub.do("set", "k", "kept", "--area", "tab:7")
         self.hub.do("incr", "g", "--type", "grow_counter", "--area", "tab:7")

@@ -21,6 +21,13 @@ struct blocking_pair {
     sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
 };
 
+// Ten seconds of a line with 20 KB/s.
+void write_backlog(sim::simulation& world, sim::host& writer) {
+    std::string noise(200'000, ' ');
+    for (char& one : noise) one = static_cast<char>(world.random().between('!', '~'));
+    writer->area("a").lww_register("backlog").set(noise).value();
+}
+
 struct listed_inside {
     std::string name;
     std::vector<listed_inside> parts = {};
@@ -137,9 +144,7 @@ BOOST_AUTO_TEST_CASE(a_guarded_move_waits_for_each_kind_of_writer) {
         world.run_ms(world.random().between(10'000, 60'000));
 
         if (seed / 12 == 0) world.isolate(writer);
-        std::string noise(200'000, ' ');
-        for (char& one : noise) one = static_cast<char>(world.random().between('!', '~'));
-        writer->area("a").lww_register("backlog").set(noise).value();
+        write_backlog(world, writer);
         writer->area("a").remove_wins_map("job").put("state", "done").value();
         world.run_ms(20);
         auto moves = [&] {
@@ -155,6 +160,18 @@ BOOST_AUTO_TEST_CASE(a_guarded_move_waits_for_each_kind_of_writer) {
                        "done",
                    "seed " << seed);
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_guarded_move_does_not_wait_for_the_backlog_of_another_area) {
+    blocking_pair two;
+    two.b.kill(false);
+    two.b.options().rate_bytes_per_s = 20'000;
+    two.b.start().value();
+    two.a->counter("n").increment().value();
+    two.world.run_ms(5'000);
+    write_backlog(two.world, two.b);
+    two.world.run_ms(500);
+    BOOST_TEST(move_to_area(*two.a, {.to = "b", .key = "n", .if_synced = true}).value().keys == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_call_is_refused_where_time_cannot_pass) {
