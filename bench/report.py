@@ -375,10 +375,10 @@ def main():
     last = json.loads(kept.read_text())
     figures = Figures(last["rounds"])
     write_part("peers", peers_table(figures), caption(figures, last["when"]))
-    write_part("limits", limits_table(figures), pieces_table(figures), caption(figures, last["when"]))
+    write_part("limits", limits_table(figures), caption(figures, last["when"]))
     for name, drawn in plots(figures):
         (PAGE.parent / f"benchmarks-{name}.svg").write_text(drawn)
-    print(must_table(figures) + "\n\n" + peers_table(figures))
+    print(must_table(figures), peers_table(figures), pieces_table(figures), sep="\n\n")
 
 
 main()
