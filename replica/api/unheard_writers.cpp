@@ -22,12 +22,15 @@ result<writer_names> holders_with_backlog(driver& member, driver& area) {
     return on_loop_of<writer_names>(member, [&](area_set& all) {
         return area.with_open_core([&](core& c) -> result<writer_names> {
             writer_names out;
+            writer_names without_channel = c.links.expiry.holders();
             for (const auto& [id, s] : c.links.sessions) {
-                if (s.open && !c.applied().covers(s.their_applied)) out.push_back(s.name);
+                if (!s.open) continue;
+                std::erase(without_channel, s.name);
+                if (!c.applied().covers(s.their_applied)) out.push_back(s.name);
             }
             if (area.is_common()) return out;
             for (const auto& [id, peer] : all.links().peers()) {
-                if (std::ranges::count(c.links.expiry.holders(), peer.name) > 0 &&
+                if (std::ranges::count(without_channel, peer.name) > 0 &&
                     (!peer.named_all || all.links().offers().is_coming(id, area.area())))
                     out.push_back(peer.name);
             }

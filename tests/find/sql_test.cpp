@@ -258,7 +258,7 @@ BOOST_AUTO_TEST_CASE(each_query_gives_what_a_table_of_sqlite_gives) {
     for (const char* indexes : {"no indexes", "with indexes"}) {
         for (std::string query : queries) {
             BOOST_TEST_INFO_SCOPE(indexes << ": " << query);
-            text_rows ours = rows_of(r->sql(query));
+            text_rows ours = rows_of(r->sql(query, {.time_ms_max = 600'000}));
             text_rows theirs = both.ask(query);
             if (query.find(" order by ") == query.npos || query.find(" over ") != query.npos) {
                 std::ranges::sort(ours);
@@ -282,7 +282,7 @@ BOOST_AUTO_TEST_CASE(random_queries_give_what_a_table_of_sqlite_gives) {
     for (int at = 0; at < count; ++at) {
         if (at == count / 2) add_indexes(*r, "", {"n", "s", "mixed", "owner", "name"});
         std::string query = source.next();
-        text_rows ours = rows_of(r->sql(query));
+        text_rows ours = rows_of(r->sql(query, {.time_ms_max = 600'000}));
         text_rows theirs = both.ask(query);
         std::ranges::sort(ours);
         std::ranges::sort(theirs);

@@ -193,9 +193,9 @@ BOOST_AUTO_TEST_CASE(a_key_that_names_a_collected_file_does_not_move) {
     const attachment what = attach_in(s, s.hub, "site", {"note:1", "photo"}, noise_of(1'000, 1));
     replica site = s.hub->area("site");
     BOOST_REQUIRE(site.map("note:1").put("photo", "none"));
-    s.world.run_ms(1'000);
+    s.run_ms(1'000);
     BOOST_REQUIRE_EQUAL(collect_attachments(site, {.unused_ms = 0}).value().freed, 1U);
-    s.world.run_ms(5'000);
+    s.run_ms(5'000);
     BOOST_REQUIRE(site.map("note:1").put("photo", what.text()));
     const moved_batch moved = move_to_area(site, {.to = "other", .key = "note:1"}).value();
     BOOST_TEST(moved.left.at(0).why.detail.find("was collected") != std::string::npos);
