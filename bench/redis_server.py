@@ -71,11 +71,15 @@ def servers(weft: str | None, count: int) -> Iterator[list[Server]]:
                          "--appendonly", "yes", "--appendfsync", "everysec", "--auto-aof-rewrite-percentage", "0",
                          "--repl-diskless-sync-delay", "0"]
                 words += ["--replicaof", "127.0.0.1", str(made[0].port)] if made else []
-            process = ends.enter_context(subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+            log = ends.enter_context(tempfile.TemporaryFile("a+"))
+            process = ends.enter_context(subprocess.Popen(words, stdout=log, stderr=log))
             ends.callback(process.kill)
             made.append(Server(port, process.pid))
-            wait_until(lambda: made[0].ask("set", "ready", str(number)) == "OK"
+            wait_until(lambda: process.poll() is not None or made[0].ask("set", "ready", str(number)) == "OK"
                        and made[-1].ask("get", "ready") == str(number))
+            if process.poll() is not None:
+                log.seek(0)
+                raise SystemExit(f"{words[0]} has ended:\n{log.read()}")
         yield made
 
 
