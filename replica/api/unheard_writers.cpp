@@ -60,7 +60,7 @@ result<writer_names> late_holders(driver& member, replica& area) {
         [](core& c) -> result<writer_names> { return c.links.expiry.holders(); });
     if (holders) std::erase(*holders, area.name());
     if (!holders || holders->empty()) return holders;
-    return blocking_call<writer_names>(member, [&](auto answer) {
+    return blocking_call<writer_names>(member, [&](const auto& answer) {
         // Each callback clears its own element, and the last one reads all.
         auto late = std::make_shared<writer_names>(*holders);
         auto awaited = std::make_shared<std::atomic<std::size_t>>(holders->size());
