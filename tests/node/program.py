@@ -88,7 +88,8 @@ class Node:
         self.words = [*under, program, "serve", "--dir", self.dir, "--name", name, *options]
         self.words += ["--listen", listen] if listen else []
         self.words += ["--cluster", cluster] if cluster else []
-        if "WEFT_CACHE_BYTES" in os.environ and program == WEFT:  # so that any test can run on packed keys
+        # So that any test without a budget of its own can run on packed keys.
+        if "WEFT_CACHE_BYTES" in os.environ and program == WEFT and "--cache-bytes" not in options:
             self.words += ["--cache-bytes", os.environ["WEFT_CACHE_BYTES"]]
         self.process, self.ready = None, ""
         test.addCleanup(self.kill)
