@@ -31,7 +31,7 @@ ITEM = re.compile(r"^(?P<function>constexpr) |"
                   r"^//(?P<comment>.*)|^inline constexpr [\w:]+ (?P<name>\w+) =(?P<value>[^;]+);(?: *//(?P<note>.*))?",
                   re.M)
 ALIAS = re.compile(r"\bnames? that .* had in \d")
-STATED = re.compile(r'\[[^]]*\](?P<link>\((?:docs/)?limits\.md "(?P<name>\w+)"\))')
+STATED = re.compile(r'\[[^]]*\](?P<link>\((?:docs/|\.\./)?limits\.md "(?P<name>\w+)"\))')
 TITLE_WORDS_MAX = 8
 OTHERS = "Other limits"
 
@@ -138,7 +138,7 @@ def main() -> int:
         return f"[{shown(link['name'], values[link['name']])}]{link['link']}"
 
     wanted = {path: STATED.sub(restate, path.read_text(encoding="utf-8"))
-              for path in [ROOT / "README.md", *PAGE.parent.glob("*.md")]}
+              for path in [ROOT / "README.md", *PAGE.parent.glob("*.md"), *PAGE.parent.glob("details/*.md")]}
     wanted[PAGE] = page(values, groups)
     stale = [path for path, text in wanted.items() if not path.exists() or path.read_text(encoding="utf-8") != text]
     for path in stale:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Turns the ```cpp blocks of a page into Boost.Test cases, one a block.
+"""Turns the ```cpp blocks of pages into Boost.Test cases, one a block.
 
-usage: extract.py page.md out.cpp
+usage: extract.py PAGE... OUT
 
 A line `expression;  // -> result` becomes a check that the expression prints as `result`. Lines of
 #include move to the top. Every block must state at least one result. A block without #include
@@ -92,8 +92,8 @@ def body_of(source, start, lines):
     return body
 
 
-def main():
-    page_path, out_path = sys.argv[1:]
+def read_page(page_path):
+    """The #include lines and the test cases of one page."""
     source = page_path.replace("\\", "/").lstrip("./")
     with open(page_path, encoding="utf-8") as file:
         page = file.read()
@@ -105,6 +105,17 @@ def main():
         cases.append("\n".join([f"BOOST_AUTO_TEST_CASE({name_of(heading, start)}) {{", *body, "}"]))
     if not cases:
         sys.exit(f"{source}: no ```cpp block")
+    return includes, cases
+
+
+def main():
+    if len(sys.argv) < 3:
+        sys.exit(__doc__)
+    *page_paths, out_path = sys.argv[1:]
+    includes, cases = set(), []
+    for page_includes, page_cases in map(read_page, page_paths):
+        includes |= page_includes
+        cases += page_cases
     with open(out_path, "w", encoding="utf-8") as file:
         file.write("\n".join(sorted(includes)) + "\n" + PRELUDE + "\n")
         file.write("\n\n".join(cases) + "\n\nBOOST_AUTO_TEST_SUITE_END()\n")
