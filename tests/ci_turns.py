@@ -13,7 +13,7 @@ RECENT_COMMITS = 20
 
 # Name, and the paths that call for it.
 TURNS = [
-    ("install", ["include/*", "meson.build", "examples/*", "tests/install/*", "docs/embedding.md", "packaging/*"]),
+    ("install", ["include/*", "meson.build", "examples/*", "tests/install/*", "docs/install.md", "packaging/*"]),
     ("packages", ["debian/*", "CMakeLists.txt", "meson.build", "pyproject.toml", "subprojects/*", "tests/install/*",
                   "units/*"]),
     ("release", ["replica/*", "recovery/*", "simulator/*", "election/*", "bench/*"]),

@@ -22,7 +22,7 @@ block() {
         inside && $0 == "```" { exit }
         inside { print; found = 1 }
         here && $0 == fence { inside = !--number }
-        END { exit !found }' docs/embedding.md || die "docs/embedding.md: no block '$2' below '$1'"
+        END { exit !found }' docs/install.md || die "docs/install.md: no block '$2' below '$1'"
 }
 
 # runs <name> <output> <program...>: in an empty directory, which is its argument.
