@@ -344,11 +344,11 @@ def caption(figures, when):
     return f"{when} " + ("One round." if count == 1 else f"Medians of {count} interleaved rounds.")
 
 
-def write_part(name, *paragraphs):
+def write_part(name, *paragraphs, page=PAGE):
     """Replaces what stands between the two markers of that part of the page."""
     begin, end = (f"<!-- made by ./dev bench report, {name}: {edge} -->" for edge in ("begin", "end"))
-    before, rest = PAGE.read_text().split(begin)
-    PAGE.write_text(f"{before}{begin}\n" + "\n\n".join(paragraphs) + f"\n{end}{rest.split(end)[1]}")
+    before, rest = page.read_text().split(begin)
+    page.write_text(f"{before}{begin}\n" + "\n\n".join(paragraphs) + f"\n{end}{rest.split(end)[1]}")
 
 
 def main():
@@ -375,7 +375,7 @@ def main():
     last = json.loads(kept.read_text())
     figures = Figures(last["rounds"])
     write_part("peers", peers_table(figures), caption(figures, last["when"]))
-    write_part("limits", limits_table(figures), caption(figures, last["when"]))
+    write_part("limits", limits_table(figures), caption(figures, last["when"]), page=ROOT / "bench/README.md")
     for name, drawn in plots(figures):
         (PAGE.parent / f"benchmarks-{name}.svg").write_text(drawn)
     print(must_table(figures), peers_table(figures), pieces_table(figures), sep="\n\n")

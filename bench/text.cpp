@@ -288,7 +288,7 @@ void read_saved(benchmark::State& state) {
 }
 BENCHMARK(read_saved)->Apply(sequential);
 
-// From saved bytes to a text that can be edited.
+// From saved bytes to a text that has been read, and has taken its first edit.
 void load(benchmark::State& state) {
     const trace& from = trace_of(state);
     text t = begun(from);
@@ -300,6 +300,7 @@ void load(benchmark::State& state) {
         auto loaded = text::decoded(saved);
         read = loaded->str();
         memory = loaded->items().memory_bytes();
+        (void)loaded->insert(author_id{9}, loaded->size() / 2, "x");
     }
     must_read(from, read);
     state.counters["memory_bytes"] = static_cast<double>(memory);

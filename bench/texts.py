@@ -5,7 +5,7 @@ plot of docs/benchmarks.md.
 usage: bench/texts.py TRACES [--rounds N] [--without LIBRARY]...
   TRACES      a folder with automerge-paper.json.gz, rustcode.json.gz, sveltecomponent.json.gz and
               friendsforever.json.gz, in the format of github.com/josephg/editing-traces
-  --rounds N  5 if not given. ywasm, which takes minutes, runs in the first one only
+  --rounds N  5 if not given. ywasm and automerge, which take minutes, run in the first one only
   --without LIBRARY  leaves one out"""
 import argparse
 import collections
@@ -24,22 +24,21 @@ BUILD = ROOT / "build/release/bench"
 PAGE = ROOT / "docs/benchmarks.md"
 BEGIN, END = "<!-- made by ./dev bench texts: begin -->", "<!-- made by ./dev bench texts: end -->"
 TRACES = ["automerge-paper", "rustcode", "sveltecomponent", "friendsforever"]
-LIBRARIES = ["yjs", "ywasm", "loro-crdt", "json-joy"]
+LIBRARIES = ["yjs", "ywasm", "loro-crdt", "json-joy", "automerge"]
+SLOW = ["ywasm", "automerge"]
 PAPER = "automerge-paper"
 # What one row of the table says, and how it is called where it is measured.
 ROWS = [
     ("one by one, ms", PAPER, "local"), ("the same with an encoded delta each, ms", PAPER, "local_deltas"),
     ("these deltas applied elsewhere, ms", PAPER, "remote_deltas"),
     ("two people at once (friendsforever), ms", "friendsforever", "concurrent"),
-    ("from saved bytes to readable text, ms", PAPER, "load"), ("the same of rustcode, ms", "rustcode", "load"),
-    ("the same of sveltecomponent, ms", "sveltecomponent", "load"),
+    ("load, read and make one edit, ms", PAPER, "load"),
+    ("the same of a small text (sveltecomponent), ms", "sveltecomponent", "load"),
     ("saved, KB", PAPER, "bytes"), ("saved and packed with Zstd, KB", PAPER, "zstd"),
+    ("saved, if older edits need not merge, KB", PAPER, "least_bytes"),
+    ("the same packed with Zstd, KB", PAPER, "least_zstd"),
 ]
 Figures = dict[tuple[str, str, str], float]
-
-
-def packed_kb(data: bytes) -> float:
-    return len(subprocess.run(["zstd", "-3", "-c"], input=data, stdout=subprocess.PIPE, check=True).stdout) / 1000
 
 
 def run_weft(traces: str) -> Figures:
@@ -54,30 +53,25 @@ def run_weft(traces: str) -> Figures:
             figures["weft", one["name"].split(":")[1], "letter_bytes"] = one["bytes_each"]
             continue
         name, trace = re.match(r"(\w+)/trace:(\d)", one["name"]).groups()  # type: ignore[union-attr]
-        name = {"load": "ready", "read_saved": "load"}.get(name, name)
         figures["weft", TRACES[int(trace)], name] = one["real_time"]
-        counters = {"bytes": 1e3, "zstd_bytes": 1e3, "memory_bytes": 1e3, "runs": 1, "characters": 1}
+        counters = {"bytes": 1e3, "zstd_bytes": 1e3, "memory_bytes": 1e3}
         for counter, scale in counters.items():
             if counter in one:
-                called = "zstd" if counter == "zstd_bytes" else f"{name}_{counter}" if scale == 1 else counter
+                called = "zstd" if counter == "zstd_bytes" else counter
                 figures["weft", TRACES[int(trace)], called] = one[counter] / scale
+    for size in ("bytes", "zstd"):  # weft has one encoding
+        figures["weft", PAPER, f"least_{size}"] = figures["weft", PAPER, size]
     return figures
 
 
 def run_others(traces: str, libraries: list[str]) -> Figures:
     figures: Figures = {}
-    with tempfile.TemporaryDirectory() as saved:
-        done = subprocess.run(
-            ["node", ROOT / "bench/peers/text.js", traces, "--rounds", "1"], stdout=subprocess.PIPE, text=True,
-            check=True, env={**os.environ, "NODE_PATH": str(ROOT / "build/npm/bench/peers/node_modules"),
-                 "WEFT_PEERS": ",".join(libraries), "WEFT_SAVED": saved})
-        for line in done.stdout.splitlines():
-            one = json.loads(line)
-            scale = 1e3 if one["measure"] == "bytes" else 1
-            figures[one["library"], one["trace"], one["measure"]] = one["value"] / scale
-        for file in pathlib.Path(saved).iterdir():
-            trace, library = file.name.removesuffix(".saved").split(".")
-            figures[library, trace, "zstd"] = packed_kb(file.read_bytes())
+    for library in libraries:  # each in its own process, so that none collects the garbage of another
+        printed = subprocess.check_output(
+            ["node", ROOT / "bench/peers/text.js", traces], text=True,
+            env={**os.environ, "NODE_PATH": str(ROOT / "build/npm/bench/peers/node_modules"), "WEFT_PEERS": library})
+        for one in map(json.loads, printed.splitlines()):
+            figures[library, one["trace"], one["measure"]] = one["value"]
     return figures
 
 
@@ -91,16 +85,13 @@ def table(medians: Figures, libraries: list[str]) -> str:
     for label, trace, measure in ROWS:
         cells = [medians[library, trace, measure] for library in ["weft", *libraries]]
         ratio = min(cells[1:]) / cells[0]
-        beside = f"{ratio:.0f} times faster" if "ms" in label else f"{100 / ratio:.0f} % of its size"
+        beside = f"{100 / ratio:.0f} % of its {'time' if label.endswith('ms') else 'size'}"
         lines.append(f"| {label} | " + " | ".join(map(shown, cells)) + f" | {beside} |")
     gap = medians["weft", PAPER, "local"] / medians["weft", PAPER, "local_gap_buffer"]
     tenfold = medians["weft", PAPER, "local_tenfold"] / medians["weft", PAPER, "local"]
-    room = 8 * medians["weft", PAPER, "local_characters"] + 64 * medians["weft", PAPER, "local_runs"]
     lines += ["", f"Applying edits one at a time is {gap:.1f} times slower than a plain gap buffer, which keeps no "
-              f"merge data. Ten times as many edits take {tenfold:.1f} times as long. A saved text can be edited "
-              f"again after {medians['weft', PAPER, 'ready']:.1f} ms. The text takes "
-              f"{medians['weft', PAPER, 'memory_bytes']:,.0f} KB of memory; 8 bytes a character and 64 a run would be "
-              f"{room / 1e3:,.0f}. One typed letter takes "
+              f"merge data. Ten times as many edits take {tenfold:.1f} times as long. The text takes "
+              f"{medians['weft', PAPER, 'memory_bytes']:,.0f} KB of memory. One typed letter takes "
               f"{medians['weft', '1', 'letter_bytes']:.0f} bytes to another replica, and "
               f"{medians['weft', '100', 'letter_bytes']:.1f} in runs of 100 changes."]
     return "\n".join(lines)
@@ -110,7 +101,8 @@ def plot(medians: Figures) -> str:
     """Bars on a logarithmic axis, in groups."""
     labels = ["one by one", "with a delta each", "deltas applied elsewhere", "two people at once"]
     groups = [(label, trace, measure) for label, (_, trace, measure) in zip(labels, ROWS)]
-    colours = {"weft": "#b3432b", "json-joy": "#2b6cb3", "loro-crdt": "#4d8f4d", "yjs": "#8a6fb3", "ywasm": "#999"}
+    colours = {"weft": "#b3432b", "json-joy": "#2b6cb3", "loro-crdt": "#4d8f4d", "yjs": "#8a6fb3", "ywasm": "#999",
+               "automerge": "#c9962b"}
     colours = {name: colour for name, colour in colours.items() if (name, PAPER, "local") in medians}
     values = [medians[library, trace, measure] for _, trace, measure in groups for library in colours]
     low, high = math.floor(math.log10(min(values))), math.ceil(math.log10(max(values)))
@@ -153,7 +145,7 @@ def main() -> None:
     rounds: dict[tuple[str, str, str], list[float]] = collections.defaultdict(list)
     for number in range(given.rounds):
         print(f"round {number + 1} of {given.rounds}", flush=True)
-        others = run_others(given.traces, [x for x in libraries if x != "ywasm" or number == 0])
+        others = run_others(given.traces, [x for x in libraries if x not in SLOW or number == 0])
         for key, value in {**run_weft(given.traces), **others}.items():
             rounds[key].append(value)
     medians = {key: statistics.median(all_values) for key, all_values in rounds.items()}
