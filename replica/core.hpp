@@ -8,8 +8,8 @@
 namespace weft {
 
 // Owns the parts that make one replica's decisions (parts.hpp), and gives them their turns. No time of its
-// own, no chance but its seed; one thread at a time. Its only I/O is on the blocks of packed keys, and a
-// failed read of one throws `unreadable_block`. The parts borrow each other, so a core stays where it was made.
+// own, no chance but its seed; one thread at a time. Its only I/O is on the blocks of packed keys. A failed
+// read of one throws `unreadable_block`. The parts borrow each other, so a core must stay where it was made.
 //
 //   events   go in through `step`, with the time inside; effects come out, to be performed in order
 //   calls    between two steps go to the part that they are for. What they ask for goes out with the next

@@ -18,6 +18,15 @@ std::set<part_id> listed_parts(const keyspace& state, const std::string& area) {
     return out;
 }
 
+// A power cut could take back the deletion that the search has relied on, but not the erasing. A full disk
+// syncs nothing until something is erased.
+bool must_sync_before_erasing(core& locked, const reference_search& search) {
+    version_vector needed = locked.data.history.seen();
+    needed.meet(search.seen()); // a release may have dropped changes since
+    const durability& disk = locked.data.durability;
+    return !disk.durable().covers(needed) && !disk.disk_full();
+}
+
 } // namespace
 
 void attachment_keeper::note_archived(const std::string& area, const attachment_entry& entry) {
@@ -37,7 +46,8 @@ std::optional<reference_search>
 attachment_keeper::finished_search(core& locked, const std::vector<attachment_entry>& collected) {
     auto& search = erasing_[locked.basics.options.area].search;
     if (!search || search->base() != locked.data.history.base())
-        search.emplace(locked.state(), locked.data.history.base(), collected);
+        search.emplace(locked.state(), locked.data.history.seen(), locked.data.history.base(),
+                       collected);
     if (search->is_done()) return std::exchange(search, std::nullopt);
     tick_soon();
     return std::nullopt;
@@ -53,8 +63,9 @@ void attachment_keeper::search_references() {
 }
 
 // A value here may name what the collector has found unused, because it was written concurrently. Such an
-// entry is revived. False if this has to be tried again later: a void change may name it, too, or the archive
-// lacks it. An entry that was collected at once has no `unused_ms`, and does not wait for the archive.
+// entry is revived. False if this has to be tried again later: a void change may name it, too, the archive
+// lacks it, or the log is not synced. An entry that was collected at once has no `unused_ms`, and does not
+// wait for the archive.
 bool attachment_keeper::erase_collected(core& locked,
                                         const std::vector<attachment_entry>& collected,
                                         bool are_new, std::vector<catalogue_write>& revivals) {
@@ -80,7 +91,7 @@ bool attachment_keeper::erase_collected(core& locked,
         }
     }
     if (unused.empty() && !are_new) return is_done;
-    const std::optional<reference_search> search = finished_search(locked, collected);
+    std::optional<reference_search> search = finished_search(locked, collected);
     if (!search) return false;
     for (const attachment_entry& one : collected) {
         const std::optional<bool> is_named = search->finds(one);
@@ -98,8 +109,18 @@ bool attachment_keeper::erase_collected(core& locked,
             revivals.push_back(write_of_parts(one));
         }
     }
-    if (!unused.empty())
-        store_.erase_these(unused, [this, area](const result<void>&) { read_again(area); });
+    if (unused.empty()) return is_done;
+    if (must_sync_before_erasing(locked, *search)) {
+        locked.data.durability.ask_for_sync();
+        locked.basics.step.again();
+        // A new search would have newer changes, and never be durable under steady writes.
+        erasing_[area].search = std::move(search);
+        const instant soon = erasing_[area].not_before.after_ms(limits::sync_interval_ms);
+        next_note_ = unnoted_.empty() ? soon : std::min(next_note_, soon);
+        unnoted_.try_emplace(area);
+        return false;
+    }
+    store_.erase_these(unused, [this, area](const result<void>&) { read_again(area); });
     return is_done;
 }
 

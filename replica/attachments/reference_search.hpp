@@ -1,6 +1,7 @@
 #pragma once
 #include "base/check.hpp"
 #include "base/ids.hpp"
+#include "clock/version_vector.hpp"
 #include "replica/state/attachment_table.hpp"
 
 #include <map>
@@ -15,10 +16,11 @@ namespace weft {
 // and revives the entry.
 class reference_search {
 public:
-    // `base` is history::base, which tells whether the area's state was replaced.
-    reference_search(const keyspace& state, std::optional<log_index> base,
+    // `seen` has the changes of `state`. `base` is history::base, which tells whether the area's state was
+    // replaced.
+    reference_search(const keyspace& state, version_vector seen, std::optional<log_index> base,
                      const std::vector<attachment_entry>& collected)
-        : frozen_(state), base_(base) {
+        : frozen_(state), seen_(std::move(seen)), base_(base) {
         for (const attachment_entry& one : collected) asked_.emplace(one.sha256, one.collected_ms);
         step();
     }
@@ -38,6 +40,7 @@ public:
         }
     }
 
+    [[nodiscard]] const version_vector& seen() const { return seen_; }
     [[nodiscard]] std::optional<log_index> base() const { return base_; }
     // Nothing if the entry was collected after the search began.
     [[nodiscard]] std::optional<bool> finds(const attachment_entry& collected) const {
@@ -49,6 +52,7 @@ public:
 
 private:
     std::optional<keyspace> frozen_;
+    version_vector seen_;
     std::optional<log_index> base_;
     std::map<std::string, std::optional<std::uint64_t>> asked_; // with the time of the collection
     std::set<std::string> named_;

@@ -55,8 +55,8 @@ driver*& driver::entered_area() {
 
 driver::~driver() {
     WEFT_CHECK(shutdown_.closed() || connections_.empty());
-    close_blocks();
     if (common_) common_->areas().end();
+    close_blocks();
 }
 
 result<void> driver::start() {

@@ -132,7 +132,8 @@ void driver::refuse_waiters(std::vector<effect>& dropped, const error& why) {
     }
 }
 
-// Only once, because the area may be open again when this driver is destroyed.
+// Only once, because the area may be open again when this driver is destroyed. The common area comes last:
+// it closes the folder, and the other areas pack keys into their files there until they have stopped.
 void driver::close_blocks() {
     if (!std::exchange(checkpoints_, nullptr)) return;
     block_store& store = *options_.blocks;
@@ -143,8 +144,8 @@ void driver::close_blocks() {
 
 void driver::abandon() {
     stop();
-    close_blocks();
     if (common_) common_->areas().abandon(std::nullopt);
+    close_blocks();
 }
 
 void driver::stop_election(bool cleanly) {
@@ -179,8 +180,8 @@ void driver::fatal(const error& why) {
     stop_election(true);
     std::vector<effect> rest = close_core();
     stop();
-    close_blocks();
     if (common_) common_->areas().abandon(why);
+    close_blocks();
     // Whoever waits is notified; nothing is logged or sent any more.
     refuse_waiters(rest, why);
     shutdown_.answer_waiters(fail(why));

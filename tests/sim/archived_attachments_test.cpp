@@ -264,6 +264,42 @@ BOOST_AUTO_TEST_CASE(what_is_attached_or_named_concurrently_stays) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_deletion_that_a_power_cut_takes_back_has_erased_no_file) {
+    int taken_back = 0;
+    for (const char* area : {"", "site"}) {
+        for (std::int64_t cut_ms = 0; cut_ms < 60; cut_ms += 3) {
+            story s;
+            host& alone = s.open("alone", {}, sync_policy::interval);
+            const attachment what = attach_in(s, alone, area, "k", noise_of(1'000, 1));
+            s.run_ms(2'000);
+            must_be(alone->area(area).remove("k"));
+            must_be(collect_attachments(alone->area(area), {.unused_ms = 0}));
+            s.run_ms(cut_ms);
+            alone.kill(true);
+            s.start(alone);
+            if (!attachment_at(alone->area(area), "k")) continue;
+            ++taken_back;
+            BOOST_TEST(read_in(s, alone, area, what).has_value(), area << " after " << cut_ms);
+        }
+    }
+    BOOST_TEST(taken_back > 0);
+}
+
+BOOST_AUTO_TEST_CASE(steady_writes_do_not_keep_a_collected_file) {
+    for (sync_policy sync : {sync_policy::commit, sync_policy::interval, sync_policy::none}) {
+        story s;
+        host& alone = s.open("alone", {}, sync);
+        attach_in(s, alone, "", "k", noise_of(1'000, 1));
+        must_be(alone->remove("k"));
+        must_be(collect_attachments(*alone, {.unused_ms = 0}));
+        for (int ms = 0; ms < 200; ++ms) {
+            add_to(alone, "n");
+            s.run_ms(1);
+        }
+        BOOST_TEST(part_files_of(alone).empty(), to_string(sync));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_part_that_another_file_has_stays) {
     office_with_files s;
     bytes file = noise_of(limits::attachment_part_bytes + 1, 1);

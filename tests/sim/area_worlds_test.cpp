@@ -139,6 +139,13 @@ BOOST_AUTO_TEST_CASE(a_kept_file_outlives_a_power_cut_of_all_members) {
     run_area_world(options);
 }
 
+// A device is killed while a release waits. The answer to the release makes its area pack keys.
+BOOST_AUTO_TEST_CASE(an_area_packs_no_key_into_a_closed_folder) {
+    world_options options = world_of_members(2870065);
+    options.features.insert({feature::attachments, feature::devices, feature::revert});
+    run_area_world(options);
+}
+
 BOOST_AUTO_TEST_CASE(a_device_heals_after_a_failed_reset_and_offers_the_last_copy_of_a_file) {
     for (std::uint64_t seed : {41000315U, 41000635U}) {
         world_options options = world_of_members(seed);

@@ -15,3 +15,4 @@
 #include "tests/sim/revert_test.cpp"
 #include "tests/sim/rights_test.cpp"
 #include "tests/sim/trail_test.cpp"
+#include "tests/sim/known_faults_test.cpp"
