@@ -1,59 +1,77 @@
 #!/usr/bin/env python3
-"""What CI chooses."""
+"""What CI runs.
+
+usage: tests/ci_turns_test.py BUILD_FOLDER [unittest arguments]"""
+import os
 import pathlib
+import re
 import subprocess
+import sys
 import tempfile
 import unittest
 
-from ci_turns import TURNS, USUAL_MINUTES, choose
+from sanitizer_turns import ASAN, TURNS, WITHOUT_ASAN, introspect
 
-EVERYWHERE = ["include/weft/weft.hpp", "replica/runtime/driver.cpp", "base/frame.cpp", "json/value.cpp"]
+BUILD = sys.argv.pop(1)
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+TURN_COUNT = len(re.search(r"^turns=\((.*)\)", (ROOT / "dev").read_text(), re.M)[1].split())
+EVERY_RUN = ["test", "released turn", "test tidy", "lint turn", "site", "site_test"]
+
+
+def ci(number, *words, failing=""):
+    """`./dev ci` with that number in tests/turn. Each step only prints its command, and takes an hour."""
+    script = f"""source "$1"; cd "$2"; mkdir tests; echo {number} >tests/turn; unset WEFT_SKIP_MISSING
+                 cmd_setup() {{ :; }}; build_ahead() {{ :; }}; tests/docs/site_test.py() {{ dev site_test; }}
+                 dev() {{ echo "ran $*"; SECONDS=$((SECONDS + 3600)); [[ $* != "{failing}" ]]; }}
+                 cmd_ci "${{@:3}}" """
+    with tempfile.TemporaryDirectory() as place:
+        done = subprocess.run(["bash", "-c", script, "dev", ROOT / "dev", place, *words], capture_output=True,
+                              text=True)
+    done.steps = re.findall(r"^ran (.*)", done.stdout, re.M)
+    return done
 
 
 class Turns(unittest.TestCase):
-    def test_a_changed_path_calls_for_its_turn(self):
-        for path, turn in [("debian/rules", "packages"), ("tests/fuzz/http.cpp", "fuzz"), ("base/frame.cpp", "arm64")]:
-            self.assertEqual([choose([path], commits) for commits in range(3)], [turn] * 3)
+    maxDiff = None
 
-    def test_the_servers_and_bindings_call_for_sanitized_processes(self):
-        for path in ("server/serve.cpp", "node/main.cpp", "c_api/batch.cpp", "python/weft/_sql.py"):
-            self.assertEqual(choose([path], 0), "asan")
+    def test_each_run_has_a_turn_however_late_it_is_and_every_turn_comes(self):
+        of_turns = []
+        for number in range(100, 100 + TURN_COUNT):
+            steps = ci(number).steps
+            self.assertEqual(steps[:len(EVERY_RUN)], EVERY_RUN)
+            self.assertGreater(len(steps), len(EVERY_RUN))
+            of_turns += steps[len(EVERY_RUN):]
+        self.assertCountEqual(of_turns, ci(0, "--only", "all").steps)
 
-    def test_every_turn_has_a_time_that_fits_behind_the_other_steps(self):
-        self.assertEqual([name for name, _ in TURNS], [name for name, took in USUAL_MINUTES.items() if 45 + took <= 70])
+    def test_a_failed_turn_fails_the_run_and_the_summary_has_its_time(self):
+        done = ci(1, failing="tsan")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, r"(?s)\ntsan +0 passed +1 failed +\d{4} s\n.*\n\d+ passed, 1 failed\n$")
 
-    def test_every_turn_comes(self):
-        for changed in ([], ["debian/rules"], ["replica/links/acks.cpp"], EVERYWHERE):
-            chosen = [choose(changed, commits) for commits in range(100, 100 + 4 * len(TURNS))]
-            self.assertEqual(set(chosen), {name for name, _ in TURNS})
+    def test_a_file_without_a_number_is_refused(self):
+        self.assertIn("tests/turn must hold a number", ci("next").stderr)
 
+    def test_each_test_has_one_turn_of_asan_or_an_excuse(self):
+        run = [step.split()[1] for number in range(TURN_COUNT) for step in ci(number).steps if step.startswith("asan ")]
+        placed = [name for turn in run for name in ASAN[turn].split()] + list(WITHOUT_ASAN)
+        tests = [test["name"] for test in introspect(BUILD, "tests")]
+        if "python" not in tests:  # Python's headers are optional
+            tests += ["python", "python_example", "tutorial", "transcript"]
+        self.assertCountEqual(tests, placed, "see tests/sanitizer_turns.py")
+        self.assertLessEqual(set(TURNS["tsan"].split()), set(tests))
 
-class Clock(unittest.TestCase):
-    def ci(self, minute, *turns):
-        """The output of `./dev ci` if its first steps end at that minute. Other steps only print their names."""
-        script = f"""source ./dev
-                     cmd_setup() {{ :; }}
-                     tests/ci_turns.py() {{ echo asan 20; }}
-                     steps_of_every_commit() {{ SECONDS={minute * 60}; passed=7; }}
-                     step() {{ echo "ran $1"; }}
-                     cmd_ci "$@" """
-        return subprocess.run(["bash", "-c", script, "ci", *turns], cwd=pathlib.Path(__file__).parent.parent,
-                              capture_output=True, text=True, check=True).stdout
-
-    def test_a_turn_that_would_end_late_is_skipped_and_named(self):
-        output = self.ci(51)
-        self.assertNotIn("ran ", output)
-        self.assertRegex(output, r"\n(\w+) +skipped: .* --only \1\n7 passed, 0 failed\n$")
-
-    def test_a_turn_runs_in_time_or_if_it_was_asked_for(self):
-        for output in (self.ci(49), self.ci(51, "fuzz")):
-            self.assertIn("ran ", output)
-            self.assertNotIn("skipped", output)
+    def test_a_report_of_a_sanitizer_fails_tests_that_have_passed(self):
+        place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        os.makedirs(place / "build/meson-logs")
+        for report, status in [("WARNING: a note", 0), ("...\nSUMMARY: ThreadSanitizer: data race", 1)]:
+            (place / "build/meson-logs/sanitizer.7").write_text(report)
+            done = subprocess.run([sys.executable, ROOT / "tests/tally.py", "build"], cwd=place, capture_output=True)
+            self.assertEqual(done.returncode, status)
 
 
 class LastLine(unittest.TestCase):
     def test_it_counts_the_cases_and_tidy(self):
-        dev = pathlib.Path(__file__).resolve().parent.parent / "dev"
+        dev = ROOT / "dev"
         for tests, tidy, line in [("echo 7 0 >build/tally", "true", "8 passed, 0 failed"),
                                   ("echo 7 0 >build/tally", "false", "7 passed, 1 failed"),
                                   ("echo 5 2 >build/tally; false", "true", "6 passed, 2 failed"),

@@ -15,10 +15,10 @@ sim_world = static_library('sim_world', unit['tests/world'], unit['tests/area_wo
   unit['tests/made_up'],
   dependencies: [weft, precompiled['library']], include_directories: root, override_options: optimized)
 
-# Every block of docs/types.md, compiled, with its stated results checked.
+# Every block of these pages, compiled, with its stated results checked.
 types_doc_test = custom_target('types_doc_test',
   command: [import('python').find_installation('python3'), files('docs/extract.py'), '@INPUT@', '@OUTPUT@'],
-  input: '../docs/types.md',
+  input: ['../docs/types.md', '../docs/plain-values.md'],
   output: 'types_doc_test.cpp',
   depend_files: files('docs/extract.py'))
 
@@ -132,6 +132,15 @@ if python_package.length() > 0
     dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)
   test('python', find_program('python/run_pytest'), args: [meson.project_build_root(), c_compiler],
     depends: [python_package, weft_exe, open_program], timeout: 1800, suite: 'python')
+  if get_option('b_sanitize') == 'none'
+    test('transcript', python, args: [files('promise/transcript.py'), meson.project_build_root()],
+      depends: [python_package, weft_exe], timeout: 1800, suite: 'promise')
+  endif
+endif
+test('promise', import('python').find_installation(), args: files('promise/promise_test.py'), suite: 'promise')
+if get_option('examples') and get_option('b_sanitize') == 'none'
+  test('ci_turns', import('python').find_installation(), args: [files('ci_turns_test.py'), meson.project_build_root()],
+    timeout: 600)
 endif
 
 test('command_list', import('python').find_installation(),

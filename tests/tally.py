@@ -81,6 +81,17 @@ def tally(build):
     return passed, skipped, failures
 
 
+def sanitizer_reports(build):
+    """Prints the reports that any process of the tests has left, and gives a line for each kind."""
+    kinds = {}
+    for file in sorted(build.glob("meson-logs/sanitizer.*")):
+        report = file.read_text(errors="replace")
+        if found := re.search(r"^SUMMARY: .*|^.*(runtime error|CHECK failed): .*", report, re.M):
+            if kinds.setdefault(found[0], file) == file:
+                print(report)
+    return [f"{file}: {shortened(kind)}" for kind, file in kinds.items()]
+
+
 def slowest(build):
     """The cases, and the programs that name none, that took longest: seconds and name."""
     out = []
@@ -105,6 +116,7 @@ def main():
             print(f"skipped: {test['name']}: {case}")
     for command in failures:
         print(f"replay: RC_PARAMS='{os.environ.get('RC_PARAMS', '')}' {command}")
+    failures += sanitizer_reports(pathlib.Path(sys.argv[1]))
     print(f"{passed} cases passed, {len(failures)} failed, {skipped} skipped")
     lines = [f"{passed} {len(failures)}"] + failures
     pathlib.Path("build/tally").write_text("\n".join(lines) + "\n")
