@@ -139,11 +139,31 @@ BOOST_AUTO_TEST_CASE(a_kept_file_outlives_a_power_cut_of_all_members) {
     run_area_world(options);
 }
 
-// A device is killed while a release waits. The answer to the release makes its area pack keys.
+// The common area takes the site's share of the cache just before the end. The site notices that when its
+// release is called off, and packs keys.
 BOOST_AUTO_TEST_CASE(an_area_packs_no_key_into_a_closed_folder) {
-    world_options options = world_of_members(2870065);
-    options.features.insert({feature::attachments, feature::devices, feature::revert});
-    run_area_world(options);
+    sites s;
+    s.open("office", {});
+    host& gateway = s.add("gw", {"office"});
+    gateway.options().hold = {"site"};
+    gateway.options().cache_bytes = 100'000;
+    s.start(gateway);
+    s.expect_count(gateway, "site", 0);
+    s.cut("gw", "office");
+    auto fill = [&](const char* name) {
+        replica area = gateway->area(name);
+        for (int key = 0; key < 200; ++key)
+            area.lww_register<std::string>(std::to_string(key)).set(std::string(500, 'x')).value();
+    };
+    fill("site");
+    result<void> released;
+    gateway->release("site", 60'000, [&](result<void> how) { released = std::move(how); });
+    s.run_ms(1'000);
+    fill("");
+    gateway.kill(false);
+    BOOST_TEST(!released);
+    s.start(gateway);
+    BOOST_TEST(gateway->area("site").keys("").value().size() == 200U);
 }
 
 BOOST_AUTO_TEST_CASE(a_device_heals_after_a_failed_reset_and_offers_the_last_copy_of_a_file) {

@@ -8,28 +8,23 @@ BOOST_AUTO_TEST_SUITE(known_faults, *boost::unit_test::disabled())
 
 BOOST_AUTO_TEST_CASE(a_revert_to_a_time_brings_nothing_that_was_lost_before_that_time) {
     archiving_office s;
-    s.add_in(s.hub, "site", 1);
-    s.run_ms(3'000);
-    s.unpack_parcels();
-    const auto archived_first = s.store.objects;
+    s.gateway("gw", "other"); // so that the cluster outlives the hub's disk
     s.add_in(s.hub, "site", 10);
     must_be(s.backup(s.hub, {}));
     s.run_ms(3'000);
     s.unpack_parcels();
-    // Only the backup has the second change, so the empty hub cannot fetch it.
-    std::erase_if(s.store.objects, [&](const auto& one) {
-        return one.first.starts_with("areas/site/runs/") && !archived_first.contains(one.first);
-    });
+    // Only the backup has that change, so the empty hub cannot fetch it.
+    for (const std::string& name : s.objects_at("areas/site/runs/")) s.store.objects.erase(name);
     s.wipe_hub();
     s.run_ms(60'000);
     s.add_in(s.hub, "site", 100);
     const std::string then = s.now();
-    BOOST_TEST_REQUIRE(s.count_in(s.hub, "site") == 101);
+    BOOST_TEST_REQUIRE(s.count_in(s.hub, "site") == 100);
     s.add_in(s.hub, "site", 1'000);
     s.run_ms(3'000);
 
     const auto done = s.revert_in(s.hub, "site", {.all = true, .to = {then}, .archive = "sim"});
-    BOOST_TEST(s.count_in(s.hub, "site") == (done ? 101 : 1'101));
+    BOOST_TEST(s.count_in(s.hub, "site") == (done ? 100 : 1'100));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
