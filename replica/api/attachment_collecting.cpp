@@ -139,14 +139,19 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     const std::vector<catalogue_write> writes =
         plan_collecting(state, now_ms, how, awaits_archive, out);
     if (how.dry_run) return out;
+    bool is_synced = false;
     for (std::span<const catalogue_write> rest = writes; !rest.empty();) {
         auto some = rest.first(std::min(rest.size(), collected_at_once));
         auto made = (*kept)->transact(
             [&](transaction&) { return write_collecting(engine.unlocked_core(), some); });
         if (!made) return fail(made.error());
         rest = rest.subspan(some.size());
+        // The bytes go only after a sync, and a brief program closes right after this call. Where the wait
+        // is refused, as in a callback, the keeper erases them a moment later.
+        if (rest.empty() && out.freed > 0) is_synced = made->wait().has_value();
     }
     auto erased = on_loop_of<void>(*member, [&](area_set& all) {
+        if (is_synced) features_of(all).attachments().resume_erasing();
         features_of(all).attachments().erase_unlisted(
             engine, now_ms - std::min(now_ms, std::max(how.unused_ms, unlisted_part_ms_min)),
             [](const auto&) {});

@@ -124,6 +124,16 @@ bool attachment_keeper::erase_collected(core& locked,
     return is_done;
 }
 
+bool attachment_keeper::is_erasing(const std::string& area) const {
+    const auto found = erasing_.find(area);
+    return found != erasing_.end() && found->second.search;
+}
+
+void attachment_keeper::resume_erasing() {
+    next_note_ = member_.now();
+    tick();
+}
+
 // A reset keeps the parts of changes that it has made void.
 void attachment_keeper::erase_unlisted(driver& engine, std::uint64_t before_ms,
                                        part_store::answer<std::vector<found_part_file>> done) {

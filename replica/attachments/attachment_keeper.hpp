@@ -83,6 +83,11 @@ public:
 
     // ---- for callers
 
+    // Whether collected files of that area wait for a search, or for a sync of the log.
+    [[nodiscard]] bool is_erasing(const std::string& area) const;
+    // The log was synced: erases them now, and not at the next poll.
+    void resume_erasing();
+
     [[nodiscard]] part_store& store() { return store_; }
     [[nodiscard]] draft_tag new_draft_tag() { return draft_tag{next_draft_++}; }
     // Reads one part of an attachment, as part_store::read does. One that is missing is fetched first, and

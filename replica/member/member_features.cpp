@@ -81,6 +81,8 @@ void member_features::configure(core& locked) {
 void member_features::complete_summary(driver& engine, area_summary& summary) {
     summary.pending = pending_->pending_at_close(engine);
     summary.attachments = attachments_->totals_of(engine);
+    if (areas_.finishing() && attachments_->is_erasing(engine.area()))
+        engine.ties().opens_at_start = true;
 }
 
 void member_features::on_operations(const std::string& area) {

@@ -285,6 +285,21 @@ BOOST_AUTO_TEST_CASE(a_deletion_that_a_power_cut_takes_back_has_erased_no_file) 
     BOOST_TEST(taken_back > 0);
 }
 
+BOOST_AUTO_TEST_CASE(a_start_erases_what_waited_for_a_sync_at_the_close) {
+    story s;
+    host& alone = s.open("alone", {}, sync_policy::interval);
+    attach_in(s, alone, "site", "k", noise_of(1'000, 1));
+    s.run_ms(2'000);
+    must_be(alone->area("site").remove("k"));
+    must_be(collect_attachments(alone->area("site"), {.unused_ms = 0}));
+    s.run_ms(1);
+    must_be(alone.stop());
+    BOOST_TEST_REQUIRE(part_files_of(alone).size() == 1U);
+    s.start(alone);
+    s.run_ms(2'000);
+    BOOST_TEST(part_files_of(alone).empty());
+}
+
 BOOST_AUTO_TEST_CASE(steady_writes_do_not_keep_a_collected_file) {
     for (sync_policy sync : {sync_policy::commit, sync_policy::interval, sync_policy::none}) {
         story s;
