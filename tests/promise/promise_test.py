@@ -54,8 +54,9 @@ class ReleasedTests(unittest.TestCase):
 
     def test_failed_cases_are_named_and_a_crash_is_no_pass(self):
         summary = "3 passed, 1 failed, 0 skipped\n"
-        for status, output, names in [(0, "3 passed, 0 failed\n", []),
-                                      (1, "FAIL: test_a (__main__.A.test_a) [x]\n" + summary, ["A.test_a"]),
+        for status, output, names in [(0, "3 passed, 0 failed, 0 skipped\n", []),
+                                      (1, "FAIL: test_a (__main__.A.test_a) [x]\n" + summary, ["A.test_a [x]"]),
+                                      (1, "ERROR: setUpClass (m.A)\n" + summary, ["setUpClass (m.A)"]),
                                       (1, summary + "FAILED f.py::test_b[x y] - assert 1\n", ["test_b[x y]"]),
                                       (-11, summary + "ERROR f.py::test_b\n", ["test_b", "(the whole file)"]),
                                       (1, summary, ["(the whole file)"]), (0, "", ["(the whole file)"])]:

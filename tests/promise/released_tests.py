@@ -55,36 +55,46 @@ def has_changed(tree, file, changed):
     return any(path in modules or (not path.endswith("_test.py") and names & set(path.split("/"))) for path in changed)
 
 
+def counts(output):
+    """How many cases passed, failed and were skipped."""
+    found = re.search(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", output, re.M)
+    return [int(number) for number in found.groups()] if found else [0, 0, 0]
+
+
 def failed_cases(file, status, output):
     """A file that ends without its summary fails as a whole, so that one listed case cannot hide the later ones."""
-    names = re.findall(r"^(?:FAIL|ERROR): \w+ \(\w+\.([\w.]+)\)", output, re.M)
+    names = [re.sub(r"^test\w+ \(\w+\.([\w.]+)\)", r"\1", line)  # the values of a subtest stay
+             for line in re.findall(r"^(?:FAIL|ERROR): (.*)", output, re.M)]
     names += re.findall(r"^(?:FAILED|ERROR) \S*?::(.+?)(?: - .*)?$", output, re.M)
-    is_complete = re.search(r"^\d+ passed, \d+ failed", output, re.M) and status == (1 if names else 0)
+    is_complete = any(counts(output)) and len(names) >= counts(output)[1] and status == (1 if names else 0)
     return {f"{file}::{name}" for name in names + ([] if is_complete else ["(the whole file)"])}
 
 
-def command_of(build, tree, file):
-    """The command and the environment. A file gets the arguments that Meson gives today's file of that name."""
+def commands_of(build, tree, file):
+    """Each with its environment. A file runs as often, and with such arguments, as today's file of that name."""
     if file.startswith(PYTEST):
-        return [tree / "tests/python/run_pytest", build], {"WEFT_TESTS": os.path.relpath(file, "tests/python")}
-    for test in json.loads((build / "meson-info/intro-tests.json").read_text()):
-        if len(test["cmd"]) > 1 and test["cmd"][1].endswith(file):
-            return [test["cmd"][0], tree / file, *test["cmd"][2:]], test["env"]
-    return [sys.executable, tree / file, "node/weft"], {}
+        return [([tree / "tests/python/run_pytest", build], {"WEFT_TESTS": os.path.relpath(file, "tests/python")})]
+    tests = json.loads((build / "meson-info/intro-tests.json").read_text())
+    found = [([test["cmd"][0], tree / file, *test["cmd"][2:]], test["env"]) for test in tests
+             if len(test["cmd"]) > 1 and test["cmd"][1].endswith(file)]
+    return found or [([sys.executable, tree / file, "node/weft"], {})]
 
 
 def run_file(build, tree, file):
-    command, environment = command_of(build, tree, file)
-    log = tree / f"{file}.log"
-    with log.open("w") as out:
-        status = subprocess.call(["timeout", str(FILE_SECONDS_MAX), *command], cwd=build, stdin=subprocess.DEVNULL,
-                                 stdout=out, stderr=out, env={**os.environ, **environment})
-    output = log.read_text(errors="replace")
-    passed = sum(map(int, re.findall(r"^(\d+) passed, \d+ failed", output, re.M)[:1]))
-    failed = failed_cases(file, status, output)
-    more = f", {len(failed)} fail: see {os.path.relpath(log)}" if failed else ""
-    print(f"{file}: {passed} pass{more}", flush=True)
-    return passed, failed
+    all_passed, all_failed = 0, set()
+    for number, (command, environment) in enumerate(commands_of(build, tree, file), 1):
+        log = tree / f"{file}.{number}.log"
+        with log.open("w") as out:
+            status = subprocess.call(["timeout", str(FILE_SECONDS_MAX), *command], cwd=build, stdout=out, stderr=out,
+                                     stdin=subprocess.DEVNULL, env={**os.environ, **environment})
+        output = log.read_text(errors="replace")
+        passed, _, skipped = counts(output)
+        failed = failed_cases(file, status, output)
+        more = f", {len(failed)} fail, {skipped} are skipped: see {os.path.relpath(log)}" if failed or skipped else ""
+        print(f"{file}: {passed} pass{more}", flush=True)
+        all_passed += passed
+        all_failed |= failed
+    return all_passed, all_failed
 
 
 def unpack(commit):
