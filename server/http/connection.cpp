@@ -375,8 +375,9 @@ net::awaitable<result<void>> http_connection::check_access_again() {
     co_return by ? result<void>() : fail(by.error());
 }
 
+// A watcher reserves nothing, and ends on its own thread. It must not touch the server thread's counters.
 void http_connection::done_with_answer() {
-    buffers_->piece_bytes -= piece_bytes_;
+    if (piece_bytes_ > 0) buffers_->piece_bytes -= piece_bytes_;
     *buffers_->bytes -= std::exchange(piece_bytes_, 0);
     if (answer_bytes_ == 0) return;
     *buffers_->bytes -= answer_bytes_;
