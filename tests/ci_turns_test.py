@@ -60,6 +60,13 @@ class Turns(unittest.TestCase):
         self.assertCountEqual(tests, placed, "see tests/sanitizer_turns.py")
         self.assertLessEqual(set(TURNS["tsan"].split()), set(tests))
 
+    def test_each_fuzz_target_has_one_turn(self):
+        halves = [step.split()[1] for step in ci(0, "--only", "all").steps if step.startswith("fuzz ")]
+        script = 'source ./dev; for half; do fuzz_targets_of "$half"; done'
+        run = subprocess.check_output(["bash", "-c", script, "ci", *halves], cwd=ROOT, text=True).split()
+        built = re.search(r"foreach target : \[(.*?)\]", (ROOT / "tests/fuzz/meson.build").read_text(), re.S)[1]
+        self.assertCountEqual(run, re.findall(r"\w+", built))
+
     def test_a_report_of_a_sanitizer_fails_tests_that_have_passed(self):
         place = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         os.makedirs(place / "build/meson-logs")
