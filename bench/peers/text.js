@@ -16,6 +16,7 @@ const load = name => JSON.parse(zlib.gunzipSync(fs.readFileSync(path.join(folder
 // traces, and `checkEnd` would tell if they did not.
 //
 // `batch` is the number of edits in a transaction: the fastest of 1, 100 and all. WEFT_BATCH tries another.
+// `take` applies one delta, and `takeAll` several in one call.
 // An encoding that `forgets` cannot merge edits that were made before it was saved.
 const yjsEncodings = Y => ['', 'V2'].map(version => ({
   save: d => Y['encodeStateAsUpdate' + version](d.doc),
@@ -120,7 +121,7 @@ const automerge = () => {
     remove: (d, at, n) => splice(d, at, n, ''),
     together: (d, f) => { f(); d.doc.commit() },
     tell: (d, f) => { d.told = f },
-    take: (d, u) => d.doc.applyChanges([u]),
+    takeAll: (d, all) => d.doc.applyChanges(all), // each call takes time in the size of the document
     batch: Infinity,
     encodings: ['save', 'saveNoCompress'].map(call => ({ save: d => d.doc[call](), open: (make, bytes) => open(9, bytes) })),
     read: d => d.doc.text(d.text)
@@ -143,6 +144,11 @@ function edit (lib, d, patches) {
     if (removed > 0) lib.remove(d, at, removed)
     if (added !== '') lib.insert(d, at, added)
   }
+}
+
+function takeAll (lib, d, deltas) {
+  if (lib.take) for (const u of deltas) lib.take(d, u)
+  else if (deltas.length > 0) lib.takeAll(d, deltas)
 }
 
 function editSaveAndLoad (name, lib, trace, note) {
@@ -182,7 +188,7 @@ function deltas (name, lib, trace, note) {
   lib.tell(writer, u => told.push(u))
   note('local_deltas', ms(() => edit(lib, writer, patches)))
   const reader = lib.make(2)
-  note('remote_deltas', ms(() => { for (const u of told) lib.take(reader, u) }))
+  note('remote_deltas', ms(() => takeAll(lib, reader, told)))
   checkEnd(name, trace, lib.read(reader))
 }
 
@@ -196,10 +202,12 @@ function concurrent (name, lib, trace, note) {
   const order = [[], []] // by writer: the transactions' numbers
   const catchUp = (who, upTo) => {
     const other = 1 - who
+    const news = []
     while (taken[who] < order[other].length && order[other][taken[who]] <= upTo) {
-      for (const u of told[other][order[other][taken[who]]]) lib.take(docs[who], u)
+      news.push(...told[other][order[other][taken[who]]])
       ++taken[who]
     }
+    takeAll(lib, docs[who], news)
   }
   note('concurrent', ms(() => {
     trace.txns.forEach(({ agent, parents, patches }, i) => {
