@@ -48,4 +48,12 @@ std::size_t stability::members_with(dot d) const {
         seen_.begin(), seen_.end(), [d](const auto& member) { return member.second.covers(d); }));
 }
 
+std::vector<std::string> stability::members_without(dot d) const {
+    std::vector<std::string> out;
+    for (const auto& [name, seen] : seen_) {
+        if (!seen.covers(d)) out.push_back(name);
+    }
+    return out;
+}
+
 } // namespace weft

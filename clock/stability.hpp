@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace weft {
 
@@ -31,6 +32,8 @@ public:
     [[nodiscard]] version_vector frontier() const;
     // How many members durably have `d`.
     [[nodiscard]] std::size_t members_with(dot d) const;
+    // The members that are not known to have `d` durably, in order.
+    [[nodiscard]] std::vector<std::string> members_without(dot d) const;
     // How many members there are.
     [[nodiscard]] std::size_t members() const { return seen_.size(); }
 

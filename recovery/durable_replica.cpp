@@ -492,6 +492,15 @@ result<rekey_report> rekey(const std::string& directory, const rekey_options& op
     asio_loop run; // nothing here waits for it
     auto files = open_posix_disk(directory, run);
     if (!files) return fail(files.error());
+    // A rekey erases the blocks, which may be the only good copy. It reports all other errors itself.
+    const auto blocks = (*files)->folder(blocks_folder, false);
+    if (blocks && !(*blocks)->list().value_or(std::vector<std::string>()).empty()) {
+        const auto own = completed_options(directory, {.cluster = "", .dir_key = options.from});
+        const auto checked = own ? repair_replica(directory, *own, true) : fail(own.error());
+        if (checked && checked->needed)
+            return fail(errc::log_damaged, describe(*checked).front() +
+                                               ". Nothing was changed. Run 'weft repair' first");
+    }
     return rekey(**files, options);
 }
 

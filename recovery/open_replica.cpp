@@ -373,6 +373,11 @@ public:
         return stored ? begin_log() : stored;
     }
 
+    result<void> store_last(const replica_identity& next, bool is_unsent_only_here) override {
+        who_.is_unsent_only_here = is_unsent_only_here;
+        return store(next);
+    }
+
 private:
     void take(const replica_identity& next) {
         who_.id = next.id;
@@ -475,7 +480,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                      who.newest,
                      who.removed},
                     {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged(),
-                     *known && (*known)->id == who.id},
+                     *known && (*known)->id == who.id, *known && (*known)->is_unsent_only_here},
                     environment.time.now());
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();
 
@@ -556,7 +561,10 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     if (!opened) return fail(opened.error());
     std::shared_ptr<driver> engine = std::move(*opened);
     result<void> started;
-    run_replica_task([&] { started = engine->ties().all->start(engine); });
+    run_replica_task([&] {
+        started = engine->ties().all->start(engine);
+        if (started && !options.cache) erase_blocks_of_areas(environment, *engine->ties().all);
+    });
     if (engine->has_failed()) started = fail(engine->why_closed());
     if (!started) {
         (void)engine->close();

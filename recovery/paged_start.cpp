@@ -1,7 +1,9 @@
 #include "recovery/paged_start.hpp"
 
 #include "base/unreadable_block.hpp"
+#include "recovery/cache_budget.hpp"
 #include "recovery/disk/snapshot.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/storage/checkpoint.hpp"
 
 namespace weft {
@@ -37,6 +39,17 @@ result<void> check_heads(const image_header& saved, const image_header& snapshot
     return {};
 }
 
+bool fits_identity(const checkpoint& saved, const replica_options& options,
+                   const std::optional<identity>& known) {
+    return saved.image.header.cluster == options.cluster && (!known || saved.base == known->base);
+}
+
+// For reading and erasing. Nothing makes the folder.
+std::shared_ptr<block_folder> existing_blocks(disk& member) {
+    return std::make_shared<block_folder>(member.folder(blocks_folder, false),
+                                          member.place() + "/" + std::string(blocks_folder), 0);
+}
+
 // An empty header if there is no snapshot. Whatever is odd is left to the usual start, which names it.
 result<image_header> newest_snapshot_header(env& environment, std::span<const snapshot_info> kept,
                                             const identity& known) {
@@ -57,8 +70,10 @@ result<replayed_state> replay_from_checkpoint(env& environment, std::span<const 
     auto saved = read_checkpoint(options.blocks, options.cache, options.conflict_rules);
     if (!saved) return fail(saved.error());
     const image_header header = saved->image.header;
-    if (!known || header.cluster != options.cluster || saved->base != known->base)
+    if (!known || !fits_identity(*saved, options, known)) {
+        if (known) options.blocks->note_checkpoint(std::nullopt); // no repair would take it
         return misfit("the identity");
+    }
     const auto snapshot = newest_snapshot_header(environment, kept, *known);
     if (!snapshot) return fail(snapshot.error());
 
@@ -122,34 +137,96 @@ struct rebuild_reporter {
     }
 };
 
+result<replayed_state> rebuild_blocks(env& environment, std::span<const snapshot_info> kept,
+                                      const replica_options& options,
+                                      const std::optional<identity>& known,
+                                      const error& cause) try {
+    block_store& store = *options.blocks;
+    const bool is_unusable = !store.has_checkpoint();
+    store.roll_back_start();
+    // The old blocks stay beside the new ones, unless they are of no use and their space is needed.
+    if (is_unusable && (cause.code == errc::not_found ||
+                        !store.folder()->check_room(store.folder()->disk_bytes(), false)))
+        store.remove_other_files();
+    store.on_rebuild =
+        rebuild_reporter{environment, cause, kept.empty() ? 0 : kept.back().size_bytes};
+    return replay_directory(environment, kept, options, known, worth_skipping_bytes(options));
+} catch (const unreadable_block& why) {
+    return fail(why.error());
+}
+
+// Reads every block.
+result<state_image> copy_of(state_image saved, const paging& pages) {
+    constexpr std::size_t chunk_bytes = 256U << 10U;
+    state_image out{std::move(saved.header), {}};
+    const auto load = part_loader(out.objects, pages);
+    for (image_chunks chunks(std::move(saved.objects), chunk_bytes); !chunks.done();) {
+        if (auto read = read_image_chunk(chunks.next(), load); !read) return fail(read.error());
+    }
+    if (auto whole = check_received(out); !whole) return fail(whole.error());
+    return out;
+}
+
 } // namespace
 
 void open_blocks(env& environment, replica_options& options) {
-    if (options.cache) {
-        auto folder = options.is_common() ? std::make_shared<block_folder>(environment)
-                                          : options.blocks->folder();
-        options.blocks = std::make_shared<block_store>(std::move(folder), options.area,
-                                                       options.cache->budget_bytes());
-    } else if (options.is_common()) {
-        options.blocks.reset();
-        warn_of_kept_blocks(erase_blocks(environment.files), environment.events);
-    }
+    if (!options.cache) return options.blocks.reset();
+    auto folder = options.is_common() ? std::make_shared<block_folder>(environment)
+                                      : options.blocks->folder();
+    options.blocks = std::make_shared<block_store>(std::move(folder), options.area,
+                                                   options.cache->budget_bytes());
 }
 
 result<replayed_state> replay_with_blocks(env& environment, std::span<const snapshot_info> kept,
                                           const replica_options& options,
-                                          const std::optional<identity>& known) try {
-    if (options.blocks) {
-        auto quick = replay_from_checkpoint(environment, kept, options, known);
-        if (quick) return quick;
-        options.blocks->set_checkpoint(std::nullopt);
-        options.blocks->retry();
-        options.blocks->on_rebuild =
-            rebuild_reporter{environment, quick.error(), kept.empty() ? 0 : kept.back().size_bytes};
+                                          const std::optional<identity>& known) {
+    if (!options.blocks) {
+        auto out =
+            replay_directory(environment, kept, options, known, worth_skipping_bytes(options));
+        // The log may need their space at once.
+        const auto old = out && options.is_common() ? existing_blocks(environment.files) : nullptr;
+        if (old && old->disk_bytes() > 0)
+            (void)old->erase_area(""); // or erase_blocks_of_areas does
+        return out;
     }
-    return replay_directory(environment, kept, options, known, worth_skipping_bytes(options));
-} catch (const unreadable_block& why) {
-    return fail(why.error());
+    auto out = replay_from_checkpoint(environment, kept, options, known);
+    if (!out) out = rebuild_blocks(environment, kept, options, known, out.error());
+    out ? options.blocks->remove_other_files() : options.blocks->roll_back_start();
+    return out;
+}
+
+void erase_blocks_of_areas(env& member, area_set& areas) {
+    const auto folder = existing_blocks(member.files);
+    std::vector<std::string> damaged =
+        folder->disk_bytes() > 0 ? areas.names() : std::vector<std::string>();
+    std::erase_if(damaged, [&](const std::string& name) {
+        return !folder->open(block_folder::checkpoint_name(folder->prefix_of(name))) ||
+               areas.open_area(name);
+    });
+    warn_of_kept_blocks(damaged.empty() ? erase_blocks(member.files) : folder->keep_only(damaged),
+                        member.events);
+}
+
+result<std::optional<state_image>>
+salvage_checkpoint(disk& member, const replica_options& options,
+                   const std::optional<identity>& known, const version_vector& rescued,
+                   const image_header& snapshot,
+                   const std::function<result<log_heads>(log_index)>& heads_at) try {
+    constexpr std::uint64_t reading_bytes = 4U << 20U;
+    const auto store =
+        std::make_shared<block_store>(existing_blocks(member), options.area, reading_bytes);
+    auto saved = read_checkpoint(store, make_cache(reading_bytes), options.conflict_rules);
+    if (!saved && saved.error().code == errc::over_limit) return fail(saved.error());
+    if (!saved || !fits_identity(*saved, options, known) ||
+        !saved->image.header.vector().covers(rescued) || saved->image.header.vector() == rescued)
+        return std::nullopt;
+    const auto heads = heads_at(saved->image.header.at);
+    if (!heads) return fail(heads.error());
+    if (!check_heads(saved->image.header, snapshot, *heads)) return std::nullopt;
+    auto out = copy_of(std::move(saved->image), paging_of(options));
+    return out ? std::optional(std::move(*out)) : std::nullopt;
+} catch (const unreadable_block&) {
+    return std::nullopt;
 }
 
 } // namespace weft

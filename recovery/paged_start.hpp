@@ -3,15 +3,30 @@
 
 namespace weft {
 
-// Gives `options` the block store of their area. Without a budget it erases the blocks of earlier starts,
-// because nothing would keep them current. The directory must be locked.
+class area_set;
+
+// Gives `options` the block store of their area, if they have a budget. The directory must be locked.
 void open_blocks(env& environment, replica_options& options);
 
 // As replay_directory, but from the checkpoint if that fits the snapshots and the log. Otherwise it builds
-// the blocks anew.
+// the blocks anew, or erases them if there is no budget. If it fails, the old blocks stay, because they may
+// be the only good copy.
 [[nodiscard]] result<replayed_state> replay_with_blocks(env& environment,
                                                         std::span<const snapshot_info> kept,
                                                         const replica_options& options,
                                                         const std::optional<identity>& known);
+
+// After a start without a budget, because nothing keeps blocks current then. An area that does not open keeps
+// its blocks.
+void erase_blocks_of_areas(env& member, area_set& areas);
+
+// For a repair: the state of the area's checkpoint, if it is intact, fits, and has more than `rescued`. The
+// state depends on no file of the member. `snapshot` is the newest one, and `heads_at` gives the last runs
+// before a log index.
+[[nodiscard]] result<std::optional<state_image>>
+salvage_checkpoint(disk& member, const replica_options& options,
+                   const std::optional<identity>& known, const version_vector& rescued,
+                   const image_header& snapshot,
+                   const std::function<result<log_heads>(log_index)>& heads_at);
 
 } // namespace weft

@@ -9,6 +9,7 @@
 #include "recovery/disk/reserved_space.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "recovery/open_area.hpp"
+#include "recovery/paged_start.hpp"
 #include "recovery/repair_areas.hpp"
 #include "recovery/replay.hpp"
 #include "replica/state/change_codec.hpp"
@@ -43,15 +44,18 @@ public:
     salvage(env& environment, const replica_options& options, repair_report& report)
         : environment_(environment), options_(options), report_(report) {}
 
-    result<void> read(const std::optional<identity>& known);
+    result<void> read(disk& member, const std::optional<identity>& known);
     // The intact runs of segments put aside that continue this state.
     result<std::vector<shared_bytes>> read_aside(std::unique_ptr<core> state);
     result<void> write(const std::optional<identity>& known);
 
 private:
     result<void> read_snapshots();
+    result<void> use_checkpoint(disk& member, const std::optional<identity>& known);
+    result<void> read_log();
     result<void> read_segment(const std::string& name);
     void take(const shared_bytes& run);
+    void note_head(std::uint64_t index, const shared_bytes& run);
     void note_gaps();
     version_vector keep_intact(const image_header& header);
     result<void> begin_log(const image_header& header);
@@ -66,7 +70,10 @@ private:
     env& environment_;
     const replica_options& options_;
     repair_report& report_;
-    std::unique_ptr<core> state_;
+    std::unique_ptr<core> state_;  // null in a pass that only looks for `heads_`
+    image_header newest_snapshot_; // of those whose header can be read
+    log_heads heads_;              // each origin's last run before the log index `heads_at_`
+    std::uint64_t heads_at_ = 0;
     std::uint64_t at_ = 0; // log run beyond all that is there
     std::vector<std::string> replaced_;
     std::optional<std::vector<shared_bytes>> taken_; // by read_aside: runs that continued the state
@@ -80,17 +87,12 @@ private:
     std::uint64_t position_ = 0; // where the log ends, if its end is intact
 };
 
-result<void> salvage::read(const std::optional<identity>& known) {
+result<void> salvage::read(disk& member, const std::optional<identity>& known) {
     if (known) own_ = known->id;
     keeps_runs_ = !options_.is_common() && (!known || is_device_name(known->member));
     if (auto loaded = read_snapshots(); !loaded) return loaded;
-    auto names = environment_.files.list();
-    if (!names) return fail(names.error());
-    for (const std::string& name : *names) {
-        if (!parse_segment_name(name)) continue;
-        replaced_.push_back(name);
-        if (auto taken = read_segment(name); !taken) return taken;
-    }
+    if (auto loaded = use_checkpoint(member, known); !loaded) return loaded;
+    if (auto taken = read_log(); !taken) return taken;
     report_.kept = state_->applied();
     report_.end_known =
         known && !own_runs_may_be_lost_ && position_ > 0 && position_ >= known->durable;
@@ -105,6 +107,9 @@ result<void> salvage::read_snapshots() {
     for (std::size_t i = kept->size(); i-- > 0;) {
         log_index at = (*kept)[i].at;
         move_end_past(static_cast<std::uint64_t>(at));
+        if (newest_snapshot_.origins.empty())
+            newest_snapshot_ = read_snapshot_header(environment_.files, at, options_.cluster)
+                                   .value_or(image_header());
         auto one = load_newest(environment_, std::span(*kept).subspan(i, 1), options_, std::nullopt,
                                std::nullopt);
         if (!one && !is_damage(one.error().code)) return fail(one.error());
@@ -116,6 +121,35 @@ result<void> salvage::read_snapshots() {
         replaced_.push_back(snapshot_name(at));
     }
     if (!state_) state_ = std::make_unique<core>(options_, environment_.random.draw());
+    return {};
+}
+
+// A replica that starts from its checkpoint goes on writing behind damage that it has not read.
+result<void> salvage::use_checkpoint(disk& member, const std::optional<identity>& known) {
+    auto heads_at = [this](log_index at) -> result<log_heads> {
+        repair_report discarded;
+        salvage pass(environment_, options_, discarded);
+        pass.heads_at_ = static_cast<std::uint64_t>(at);
+        if (auto read = pass.read_log(); !read) return fail(read.error());
+        return std::move(pass.heads_);
+    };
+    auto saved =
+        salvage_checkpoint(member, options_, known, state_->applied(), newest_snapshot_, heads_at);
+    if (!saved) return fail(saved.error());
+    if (!*saved) return {};
+    move_end_past(static_cast<std::uint64_t>((*saved)->header.at));
+    state_ = std::make_unique<core>(options_, environment_.random.draw());
+    return state_->data.history.load(std::move(**saved), environment_.time.wall_ms());
+}
+
+result<void> salvage::read_log() {
+    auto names = environment_.files.list();
+    if (!names) return fail(names.error());
+    for (const std::string& name : *names) {
+        if (!parse_segment_name(name)) continue;
+        replaced_.push_back(name);
+        if (auto taken = read_segment(name); !taken) return taken;
+    }
     return {};
 }
 
@@ -144,7 +178,10 @@ result<void> salvage::read_segment(const std::string& name) {
     }
     if (header) {
         offset = header->size;
-        for (const auto& e : header->origins) seen_[e.id] = std::max(seen_[e.id], e.counter);
+        for (const auto& e : header->origins) {
+            seen_[e.id] = std::max(seen_[e.id], e.counter);
+            if (first <= heads_at_) heads_[e.id] = {e.counter, e.last};
+        }
         own_runs_may_be_lost_ = false;
     } else {
         damaged(name, 0, header.error().detail);
@@ -166,13 +203,19 @@ result<void> salvage::read_segment(const std::string& name) {
         lost = false;
         index = found->index;
         if (is_run) {
-            take(content.part(offset + record_header_bytes, found->payload.size()));
+            const auto run = content.part(offset + record_header_bytes, found->payload.size());
+            state_ ? take(run) : note_head(index, run);
             move_end_past(index++);
         }
         offset += found->size;
     }
     if (header && !lost) position_ = header->start + offset;
     return {};
+}
+
+void salvage::note_head(std::uint64_t index, const shared_bytes& run) {
+    const run_header header = *read_run_header(run.view);
+    if (index < heads_at_) heads_[header.origin] = {header.end - 1, hash_of(run.view)};
 }
 
 // A run that continues its origin's chain and whose causes are here is good, whatever is around it.
@@ -378,6 +421,11 @@ result<repair_report> repair_replica(env environment, const replica_options& opt
 
 result<repair_report> repair_history(env environment, const replica_options& options,
                                      bool dry_run) {
+    return repair_history(environment, environment.files, options, dry_run);
+}
+
+result<repair_report> repair_history(env environment, disk& member, const replica_options& options,
+                                     bool dry_run) {
     repair_report report;
     std::string stopped; // why it does not open
     auto stored = load_identity(environment.files);
@@ -420,7 +468,7 @@ result<repair_report> repair_history(env environment, const replica_options& opt
     }
     std::size_t reported = report.found.size();
     salvage work(environment, options, report);
-    if (auto read = work.read(known); !read) return fail(read.error());
+    if (auto read = work.read(member, known); !read) return fail(read.error());
     if (report.found.size() == reported) // every file is whole, but not all of them are there
         report.found.push_back(stopped.substr(0, stopped.find(damage_remedy)));
     if (dry_run) return report;

@@ -23,8 +23,8 @@ result<void> repair_area(env environment, disk& files, const std::string& area,
     options.cluster = cluster_of_area(options.cluster, area);
     options.area = area;
     auto done = repair_history(
-        {environment.time, environment.random, files, environment.run, environment.events}, options,
-        dry_run);
+        {environment.time, environment.random, files, environment.run, environment.events},
+        environment.files, options, dry_run);
     if (!done) return fail(done.error().code, "area '" + area + "': " + done.error().detail);
     bool changed = done->needed || !done->regained.empty();
     if (changed && !dry_run) (void)files.remove(area_summary_file);

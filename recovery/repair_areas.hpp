@@ -11,4 +11,8 @@ namespace weft {
 [[nodiscard]] result<void> repair_areas(env environment, const replica_options& options,
                                         bool dry_run, repair_report& report);
 
+// As repair_history, for an area whose blocks lie in the directory `member`.
+[[nodiscard]] result<repair_report> repair_history(env environment, disk& member,
+                                                   const replica_options& options, bool dry_run);
+
 } // namespace weft

@@ -24,6 +24,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     basics.clocks.start(who.clock_behind);
     data.history.start(who, there.log_floor);
     if (!basics.options.archive.url.empty()) data.ids.note_archived();
+    if (!there.is_unsent_only_here) data.ids.note_archived_before(applied());
     bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
     basics.formats.start(name(), who.formats, kept_no_list);
     bool may_lack =

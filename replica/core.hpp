@@ -35,6 +35,7 @@ public:
         std::vector<snapshot_info> snapshots;
         std::optional<staged_transfer> staged;
         bool has_id = false; // the replica id was on the disk, and is not drawn by this start
+        bool is_unsent_only_here = false; // as in identity_store::store_last
     };
     void start(const replica_identity& who, disk_contents there, instant now);
     // Handles one event, and gives the effects to be performed. `spare` is empty; its space is used again.

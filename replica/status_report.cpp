@@ -119,7 +119,7 @@ std::map<std::string, std::string> sole_servers_in(const catalogue& all) {
 // The releases that know areas know presence. So the format levels also tell of members without a link.
 presence_status presence_of(const basic_parts& basics, const link_parts& links) {
     std::set<std::string> older;
-    for (std::string& name : basics.formats.unable_to_read(areas_level)) {
+    for (std::string& name : basics.formats.known_below(areas_level)) {
         if (!member_formats::is_search(name)) older.insert(std::move(name));
     }
     for (const auto& [id, s] : links.sessions) {

@@ -2,11 +2,13 @@
 #include "clock/time_text.hpp"
 #include "json/values.hpp"
 #include "node/commands.hpp"
+#include "node/commands/plan_report.hpp"
 #include "node/progress_line.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
 #include "recovery/opening.hpp"
 #include "server/http/archive_json.hpp"
+#include "server/http/members_json.hpp"
 
 #include <optional>
 
@@ -17,6 +19,41 @@ namespace {
 std::string seconds_text(std::int64_t ms) {
     std::string out = std::to_string(ms / 1000) + "." + std::to_string(ms % 1000 / 100);
     return out + " s";
+}
+
+std::string command_to_set(const plan_shape& plan) {
+    const plan_shape usual;
+    std::string out = "weft topology set " + std::string(to_string(plan.kind));
+    if (!plan.hub.empty()) out += " --hub " + word_for_shell(plan.hub);
+    if (plan.fan_out != usual.fan_out) out += " --fan-out " + std::to_string(plan.fan_out);
+    if (plan.redundancy != usual.redundancy)
+        out += " --redundancy " + std::to_string(plan.redundancy);
+    if (plan.inside != usual.inside) out += " --inside " + std::string(to_string(plan.inside));
+    if (plan.between != usual.between) out += " --between " + std::string(to_string(plan.between));
+    for (const planned_link& one : plan.links)
+        out += " --link " + word_for_shell(one.dialer + "=" + one.acceptor);
+    return out;
+}
+
+// Without addresses, because they belong to the old machines.
+std::string options_to_set(const member_settings& set) {
+    std::string out;
+    if (set.region) out += " --region " + word_for_shell(*set.region);
+    if (set.cost) out += " --cost " + std::to_string(*set.cost);
+    if (set.priority) out += " --priority " + std::to_string(*set.priority);
+    if (set.observer) out += *set.observer ? " --observer yes" : " --observer no";
+    return out;
+}
+
+std::vector<std::string> plan_commands(const restore_report& r, const std::string& dir) {
+    std::vector<std::string> out;
+    for (const auto& [name, set] : r.former_settings) {
+        if (const std::string options = options_to_set(set); !options.empty())
+            out.push_back("weft member set " + word_for_shell(name) + options);
+    }
+    if (r.former_plan) out.push_back(command_to_set(*r.former_plan));
+    for (std::string& one : out) one += " --dir " + word_for_shell(dir);
+    return out;
 }
 
 void print(const restore_command& args, const restore_report& r) {
@@ -75,6 +112,11 @@ void print(const restore_command& args, const restore_report& r) {
                    ", not served yet: revoke those that were revoked since, "
                    "and run 'weft devices resume'");
     }
+    if (const auto commands = plan_commands(r, args.dir); !commands.empty()) {
+        print_line("plan       the backup had: " + describe(r.former_plan.value_or(plan_shape())) +
+                   ". A new cluster begins as a plain mesh. When its members have joined, run:");
+        for (const std::string& one : commands) print_line("           " + one);
+    }
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir) +
                         dir_key_words(args.options.dir_key);
@@ -99,7 +141,7 @@ void print(const restore_command& args, const restore_report& r) {
 json::object json_of(const restore_report& r, const std::string& dir) {
     json::object writers;
     for (const auto& [member, ids] : r.writers) writers[member] = ids;
-    return {
+    json::object out{
         {"cluster", r.cluster},
         {"dir", dir},
         {"from", r.from},
@@ -127,6 +169,11 @@ json::object json_of(const restore_report& r, const std::string& dir) {
         {"replica_ids", std::move(writers)},
         {"readable_ms", r.readable_ms},
         {"writable_ms", r.writable_ms}};
+    if (const auto commands = plan_commands(r, dir); !commands.empty()) {
+        out["former_plan"] = weft::json_of(r.former_plan.value_or(plan_shape()));
+        out["plan_commands"] = json::array(commands.begin(), commands.end());
+    }
+    return out;
 }
 
 } // namespace

@@ -35,7 +35,7 @@ struct runbook_step {
     std::chrono::seconds timeout{60}; // for each action and each check
 };
 
-// Steps to take in a disaster, each with a check before and after: docs/recovery.md.
+// Steps to take in a disaster, each with a check before and after: docs/drills.md.
 struct runbook {
     std::string name;
     std::map<std::string, std::string> variables; // each with its description

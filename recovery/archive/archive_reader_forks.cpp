@@ -1,7 +1,9 @@
 // How an archive_reader keeps the branches of a fork apart.
+#include "base/reserved_key.hpp"
 #include "clock/time_text.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/timeline.hpp"
+#include "replica/state/start_marks.hpp"
 #include "replica/types/devices.hpp"
 
 #include <algorithm>
@@ -12,6 +14,41 @@ namespace {
 constexpr std::string_view fork_remedy =
     ". A restore reads only one. Let the members settle the fork ('weft status' says how), or "
     "restore a backup by its name, or a time before the fork";
+
+// Whether the archived runs behind `head` lead to the backup's head, by their hashes.
+result<bool> leads_to(archive_reader& archive, origin_state head, const image_origin& saved) {
+    auto run_at = archive.run_source();
+    while (head.counter < saved.counter) {
+        auto run = run_at({head.origin, head.counter + 1});
+        if (!run && run.error().code != errc::log_damaged) return fail(run.error());
+        if (!run || !*run) return false;
+        const run_header header = *read_run_header((**run).view);
+        if (header.previous != head.last) return false;
+        head = {head.origin, header.end - 1, hash_of((**run).view)};
+    }
+    return head.last == saved.last;
+}
+
+// Whether the backup has the start mark of the process that wrote `last`, though that mark is stamped later
+// than the backup. Then the clock of that process was ahead.
+result<bool> has_start_of(archive_reader& archive, dot last, const backup_manifest& backup) {
+    auto run_at = archive.run_source();
+    while (last.counter > 0) {
+        auto run = run_at(last);
+        auto decoded = run && *run ? decode_run((**run).view) : fail(errc::not_found, "");
+        if (!decoded || (*decoded)->changes.front().stamp.ms() <= backup.made_ms) return false;
+        const change_view& first = (*decoded)->changes.front();
+        for (const operation& op : first.operations) {
+            if (op.path.front() != starts_key || op.what != action::write) continue;
+            auto saved = archive.load_state(
+                backup, [](std::string_view key) { return key == starts_key; }, {});
+            if (!saved) return fail(saved.error());
+            return has_start_mark(saved->objects, last.replica, op.argument.as_int().value_or(0));
+        }
+        last.counter = first.first - 1;
+    }
+    return false;
+}
 
 // `marks` has the newest one of each member. Nothing if all of them are on the current timeline.
 std::optional<fork_span::kind> kind_of(const timeline& line,
@@ -282,12 +319,18 @@ result<void> archive_reader::check_one_branch(std::span<const time_mark> marks,
             heads.push_back(head);
             if (!is_saved) continue;
             heads.push_back({saved->id, saved->counter, saved->last});
-            // The runs that would show it by hashes may have expired.
+            // The runs that would show a fork by hashes may have expired. A stamp raises a suspicion, which
+            // a fast clock does, too.
             auto run = run_at({head.origin, head.counter});
             hlc stamp = run && *run ? read_run_header((**run).view)->oldest : hlc{};
-            if (from.state->newest < stamp && from.made_ms < stamp.ms() &&
-                stamp.ms() <= mark.wall_ms + clocks_differ_ms && !is_device_name(saved->who.member))
-                too_new = head;
+            if (stamp <= from.state->newest || stamp.ms() <= from.made_ms ||
+                stamp.ms() > mark.wall_ms + clocks_differ_ms || is_device_name(saved->who.member))
+                continue;
+            auto is_in_backup = leads_to(*this, head, *saved);
+            if (is_in_backup && !*is_in_backup)
+                is_in_backup = has_start_of(*this, {head.origin, head.counter}, from);
+            if (!is_in_backup) return fail(is_in_backup.error());
+            if (!*is_in_backup) too_new = head;
         }
     }
     auto other = find_other_branch(heads);

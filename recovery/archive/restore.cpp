@@ -419,7 +419,16 @@ private:
         return out;
     }
 
+    void note_former_plan(const catalogue& list) {
+        if (list.shape != plan_shape()) report_.former_plan = list.shape;
+        for (const listed_member& one : list.members) {
+            if (!writes_of(one.what.name, one.set, false).empty())
+                report_.former_settings[one.what.name] = one.set;
+        }
+    }
+
     result<void> make_new(restored& out) {
+        note_former_plan(read_catalogue(out.image.objects));
         if (!options_.prefixes.empty())
             out.image = keep_prefixes(std::move(out.image), options_.prefixes, pages_);
         identity& who = out.who;

@@ -2,9 +2,12 @@
 #include "base/env.hpp"
 #include "recovery/archive/rebuild.hpp"
 #include "recovery/stores/store_url.hpp"
+#include "replica/types/status.hpp"
+#include "topology/shape.hpp"
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -76,6 +79,11 @@ struct restore_report {
     // Attachments whose bytes the archive lacks, and the first 100 of them, for people.
     std::uint64_t lost_attachments = 0;
     std::vector<std::string> lost_attachment_names = {};
+    // A new cluster begins as a mesh without members. This is the plan that the backup had, if it was another
+    // one. Give it to replica::set_topology when the members have joined.
+    std::optional<plan_shape> former_plan = {};
+    // Likewise, what operators had set for each member.
+    std::map<std::string, member_settings> former_settings = {};
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

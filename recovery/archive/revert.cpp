@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/area_moments.hpp"
 #include "recovery/archive/attachment_return.hpp"
+#include "recovery/archive/concurrent_changes.hpp"
 #include "recovery/archive/delayed_steps.hpp"
 #include "recovery/archive/key_steps.hpp"
 #include "recovery/archive/local_moment.hpp"
@@ -11,6 +12,7 @@
 #include "recovery/archive/revert_history.hpp"
 #include "recovery/archive/revert_keys.hpp"
 #include "recovery/archive/revert_obstacles.hpp"
+#include "recovery/archive/revert_planner.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revert_request.hpp"
 #include "recovery/archive/running_revert.hpp"
@@ -19,7 +21,6 @@
 #include "replica/history/undo_plan.hpp"
 #include "replica/runtime/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
-#include "replica/state/moved_documents.hpp"
 #include "replica/state/state_release.hpp"
 #include "replica/storage/block_store.hpp"
 
@@ -146,7 +147,20 @@ private:
 
     void build_locally(moment when) {
         to_ = std::move(when);
-        if (to_.change) take_change(*to_.change);
+        if (!to_.change || request_.change.empty()) return build(to_.upto, &revert_job::take_then);
+        take_change(*to_.change);
+        concurrent_ = std::make_unique<concurrent_changes>(to_);
+        read_log(&revert_job::note_concurrent, &revert_job::build_without_change);
+    }
+    void note_concurrent(const std::string& /*member*/, replica_id origin,
+                         const change_view& change) {
+        if (record_.begun.covers({origin, change.first})) concurrent_->note(origin, change);
+    }
+    void build_without_change() {
+        if (const auto upto = concurrent_->upto()) {
+            to_.upto = *upto;
+            record_.since.join(*upto);
+        }
         build(to_.upto, &revert_job::take_then);
     }
     // What comes behind the change stays, and only its keys are looked at.
@@ -361,36 +375,9 @@ private:
     }
 
     void plan_key(const std::string& key, const keyspace& now, undo_plan& out) const {
-        if (undoes() && earlier_.history.is_undone(key)) return;
-        const bool has_left = is_emptied_by_move(begun_, key); // that counts as deleted
-        // A key that was begun anew keeps its own expiry, and gets nothing back that would have expired.
-        bool is_anew = record_.deleted && is_there(begun_, key) && !has_left;
-        if (is_anew && then_.moment_of(key) <= started_ms_) return;
-        std::set<type_id> types;
-        for (const keyspace* state : {&then_, &begun_}) {
-            const auto& children = state->root_of(key).children();
-            for (auto at = children.lower_bound(child_ref{key, before_all_types});
-                 at != children.end() && at->key.name() == key; ++at)
-                types.insert(at->key.type());
-        }
-        std::size_t first = out.steps.size();
-        for (type_id type : types) {
-            auto find = [&](const keyspace& in) -> const object* {
-                const object* found = in.root_of(key).children().find(child_ref{key, type});
-                return found == nullptr ? nullptr : &found->unhidden();
-            };
-            const object* begun = find(begun_);
-            bool survived =
-                begun != nullptr && begun->live() && !earlier_.history.is_deleted(key, type);
-            if (record_.deleted && survived && !has_left) continue;
-            if (undoes() && earlier_.history.came_back(key, type)) continue;
-            make_undo_plan({key}, type,
-                           {find(then_), begun, find(now), &then_.root_of(key), &now.root_of(key)},
-                           begun_at(), rules_, out, record_.deleted);
-        }
-        bool moved = then_.moment_of(key) != begun_.moment_of(key) && !record_.deleted;
-        if (!is_anew && (moved || out.steps.size() > first))
-            add_way_of_expiry(key, then_, begun_, now, first, out);
+        const revert_planner planner{then_,  begun_,      begun_at(), earlier_.history,
+                                     rules_, started_ms_, undoes(),   record_.deleted};
+        planner.plan(key, now, out);
     }
 
     // ---- who changed it since
@@ -607,6 +594,7 @@ private:
     std::weak_ptr<engine_port> engine_;
     std::shared_ptr<replica> stays_open_; // the area
     revert_request request_;
+    std::unique_ptr<concurrent_changes> concurrent_;
     std::unique_ptr<worker> worker_;
     std::function<void(result<revert_report>)> done_;
     instant started_at_;

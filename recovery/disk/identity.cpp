@@ -61,7 +61,8 @@ bytes encode(const identity& writer, const file_stat& self) {
         out.raw(as_bytes(url));
     }
     out.u8(writer.awaits_state ? 1 : 0);
-    out.u8(static_cast<std::uint8_t>((writer.clock_behind ? 1U : 0U) | (writer.removed ? 2U : 0U)));
+    out.u8(static_cast<std::uint8_t>((writer.clock_behind ? 1U : 0U) | (writer.removed ? 2U : 0U) |
+                                     (writer.is_unsent_only_here ? 4U : 0U)));
     encode_vector(out, writer.unsent);
     out.varint(writer.newest.size());
     for (const stamped_dot& one : writer.newest) {
@@ -130,6 +131,7 @@ result<identity> decode(std::uint32_t version, byte_view body, const file_stat& 
         std::uint8_t flags = in.u8();
         out.clock_behind = (flags & 1U) != 0;
         out.removed = (flags & 2U) != 0;
+        out.is_unsent_only_here = (flags & 4U) != 0;
         if (version > 6) {
             out.unsent = decode_vector(in);
             for (std::size_t left = in.count(17); left > 0 && in.good(); --left)

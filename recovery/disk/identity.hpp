@@ -49,6 +49,7 @@ struct identity {
     version_vector unsent = {};
     std::vector<stamped_dot> newest = {};
     bool removed = false;
+    bool is_unsent_only_here = false; // as in identity_store::store_last
 
     bool operator==(const identity&) const = default;
 };

@@ -1,5 +1,6 @@
 #include "replica/api/area_move.hpp"
 
+#include "base/name_list.hpp"
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
@@ -212,13 +213,7 @@ error waits_for(const std::vector<std::string>& holders, const std::string& what
                     ". With --force it moves now, and their late edits go to the audit trail") {
     if (is_device_name(holders.front())) {
         constexpr std::size_t named_max = 10;
-        std::string names;
-        for (const std::string& name :
-             std::span(holders).first(std::min(holders.size(), named_max)))
-            add_quoted(names, name);
-        if (holders.size() > named_max)
-            names += " and " + std::to_string(holders.size() - named_max) + " more";
-        return {errc::unreachable, what + ", and " + names +
+        return {errc::unreachable, what + ", and " + first_names(holders, named_max) +
                                        " may have edited it: move it when those devices are linked "
                                        "with this member and have caught up" +
                                        way_out};

@@ -10,11 +10,11 @@
 namespace weft {
 namespace {
 
-// A peer that never answered may be a full member, so acknowledgements count it.
+// A peer that never answered, or whose format level is unknown, may be a full member. So it counts as one.
 member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
     member_circle out;
     const catalogue& list = c.links.membership.listed();
-    std::vector<std::string> older = c.basics.formats.unable_to_read(areas_level);
+    std::vector<std::string> older = c.basics.formats.known_below(areas_level);
     for (const listed_member& one : list.members) {
         auto stated = is_full.find(one.what.name);
         bool is_older = std::binary_search(older.begin(), older.end(), one.what.name);
@@ -37,7 +37,7 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
     out.complete_mesh = c.links.membership.complete_mesh();
     out.knows_members = c.links.membership.knows_members();
     out.distant = c.links.expiry.distant_members();
-    std::ranges::set_difference(c.basics.formats.unable_to_read(moments_level), older,
+    std::ranges::set_difference(c.basics.formats.known_below(moments_level), older,
                                 std::back_inserter(out.older));
     out.knows_levels = c.knows_levels();
     out.clock = c.links.expiry.clock();

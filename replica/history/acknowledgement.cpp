@@ -1,9 +1,22 @@
 #include "replica/history/acknowledgement.hpp"
 
+#include "base/name_list.hpp"
+
 #include <algorithm>
 #include <utility>
 
 namespace weft {
+namespace {
+
+std::string advice_about_unconfirmed(std::vector<std::string> members) {
+    std::erase(members, ""); // durability::self_member
+    if (members.empty()) return {};
+    return ". It is not confirmed by " + first_names(members) +
+           ": 'weft status' shows the links, and 'weft member remove' takes out a member that is "
+           "gone for good";
+}
+
+} // namespace
 
 void acknowledgements::wait(dot last, std::size_t members, instant deadline, callback done) {
     waiting_[members].emplace(last, waiter{deadline, std::move(done)});
@@ -39,16 +52,19 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
         auto [deadline, what] = *deadlines_.begin();
         auto [members, last] = what;
         deadlines_.erase(deadlines_.begin());
+        const std::string advice =
+            members > 1 ? advice_about_unconfirmed(seen.members_without(last)) : "";
         auto [at, end] = waiting_[members].equal_range(last);
         while (at != end) {
             if (at->second.deadline != deadline) {
                 ++at;
                 continue;
             }
-            out.push_back({std::move(at->second.done),
-                           fail(errc::timed_out,
-                                "change " + to_string(last) + " is not known to be durable at " +
-                                    where(members) + "; outcome unknown, not rolled back")});
+            out.push_back(
+                {std::move(at->second.done),
+                 fail(errc::timed_out, "change " + to_string(last) +
+                                           " is not known to be durable at " + where(members) +
+                                           "; outcome unknown, not rolled back" + advice)});
             at = waiting_[members].erase(at);
         }
     }

@@ -62,7 +62,7 @@ public:
     // with a start mark (state/start_marks.hpp), which holds the number `start`.
     void continue_id() { unmarked_id_ = ids_.id(); }
     void mark_start(std::int64_t start) { start_ = start; }
-    // Whether all members read moments that come with a write. The core says so after each step.
+    // Whether all members are known to read moments that come with a write. The core says so after each step.
     void write_moments(bool allowed) { writes_moments_ = allowed; }
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
     // false if there is none to remove.
@@ -121,6 +121,11 @@ private:
     void find_kept(const object& here, type_id type, std::vector<std::string>& path,
                    std::vector<owned_place>& out) const;
     [[nodiscard]] result<void> retract(std::span<const owned_place> kept);
+    // Without its carried moment, a write has another effect. So only a member that is known to be older
+    // prevents carrying.
+    [[nodiscard]] bool carries_moments() const {
+        return writes_moments_ || !formats_.knows_one_below(moments_level);
+    }
 
     const replica_options& options_;
     member_formats& formats_;

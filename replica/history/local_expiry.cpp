@@ -61,7 +61,7 @@ result<void> local_changes::prepare_expiry(operation& op) {
         if (auto ended = end_expired(key); !ended) return ended;
         moment_ms = state.moment_of(key);
     }
-    if (writes_moments_ && moment_ms != never_ms) op.moment = carried(moment_ms);
+    if (moment_ms != never_ms && carries_moments()) op.moment = carried(moment_ms);
     return {};
 }
 

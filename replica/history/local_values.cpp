@@ -163,7 +163,7 @@ result<void> local_changes::remove_seen(std::string_view key) {
         removal.type = field.key.type();
         if (auto done = apply(std::move(removal)); !done) return done;
     }
-    if (!writes_moments_ || history_.state().types_at({&key, 1}).size() > 1) return {};
+    if (!carries_moments() || history_.state().types_at({&key, 1}).size() > 1) return {};
     operation ending = operation_at({&key, 1}, type_kind::expiry, action::remove);
     ending.moment = carried(
         std::max(history_.now_ms() - std::int64_t{limits::clock_drift_ms_max}, std::int64_t{1}));

@@ -102,6 +102,15 @@ bool own_ids::was_never_sent(dot operation) const {
     return !is_archived_ || found->second.now == found->second.at_start;
 }
 
+void own_ids::note_archived_before(const version_vector& upto) {
+    for (const auto& [which, part] : unsent_) archived_before_.advance(which, upto.at(which));
+}
+
+bool own_ids::is_unsent_only_here() const {
+    return std::ranges::none_of(
+        unsent_, [this](const auto& one) { return may_be_archived({one.first, one.second.now}); });
+}
+
 void own_ids::stop() {
     if (is_archived_) return;
     for (auto& [which, part] : unsent_) part.at_start = part.now;

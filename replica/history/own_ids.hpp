@@ -58,6 +58,13 @@ public:
     [[nodiscard]] bool was_never_sent(dot operation) const;
     // An archive or a backup gets operations, and a restored member may have them from there.
     void note_archived() { is_archived_ = true; }
+    // The same may have happened to these operations, in an earlier process.
+    void note_archived_before(const version_vector& upto);
+    [[nodiscard]] bool may_be_archived(dot operation) const {
+        return is_archived_ || archived_before_.covers(operation);
+    }
+    // Whether no archive or backup can have an operation that is `unsent`.
+    [[nodiscard]] bool is_unsent_only_here() const;
     // Nothing leaves any more, so the identity can say exactly what was not sent.
     void stop();
     // The first operation of an own id that no earlier process is known to have sent. Only from there on can
@@ -106,6 +113,7 @@ private:
     replica_id forked_{};          // as in replica_identity
     std::map<replica_id, unsent_part> unsent_;
     bool is_archived_ = false;
+    version_vector archived_before_; // of own ids
     own_rights rights_;
     std::uint64_t unclaimed_counters_ = 0;
 };

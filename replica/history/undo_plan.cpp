@@ -165,7 +165,8 @@ private:
         if (is_set(type.kind) && type.kind != type_kind::grow_set) return change_set(type, of);
         if (type.kind == type_kind::counter) return change_counter(type, of);
         if (is_sequence(type.kind)) return change_items(type, of);
-        if (type.kind == type_kind::lww_register) take_back_increments(type, of);
+        if (is_register(type.kind)) return keep_newer_register(type, of);
+        if (std::holds_alternative<flag_store>(of.now->data())) return keep_newer_flag(type, of);
         ++out_.kept;
     }
 
@@ -242,16 +243,46 @@ private:
             if (of.then->data() == of.now->data()) return;
             bool settled = of.now->writes()->size() == 1;
             if (settled && read(type, of.then) == read(type, of.now)) return;
-            if (is_newer(*of.now)) {
-                ++out_.kept;
-                return take_back_increments(type, of);
-            }
+            if (is_newer(*of.now)) return keep_newer_register(type, of);
         }
         if (auto content = read(type, of.then)) {
             add(type, action::write, std::move(*content));
         } else if (is_live(of.now) && !is_still_removed) {
             add(type, action::remove);
         }
+    }
+
+    // A newer write that had not seen an undone one stands beside it, and may lose against it. Gives the
+    // siblings that stay; nothing if there is no such pair.
+    template <class Store>
+    std::optional<object> without_undone(const object_times& of) const {
+        const auto& now = of.now->as<Store>();
+        Store left;
+        for (const auto& one : now) {
+            if (!begun_at_.covers(one.at) || (of.then && of.then->as<Store>().has(one.at)))
+                left.insert(one);
+        }
+        if (left.size() == now.size() || !is_newer(left)) return std::nullopt;
+        return object(std::move(left));
+    }
+
+    void keep_newer_register(type_id type, const object_times& of) {
+        ++out_.kept;
+        const auto left = written(of.begun) == written(of.now)
+                              ? std::nullopt
+                              : without_undone<register_store<value>>(of);
+        if (!left) return take_back_increments(type, of);
+        auto content = read(type, &*left);
+        // Readers of an mv_register see the loser, too.
+        if (content == read(type, of.now) && type.kind == type_kind::lww_register) return;
+        content ? add(type, action::write, std::move(*content)) : add(type, action::remove);
+    }
+
+    void keep_newer_flag(type_id type, const object_times& of) {
+        ++out_.kept;
+        const auto left = without_undone<flag_store>(of);
+        if (left && flag_is_on(*left, type.kind) != flag_is_on(*of.now, type.kind))
+            add(type, flag_is_on(*left, type.kind) ? action::enable : action::disable);
     }
 
     // The writes of a register, without its increments.
@@ -406,11 +437,8 @@ private:
         auto is_on = [&](const object* one) { return is_live(one) && flag_is_on(*one, type.kind); };
         bool on = is_on(of.then);
         if (is_live(of.now) && on == is_on(of.now)) return;
-        if (is_live(of.now) && is_newer(*of.now)) {
-            ++out_.kept;
-        } else {
-            add(type, on ? action::enable : action::disable);
-        }
+        if (is_live(of.now) && is_newer(*of.now)) return keep_newer_flag(type, of);
+        add(type, on ? action::enable : action::disable);
     }
 
     void change_set(type_id type, const object_times& of) {

@@ -1,7 +1,7 @@
 #include "replica/links/expiry.hpp"
 
 #include "base/limits.hpp"
-#include "base/plain_text.hpp"
+#include "base/name_list.hpp"
 #include "base/reserved_key.hpp"
 
 #include <algorithm>
@@ -19,14 +19,6 @@ constexpr auto jump_ms_min = std::int64_t{limits::clock_drift_ms_max};
 // Moments that follow each other closely share a step. Readers do not wait for it.
 constexpr std::int64_t hiding_pause_ms = 20;
 constexpr std::int64_t expiry_sleep_ms_max = 60'000; // the wall clock may be set meanwhile
-
-std::string first_names(const std::vector<std::string>& all) {
-    constexpr std::size_t named_max = 3;
-    std::string out;
-    for (std::size_t i = 0; i < std::min(all.size(), named_max); ++i) add_quoted(out, all[i]);
-    if (all.size() > named_max) out += " and " + std::to_string(all.size() - named_max) + " more";
-    return out;
-}
 
 } // namespace
 
@@ -176,7 +168,7 @@ expiry::permit expiry::find_permit(const expiry_index::due_key& first,
                                    std::vector<std::string>& awaited) const {
     const keyspace& state = history_.objects();
     std::vector<dot> first_dots = dots_of(state.moments_of(first.key.name()));
-    std::vector<std::string> older = formats_.unable_to_read(moments_level);
+    std::vector<std::string> older = formats_.known_below(moments_level);
     permit out{std::min(trusted_ms_, state.expiries().last_hidden_ms()),
                state.expiries().hidden_dots()};
     for (const std::string& name : holders_) {

@@ -235,7 +235,8 @@ forks::compared_heads forks::compare_heads(std::span<const origin_state> heads,
         if (out.findings[i] != finding::dropped) continue;
         if (theirs.counter >= history_.floor().at(theirs.origin)) {
             out.on_disk.push_back(theirs);
-        } else if (!of_device && ids_.was_never_sent({theirs.origin, theirs.counter})) {
+        } else if (!of_device && ids_.was_never_sent({theirs.origin, theirs.counter}) &&
+                   !ids_.may_be_archived({theirs.origin, theirs.counter})) {
             // What goes to devices does not count as sent.
             out.findings[i] = finding::differs;
         }

@@ -197,9 +197,12 @@ void checkpointer::write_last(bool member_closes) try {
         if (saved_ && saved_->replacements != closed.data.history.replacements()) saved_.reset();
         has_shrunk = state.is_paged() && closed.is_area() &&
                      state.state_bytes() < driver_.options().cache->area_bytes_min();
-        if (!state.is_paged() || has_shrunk ||
-            (!is_due(closed, true) &&
-             (!member_closes || state.evictable_bytes() < 2 * quickly_loaded_bytes)))
+        if (!state.is_paged() || has_shrunk) return std::nullopt;
+        // A start reads the whole segment in which its checkpoint lies.
+        if (member_closes && saved_ && driver_.log().seek(closed.applied()) > saved_->at)
+            return freeze(closed);
+        if (!is_due(closed, true) &&
+            (!member_closes || state.evictable_bytes() < 2 * quickly_loaded_bytes))
             return std::nullopt;
         return freeze(closed);
     });

@@ -114,7 +114,7 @@ result<void> driver::end() {
     if (!written) return written; // also where no space was left for the identity
     if (core_->data.history.objects().is_paged()) parts_.log->end_segment_at(parts_.log->end());
     if (auto done = parts_.log->close_clean(); !done) return done;
-    return parts_.identities->store(who);
+    return parts_.identities->store_last(who, core_->data.ids.is_unsent_only_here());
 }
 
 std::vector<effect> driver::close_core() {

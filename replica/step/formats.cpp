@@ -251,10 +251,11 @@ bool member_formats::all_read(std::uint32_t level) {
     return *lowest_level_ >= level;
 }
 
-bool member_formats::knows_one_below(std::uint32_t level) const {
-    return std::ranges::any_of(unable_to_read(level), [this](const std::string& name) {
-        return of_area_ || members_.at(name).version > 0;
-    });
+std::vector<std::string> member_formats::known_below(std::uint32_t level) const {
+    std::vector<std::string> out = unable_to_read(level);
+    if (!of_area_)
+        std::erase_if(out, [this](const auto& name) { return members_.at(name).version == 0; });
+    return out;
 }
 
 std::vector<std::string> member_formats::counted() const {

@@ -64,8 +64,12 @@ public:
     [[nodiscard]] std::vector<std::string> unable_to_read(std::uint32_t level) const;
     // Whether that list is empty. O(1) while nothing was learned.
     [[nodiscard]] bool all_read(std::uint32_t level);
-    // Whether a member has been stated to read less. After a restore, all others are only guessed to.
-    [[nodiscard]] bool knows_one_below(std::uint32_t level) const;
+    // Those of that list whose level is stated. After a restore, all are only guessed to read less. That
+    // guess may refuse a write, but must never make a member count less, or a write mean less.
+    [[nodiscard]] std::vector<std::string> known_below(std::uint32_t level) const;
+    [[nodiscard]] bool knows_one_below(std::uint32_t level) const {
+        return !known_below(level).empty();
+    }
     // All known members but this one that are not uncounted, in order.
     [[nodiscard]] std::vector<std::string> counted() const;
     // incompatible, with the remedy, if a known member cannot read `what`, which is of that level.

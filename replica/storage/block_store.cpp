@@ -181,7 +181,7 @@ result<void> block_store::add_file(std::uint64_t number, bool is_new) {
     files_.push_back(
         {std::make_shared<block_file>(area_, number, std::move(reader), std::move(*permit)),
          std::move(*handle)});
-    files_.back().content->size = *size;
+    files_.back().content->size = files_.back().found_bytes = *size;
     return {};
 }
 
@@ -205,6 +205,23 @@ void block_store::end_start() {
     on_rebuild = nullptr;
 }
 
+void block_store::roll_back_start() {
+    const std::lock_guard hold(mutex_);
+    WEFT_CHECK(area_->is_starting);
+    checkpoint_.reset();
+    refusal_.reset();
+    // What fails here leaves bytes that no checkpoint names.
+    for (open_block_file& one : std::exchange(files_, {})) {
+        const std::string name = area_->name_of(one.content->number());
+        if (one.found_bytes == 0) {
+            one = {};
+            (void)folder()->remove(name);
+        } else if (!one.is_synced) {
+            (void)one.handle->truncate(one.found_bytes);
+        }
+    }
+}
+
 void block_store::close() {
     const std::lock_guard hold(mutex_);
     refusal_ = error{errc::closed, "the area is closed"};
@@ -221,8 +238,17 @@ result<std::shared_ptr<const block_source>> block_store::open_file(std::uint64_t
 }
 
 void block_store::set_checkpoint(std::optional<file_list> named) {
+    note_checkpoint(std::move(named));
+    remove_other_files();
+}
+
+void block_store::note_checkpoint(std::optional<file_list> named) {
     const std::lock_guard hold(mutex_);
     checkpoint_ = std::move(named);
+}
+
+void block_store::remove_other_files() {
+    const std::lock_guard hold(mutex_);
     remove_unused_locked();
     std::set<std::string> kept;
     if (checkpoint_) kept.insert(block_folder::checkpoint_name(prefix()));

@@ -38,13 +38,18 @@ public:
     std::function<void(std::size_t)> on_rebuild;
     // Until then a failed read stops nobody, because the start can do without the checkpoint.
     void end_start();
+    // Takes back what the start has written, and forgets what it has read. No table may be left.
+    void roll_back_start();
     void close();
 
     [[nodiscard]] result<std::shared_ptr<const block_source>> open_file(std::uint64_t number);
     // These files are named by the checkpoint on the disk; nothing if there is to be none. Removes all other
     // files that no table has.
     void set_checkpoint(std::optional<file_list> named);
-    // The same for the checkpoint of a close. It removes all other files, which the next start would have to.
+    // These two are the halves of that call, for a start: it removes nothing before it has succeeded.
+    void note_checkpoint(std::optional<file_list> named);
+    void remove_other_files();
+    // For the checkpoint of a close. It removes all other files, which the next start would have to.
     void set_last_checkpoint(file_list named);
     [[nodiscard]] bool has_checkpoint() const { return checkpoint_.has_value(); }
     // Whether the checkpoint names a file that no table has any more.
@@ -63,6 +68,7 @@ private:
         std::shared_ptr<block_file> content;
         std::shared_ptr<file> handle;
         bool is_synced = true;
+        std::uint64_t found_bytes = 0; // its size when the start opened it; 0 for a new file
     };
 
     // `appended` is the number of the file that gets the caller's blocks, until that is full or gone.

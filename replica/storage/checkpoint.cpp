@@ -94,7 +94,7 @@ result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
     // This finds a file that is older, or that went on otherwise in a copy of the directory.
     for (const block_place& last : state.last_blocks()) (void)last.source->read(last);
     out.image.objects = state.take();
-    store->set_checkpoint(std::move(*files));
+    store->note_checkpoint(std::move(*files));
     return out;
 } catch (const unreadable_block& why) {
     return fail(why.error());

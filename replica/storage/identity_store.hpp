@@ -16,6 +16,12 @@ public:
                              std::function<void(result<void>)> done) = 0;
     // The same, but blocks. A store_later that is in progress is given up, and its `done` is not called.
     [[nodiscard]] virtual result<void> store(const replica_identity& who) = 0;
+    // The same at a clean stop, with own_ids::is_unsent_only_here. No other identity states that, so a backup
+    // need not wait for one that takes it back.
+    [[nodiscard]] virtual result<void> store_last(const replica_identity& who,
+                                                  bool /*is_unsent_only_here*/) {
+        return store(who);
+    }
 };
 
 } // namespace weft

@@ -6,6 +6,7 @@ import datetime
 import gzip
 import json
 import pathlib
+import shlex
 import shutil
 import subprocess
 import threading
@@ -69,6 +70,31 @@ class Restores(Archiving):
         def names():
             return sorted(one["name"] for one in json.loads(first.do("members", "--json"))["members"])
         eventually("both are members", lambda: names() == ["first", "second"])
+
+    def test_a_restore_gives_the_commands_that_set_the_plan_again(self):
+        a = Node(self, "a")
+        b = Node(self, "b", "--join", a.url)
+
+        def plan_at(node):
+            eventually("both are members", lambda: len(json.loads(node.do("members", "--json"))["members"]) == 2)
+            listed = json.loads(node.do("members", "--json"))
+            return listed["plan"], [(one["region"], one["cost"]) for one in listed["members"]]
+        plan_at(a)
+        a.do("topology set", "tree", "--fan-out", "3")
+        a.do("member set", "b", "--region", "far north", "--cost", "7")
+        a.do("backup", self.place / "archive")
+        before = plan_at(a)
+        for node in (a, b):
+            node.kill()
+            shutil.rmtree(node.dir)
+        self.assertRegex(self.weft("restore", self.place / "archive", "--dir", a.dir, "--dry-run"),
+                         r"(?s)the backup had: tree, 3 below each.*weft topology set tree --fan-out 3 --dir")
+        a, told = self.restored("a")
+        Node(self, "b", "--join", a.url, cluster=told["cluster"])
+        self.assertNotEqual(plan_at(a), before)
+        for command in told["plan_commands"]:
+            self.weft(*shlex.split(command)[1:])
+        self.assertEqual(plan_at(a), before)
 
     def test_any_second_and_any_change_comes_back(self):
         a = self.archiving("a")

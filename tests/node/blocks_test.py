@@ -98,6 +98,20 @@ class Blocks(Case):
             node.stop()
         self.assertEqual((self.marked(node), node.events().count("blocks.rebuilding")), ([], 1))
 
+    def test_a_rekey_waits_for_the_repair_that_needs_the_blocks(self):
+        key = self.place / "key"
+        self.assertEqual(run("key", "new", key).returncode, 0)
+        node = Node(self, "a", *BUDGET, "--dir-key", key)
+        self.fill(node)
+        node.stop()
+        log = min(node.dir.glob("log-*"))
+        content = bytearray(log.read_bytes())
+        content[300] ^= 1
+        log.write_bytes(content)
+        self.assertIn("Run 'weft repair' first", node.weft("rekey", "--from", key).err)
+        self.assertNotIn("are lost", node.do("repair", "--dir-key", key))
+        self.assertIn(MARK, node.start().value("k:4"))
+
     def test_a_release_erases_the_blocks_of_its_area(self):
         hub = Node(self, "hub")
         gateway = Node(self, "gw", "--join", hub.url, "--hold", "", *BUDGET)

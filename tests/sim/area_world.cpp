@@ -252,7 +252,7 @@ void area_world::run() {
           &area_world::check_promises, &area_world::check_rights, &area_world::check_expired,
           &area_world::check_archive, &area_world::check_presence, &area_world::check_quiet,
           &area_world::check_last_writes, &area_world::check_restarts, &area_world::check_events,
-          &area_world::check_revert}) {
+          &area_world::check_revert, &area_world::check_outage}) {
         if (problems_.empty()) (this->*phase)();
     }
 }

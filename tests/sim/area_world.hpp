@@ -181,6 +181,10 @@ private:
     [[nodiscard]] bool may_be_refused(const restore_point& point, const error& why) const;
     write_set check_restore(const restore_point& point); // returns what was restored
 
+    // area_world_outage.cpp
+    void check_outage();
+    void run_alone(std::size_t index, const std::string& area);
+
     // area_world_workloads.cpp
     void begin_workloads();
     void check_uploaded(std::size_t index, std::size_t area);

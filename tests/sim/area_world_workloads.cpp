@@ -61,7 +61,7 @@ std::string area_world::lasting_keys(replica& area) {
     return out;
 }
 
-// It comes last, because the model knows no revert. Before a time, the member was away, and may have taken a
+// The model knows no revert, so no look follows. Before a time, the member was away, and may have taken a
 // state.
 void area_world::check_revert() {
     if (!options_.has(feature::revert)) return;

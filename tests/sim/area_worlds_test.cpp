@@ -120,6 +120,10 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_world(world_of_members(333));
 }
 
+BOOST_AUTO_TEST_CASE(a_restored_office_counts_the_offices_that_are_away) {
+    run_area_worlds({.areas = true, .features = *parse_features("archive,devices,outage")}, 12, 4);
+}
+
 BOOST_AUTO_TEST_CASE(a_reset_reaches_a_member_over_links_that_are_blocked_already) {
     run_area_world(world_of_members(1990125, {12}));
     run_area_world(world_of_members(1990140, {25, 27}));

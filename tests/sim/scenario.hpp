@@ -29,10 +29,11 @@ enum class feature : std::uint8_t {
     attachments,
     devices,
     revert, // of one area to a backup, in the end; needs the archive
+    outage, // in the end all members fail, and a restored office runs alone; needs the archive
 };
-inline constexpr std::array<std::string_view, 13> feature_names = {
+inline constexpr std::array<std::string_view, 14> feature_names = {
     "documents", "expiry",  "archive",   "replace",     "rollback", "majority", "guards",
-    "messages",  "metered", "newcomers", "attachments", "devices",  "revert"};
+    "messages",  "metered", "newcomers", "attachments", "devices",  "revert",   "outage"};
 using feature_set = std::set<feature>;
 
 // "expiry,archive" or "all"; nothing if a name is unknown.

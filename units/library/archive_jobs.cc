@@ -21,6 +21,7 @@
 #include "recovery/archive/revert.cpp"
 #include "recovery/archive/revert_deeds.cpp"
 #include "recovery/archive/revert_history.cpp"
+#include "recovery/archive/revert_planner.cpp"
 #include "recovery/archive/revert_obstacles.cpp"
 #include "recovery/archive/revert_record.cpp"
 #include "recovery/archive/revert_request.cpp"

@@ -2,6 +2,7 @@
 #include "tests/sim/area_scenario.cpp"
 #include "tests/sim/area_world.cpp"
 #include "tests/sim/area_world_archive.cpp"
+#include "tests/sim/area_world_outage.cpp"
 #include "tests/sim/area_world_checks.cpp"
 #include "tests/sim/area_world_defaults.cpp"
 #include "tests/sim/area_world_faults.cpp"

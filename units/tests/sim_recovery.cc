@@ -15,4 +15,7 @@
 #include "tests/sim/revert_test.cpp"
 #include "tests/sim/rights_test.cpp"
 #include "tests/sim/trail_test.cpp"
+#include "tests/sim/false_forks_test.cpp"
+#include "tests/sim/undo_conflicts_test.cpp"
+#include "tests/sim/unheard_members_test.cpp"
 #include "tests/sim/known_faults_test.cpp"

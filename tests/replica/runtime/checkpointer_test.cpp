@@ -74,6 +74,33 @@ struct paged_member {
         content.back() ^= std::byte{1};
         a.directory().alter(names.back(), content);
     }
+    // Flips a bit of that text, wherever a log has it.
+    void damage_log(const std::string& text) {
+        std::size_t hits = 0;
+        for (const std::string& name : a.directory().names()) {
+            bytes content = a.directory().contents(name);
+            const std::size_t at = as_text(content).find(text);
+            if (name.starts_with("blocks/") || at == std::string::npos) continue;
+            content[at] ^= std::byte{1};
+            a.directory().alter(name, content);
+            ++hits;
+        }
+        BOOST_REQUIRE(hits > 0);
+    }
+    // Then only the checkpoint has all keys of that area.
+    void live_and_damage_old_log(const std::string& area) {
+        a.options().packed = codec::none;
+        a.options().log_segment_bytes = 200;
+        live(60);
+        const std::string old = wanted.lower_bound(area + "key")->second;
+        live(200);
+        damage_log(old);
+    }
+    [[nodiscard]] std::map<std::string, bytes> files() const {
+        std::map<std::string, bytes> out;
+        for (const auto& name : a.directory().names()) out[name] = a.directory().contents(name);
+        return out;
+    }
     [[nodiscard]] std::uint64_t block_bytes() const {
         std::uint64_t out = 0;
         for (const auto& name : block_files(a.directory()))
@@ -296,6 +323,50 @@ BOOST_FIXTURE_TEST_CASE(a_damaged_snapshot_is_replaced_from_the_blocks, paged_me
     BOOST_TEST(a->status()->log_bytes_since_snapshot > 1'000U);
     world.run_ms(20'000);
     BOOST_TEST((a.count("snapshot.damaged") == 1 && a.count("snapshot.written") == 2));
+}
+
+BOOST_AUTO_TEST_CASE(a_repair_keeps_what_only_the_checkpoint_has) {
+    for (const std::string area : both_areas) {
+        paged_member one;
+        one.live_and_damage_old_log(area);
+        if (area.empty()) one.live(3);
+        const auto before = one.files();
+        BOOST_TEST(one.a.repair(true).value().needed);
+        BOOST_TEST((one.files() == before));
+        BOOST_TEST(one.a.repair().value().gaps.empty());
+        one.a.start().value();
+        BOOST_TEST((one.read() == one.wanted), "area '" << area << "'");
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_repair_takes_no_checkpoint_of_another_history, paged_member) {
+    live(20);
+    const auto common_past = copy();
+    live(200);
+    const auto other_history = copy();
+    a.directory().restore_in_place(*common_past);
+    live_and_damage_old_log("");
+    for (const auto& name : block_files(a.directory())) a.directory().erase(name);
+    const version_vector without_blocks = a.repair(true).value().kept;
+    for (const auto& name : block_files(*other_history))
+        a.directory().overwrite(name, other_history->contents(name));
+    BOOST_TEST((a.repair().value().kept == without_blocks));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_refused_start_changes_no_file, paged_member) {
+    live_and_damage_old_log("");
+    auto expect_refusal = [this](std::uint64_t cache_bytes) {
+        const auto before = files();
+        a.options().cache_bytes = cache_bytes;
+        BOOST_REQUIRE(!a.start());
+        BOOST_TEST((files() == before));
+    };
+    expect_refusal(unlimited_cache);
+    a.options().log_segment_bytes = limits::segment_bytes_target; // so it reads the whole log
+    expect_refusal(0);
+    a.repair().value();
+    a.start().value();
+    BOOST_TEST((read() == wanted));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_full_disk_keeps_the_fallback_of_a_damaged_snapshot, paged_member) {

@@ -471,6 +471,13 @@ AREA_PRESENCE_BUGS = [
      "    while (options_.is_common() &&", "    while ((PLANTED || options_.is_common()) &&"),
 ]
 
+# In worlds whose common area has only the oldest types, because newer ones show that no member is old.
+OUTAGE_BUGS = [
+    ("unknown_member_holds_no_area", "replica/areas/member_view.cpp",
+     "older = c.basics.formats.known_below(areas_level);",
+     "older = PLANTED ? c.basics.formats.unable_to_read(areas_level) : c.basics.formats.known_below(areas_level);"),
+]
+
 # Where two features meet. They are looked for in worlds with `--features all`.
 FEATURE_BUGS = [
     ("new_member_does_not_wait_for_offers", "replica/links/handshake.cpp",
@@ -489,8 +496,8 @@ FEATURE_BUGS = [
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
      "    if (is_plain && writes_moments_ &&", "    if (!PLANTED && is_plain && writes_moments_ &&"),
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
-     "    if (writes_moments_ && moment_ms != never_ms) op.moment",
-     "    if (!PLANTED && writes_moments_ && moment_ms != never_ms) op.moment"),
+     "    if (moment_ms != never_ms && carries_moments()) op.moment",
+     "    if (!PLANTED && moment_ms != never_ms && carries_moments()) op.moment"),
     ("fork_loses_its_changes", "replica/runtime/mender.cpp",
      "done = c.links.rejoin_replay.write_own(all, wall_ms);",
      "done = PLANTED ? rejoin_replay::outcome{} : c.links.rejoin_replay.write_own(all, wall_ms);"),

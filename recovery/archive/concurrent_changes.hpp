@@ -1,0 +1,49 @@
+#pragma once
+#include "base/check.hpp"
+#include "base/reserved_key.hpp"
+#include "recovery/archive/archive_reader.hpp"
+#include "replica/state/operation_checks.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+// Finds the changes that came after an undone change, and did not know of it. They belong to the state
+// without that change, just as if they had come first. Changes are given in the order of a log.
+class concurrent_changes {
+public:
+    // `before` is the moment just before the change.
+    explicit concurrent_changes(const moment& before) : undone_(before.change), upto_(before.upto) {
+        WEFT_CHECK(undone_ && !upto_.covers(undone_->last));
+    }
+
+    void note(replica_id origin, const change_view& change) {
+        const bool is_undone = dot{origin, change.end - 1} == undone_->last;
+        auto is_there = [this](const auto& e) { return upto_.covers({e.replica, e.counter}); };
+        if (!is_undone) {
+            if (change.first != upto_.at(origin) + 1 ||
+                !std::ranges::all_of(change.dependencies, is_there))
+                return;
+            upto_.advance(origin, change.end - 1);
+        }
+        for (const operation& op : change.operations) {
+            if (is_reserved(op.path.front()) || !undone_->keys.contains(op.path.front())) continue;
+            shares_key_ = shares_key_ || !is_undone;
+            has_write_ = has_write_ || adds_state(op.what);
+        }
+    }
+
+    // Nothing if they do not matter. If two members have deleted the same, undoing one deletion is meant to
+    // bring it back.
+    [[nodiscard]] std::optional<version_vector> upto() const {
+        return shares_key_ && has_write_ ? std::optional(upto_) : std::nullopt;
+    }
+
+private:
+    std::shared_ptr<const named_change> undone_;
+    version_vector upto_;
+    bool shares_key_ = false;
+    bool has_write_ = false;
+};
+
+} // namespace weft

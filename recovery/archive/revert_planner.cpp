@@ -1,0 +1,42 @@
+#include "recovery/archive/revert_planner.hpp"
+
+#include "recovery/archive/revert_keys.hpp"
+#include "replica/state/moved_documents.hpp"
+
+#include <set>
+
+namespace weft {
+
+void revert_planner::plan(const std::string& key, const keyspace& now, undo_plan& out) const {
+    if (undoes && earlier.is_undone(key)) return;
+    const bool has_left = is_emptied_by_move(begun, key); // that counts as deleted
+    // A key that was begun anew keeps its own expiry, and gets nothing back that would have expired.
+    bool is_anew = only_deleted && is_there(begun, key) && !has_left;
+    if (is_anew && then.moment_of(key) <= started_ms) return;
+    std::set<type_id> types;
+    for (const keyspace* state : {&then, &begun}) {
+        const auto& children = state->root_of(key).children();
+        for (auto at = children.lower_bound(child_ref{key, before_all_types});
+             at != children.end() && at->key.name() == key; ++at)
+            types.insert(at->key.type());
+    }
+    std::size_t first = out.steps.size();
+    for (type_id type : types) {
+        auto find = [&](const keyspace& in) -> const object* {
+            const object* found = in.root_of(key).children().find(child_ref{key, type});
+            return found == nullptr ? nullptr : &found->unhidden();
+        };
+        const object* at_begin = find(begun);
+        bool survived = at_begin != nullptr && at_begin->live() && !earlier.is_deleted(key, type);
+        if (only_deleted && survived && !has_left) continue;
+        if (undoes && earlier.came_back(key, type)) continue;
+        make_undo_plan({key}, type,
+                       {find(then), at_begin, find(now), &then.root_of(key), &now.root_of(key)},
+                       begun_at, rules, out, only_deleted);
+    }
+    bool moved = then.moment_of(key) != begun.moment_of(key) && !only_deleted;
+    if (!is_anew && (moved || out.steps.size() > first))
+        add_way_of_expiry(key, then, begun, now, first, out);
+}
+
+} // namespace weft

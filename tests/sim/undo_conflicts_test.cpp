@@ -1,0 +1,117 @@
+#include "resolve/strategies.hpp"
+#include "tests/sim/archiving_office.hpp"
+
+// A change is undone that conflicts with offline work. The model is a twin of each key, which gets all writes
+// but the wrong one.
+namespace weft::sim::undo_conflicts_tests {
+namespace {
+
+struct office_and_shop : archiving_office {
+    explicit office_and_shop(const std::string& strategy) : shop(add("shop", {"hub"})) {
+        must_be(hub.stop());
+        hub.options().archive = {};
+        for (host* one : {&hub, &shop}) {
+            if (!strategy.empty())
+                one->options().conflict_rules = must_be(
+                    rules::make({{.key = "price*", .how = must_be(parse_resolver(strategy))}}));
+            start(*one);
+        }
+        run_ms(1'000);
+    }
+    dot write(host& at, std::int64_t number,
+              const std::vector<std::string>& suffixes = {"", " twin"}) {
+        run_ms(10);
+        return must_be(at->transact([&](transaction& t) {
+                   for (const std::string& suffix : suffixes) {
+                       (void)t.lww_register<std::int64_t>("price" + suffix).set(number);
+                       (void)t.mv_register<std::int64_t>("offers" + suffix).set(number);
+                       (void)t.map("item" + suffix).put("size", number);
+                       auto sale = t.flag("sale" + suffix);
+                       (void)(number < 10 ? sale.enable() : sale.disable());
+                   }
+               }))
+            .id();
+    }
+    void meet() {
+        network().heal_all();
+        expect_equal(60'000);
+    }
+    void expect_twins() {
+        meet();
+        auto read = [this](const std::string& suffix) {
+            return std::vector<std::int64_t>{
+                must_be(shop->lww_register<std::int64_t>("price" + suffix).get()).value_or(-1),
+                std::ranges::count(
+                    must_be(shop->mv_register<std::int64_t>("offers" + suffix).get()), 5),
+                must_be(shop->map("item" + suffix).get<std::int64_t>("size")).value_or(-1),
+                must_be(shop->flag("sale" + suffix).enabled()) ? 1 : 0};
+        };
+        BOOST_TEST(read("") == read(" twin"), boost::test_tools::per_element());
+    }
+
+    host& shop;
+};
+
+constexpr std::array strategies{"", "priority(hub)", "min", "max"};
+
+} // namespace
+
+BOOST_AUTO_TEST_SUITE(undone_conflicts)
+
+BOOST_AUTO_TEST_CASE(keys_look_as_if_the_change_had_never_been_made) {
+    enum old_value : std::uint8_t { none, seen_by_shop, unseen };
+    for (const char* strategy : strategies) {
+        for (const old_value old : {none, seen_by_shop, unseen}) {
+            BOOST_TEST_INFO_SCOPE(strategy << " " << int{old});
+            office_and_shop s(strategy);
+            if (old == seen_by_shop) s.write(s.hub, 50);
+            s.meet();
+            s.cut("hub", "shop");
+            s.write(s.shop, 80);
+            if (old == unseen) s.write(s.hub, 50);
+            const dot wrong = s.write(s.hub, 5, {""});
+            s.meet();
+            must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+            s.expect_twins();
+            s.write(s.shop, 90);
+            s.meet();
+            must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+            s.expect_twins();
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_write_that_arrives_after_the_preview_takes_the_place_of_the_wrong_one) {
+    for (const char* strategy : strategies) {
+        BOOST_TEST_INFO_SCOPE(strategy);
+        office_and_shop s(strategy);
+        s.write(s.hub, 50);
+        const std::string then = s.now();
+        s.cut("hub", "shop");
+        s.write(s.shop, 80);
+        s.write(s.hub, 5, {""});
+        revert_request asked{.all = true, .to = {then}, .dry_run = true};
+        asked.since = must_be(s.revert_in(s.hub, "", asked)).since;
+        s.meet();
+        asked.dry_run = false;
+        must_be(s.revert_in(s.hub, "", asked));
+        s.expect_twins();
+    }
+}
+
+BOOST_AUTO_TEST_CASE(undoing_one_of_two_deletions_brings_the_key_back) {
+    office_and_shop s("");
+    s.write(s.hub, 50);
+    s.meet();
+    s.cut("hub", "shop");
+    auto remove = [](transaction& t) { return t.remove("price"); };
+    must_be(s.shop->transact(remove));
+    const dot wrong = must_be(s.hub->transact(remove)).id();
+    s.meet();
+    must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+    s.expect_twins();
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft::sim::undo_conflicts_tests

@@ -1,0 +1,54 @@
+#include "tests/sim/archiving_office.hpp"
+
+// A member that has not been heard is neither an old one nor none.
+namespace weft::sim {
+
+BOOST_AUTO_TEST_SUITE(unheard_members)
+
+BOOST_FIXTURE_TEST_CASE(a_write_beside_an_unmet_peer_carries_its_expiry, archiving_office) {
+    host& shop = open("shop", {"hub", "spare"});
+    run_ms(1'000);
+    const std::array areas{"", "site"};
+    for (const char* area : areas) {
+        must_be(hub->area(area).map("session").put("user", 7));
+        must_be(hub->area(area).untyped("session").expire_at(
+            static_cast<std::int64_t>(hub->wall_ms()) + 60'000));
+    }
+    run_ms(5'000);
+    cut("hub", "shop");
+    for (const char* area : areas) {
+        must_be(shop->area(area).map("session").put("cart", 3));
+        must_be(hub->area(area).transact([](transaction& t) { return t.remove("session"); }));
+    }
+    network().heal_all();
+    for (const std::size_t fields : {1U, 0U}) {
+        run_ms(30'000);
+        for (const char* area : areas)
+            BOOST_TEST(must_be(hub->area(area).map("session").names()).size() == fields);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_restored_member_names_whom_a_majority_lacks, archiving_office) {
+    const std::array others{&join("b", "hub"), &join("c", "hub")};
+    add_in(hub, "site");
+    run_ms(10'000);
+    for (host* one : {&hub, others[0], others[1]}) must_be(one->stop());
+    hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    must_be(restore_to(hub.directory(), {.replace = "hub"}));
+    start(hub);
+    const commit made = must_be(
+        hub->area("site").transact([](transaction& t) { return t.counter("n").increment(); }));
+    auto confirm = [&] {
+        return answer<void>([&](auto done) { made.when(ack_level::majority(), 20'000, done); });
+    };
+    const result<void> alone = confirm();
+    BOOST_REQUIRE(!alone);
+    BOOST_TEST(alone.error().detail.find("not confirmed by 'b', 'c'") != std::string::npos);
+    must_be(hub->remove_member("b"));
+    must_be(hub->remove_member("c"));
+    must_be(confirm());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft::sim
