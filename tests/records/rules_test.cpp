@@ -59,7 +59,7 @@ BOOST_FIXTURE_TEST_CASE(a_key_that_a_rule_has_removed_becomes_a_document_and_mov
 
 BOOST_FIXTURE_TEST_CASE(a_remove_that_has_won_can_be_undone, removed_by_rule) {
     go_back({.change = to_string(removal)});
-    BOOST_TEST(shown_at(a, "k") == R"({"n":1})");
+    BOOST_TEST(shown_at(a, "k") == R"({"n":3})"); // the write that had lost
 }
 
 BOOST_AUTO_TEST_CASE(all_versions_read_what_the_rule_chose) {

@@ -1,3 +1,4 @@
+#include "replica/api/attachments.hpp"
 #include "tests/sim/area_world.hpp"
 
 #include <algorithm>
@@ -15,10 +16,19 @@ bool is_linked_with(host& device, const host& office) {
     });
 }
 
+// The device's next change depends on the offices' notes of the file. If those are lost, it has to heal.
+void attach_photo(simulation& in, host& device, const std::string& area) {
+    auto upload = attachment_upload::begin(device->area(area), "photo", {});
+    if (!upload) return;
+    (void)awaited_in<void>(in, [&](const auto& done) { upload->append(as_bytes("a pump"), done); });
+    (void)awaited_in<attached>(in, [&](const auto& done) { upload->finish(done); });
+    in.run_ms(5'000);
+}
+
 } // namespace
 
-// The area is a new one, which the model does not know. An absent gateway that held it would make the office
-// wait anyway.
+// The areas are new ones, which the model does not know. An absent gateway that held them would make the
+// office wait anyway.
 void area_world::check_outage() {
     if (!options_.has(feature::outage) || !store_ || is_archive_foreign_ || drawn_.full < 2 ||
         std::ranges::any_of(members_, &member_state::gone))
@@ -44,8 +54,9 @@ void area_world::check_outage() {
     };
 
     if (device != nullptr) (void)(*device)->hold(area);
-    (void)at(index)->area(area).transact([&](transaction& t) {
-        (void)t.counter("sales").increment(100);
+    // A device that had the office's renewal would not heal by itself, so the lease has another area.
+    (void)at(index)->area(area).counter("sales").increment(100);
+    (void)at(index)->area("leases").transact([&](transaction& t) {
         (void)t.map("lease").put("by", "office");
         return t.untyped("lease").expire_at(wall_ms() + outage_lease_ms);
     });
@@ -57,7 +68,8 @@ void area_world::check_outage() {
     if (!restored) return problem("no restore for an outage: " + to_string(restored.error()));
 
     store_->unreachable = true;
-    (void)other->area(area).untyped("lease").persist();
+    (void)other->area("leases").untyped("lease").persist();
+    if (device != nullptr) attach_photo(cluster_, *device, area);
     (void)(device != nullptr ? *device : other)->area(area).counter("sales").increment(5);
     if (!await_sales(105)) return;
     for (std::size_t i = 0; i < members_.size(); ++i) stop(i);
@@ -67,7 +79,7 @@ void area_world::check_outage() {
     run_alone(index, area);
 
     for (const member_state& one : members_) {
-        if (!one.machine->up() && !one.machine->start())
+        if (!one.gone && !one.machine->up() && !one.machine->start())
             return problem(one.machine->name() + " does not start after an outage");
     }
     ++counts_["outages"];
@@ -76,7 +88,7 @@ void area_world::check_outage() {
     cluster_.run_ms(10'000);
     if (sales_at(other) != 1'105)
         problem("after an outage 1105 sales count as " + std::to_string(sales_at(other)));
-    if (other->area(area).map("lease").names().value().empty())
+    if (other->area("leases").map("lease").names().value().empty())
         problem("after an outage a lease is gone that an absent office had made permanent");
 }
 
@@ -86,6 +98,10 @@ void area_world::run_alone(std::size_t index, const std::string& area) {
     office.options().join.clear(); // it would wait for that member in any case
     if (auto started = office.start(); !started)
         return problem(office.name() + " does not start: " + to_string(started.error()));
+    // Devices wait for absent gateways in any case. So in some worlds those are lost for good.
+    const bool loses_gateways = drawn_.plan && random_.chance(0.7);
+    for (std::size_t i = drawn_.full; i < members_.size() && loses_gateways; ++i)
+        members_[i].gone = office->remove_member(at(i).name()).has_value();
     (void)office->resume_devices();
     run_ms(60'000);
     sleep_ms(outage_lease_ms + limits::expired_kept_ms); // a lone holder doubts its clock so long

@@ -120,8 +120,12 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_world(world_of_members(333));
 }
 
+// Without steps the common area has no text, which would show that no member is of an old release.
 BOOST_AUTO_TEST_CASE(a_restored_office_counts_the_offices_that_are_away) {
-    run_area_worlds({.areas = true, .features = *parse_features("archive,devices,outage")}, 12, 4);
+    run_area_worlds({.events = std::set<std::size_t>(),
+                     .areas = true,
+                     .features = *parse_features("archive,devices,outage")},
+                    24, 8);
 }
 
 BOOST_AUTO_TEST_CASE(a_reset_reaches_a_member_over_links_that_are_blocked_already) {

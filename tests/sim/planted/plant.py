@@ -44,7 +44,7 @@ WORLDS |= {name: "--values" for name, *_ in VALUE_BUGS}
 WORLDS |= {name: "--presence" for name, *_ in PRESENCE_BUGS}
 WORLDS |= {name: "--presence --areas" for name, *_ in AREA_PRESENCE_BUGS}
 WORLDS |= {name: "--features all" for name, *_ in FEATURE_BUGS}
-WORLDS |= {name: "--features archive,devices,outage" for name, *_ in OUTAGE_BUGS}
+WORLDS |= {name: "--events none --features archive,devices,outage" for name, *_ in OUTAGE_BUGS}
 # Those that tests find, with seeds of their own: which program, and which of its tests.
 BY_TESTS = {name: ("test_sim", "simulated_archive,simulated_revert") for name, *_ in ARCHIVE_BUGS}
 BY_TESTS |= {name: ("test_replica_state", "paging/packing_cannot_be_observed") for name, *_ in PAGING_BUGS}
