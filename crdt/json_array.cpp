@@ -52,6 +52,16 @@ value value_in(std::string_view text) {
     if (text == "true" || text == "false") return text == "true";
     if (text.front() == '"') return value(json_unescaped(text.substr(1, text.size() - 2)));
     if (text.front() != '[' && text.front() != '{') return number_in(text);
+    auto kept = value::of_json(text);
+    WEFT_CHECK(kept.has_value()); // it is a part of JSON that was checked
+    return std::move(*kept);
+}
+
+} // namespace
+
+value untagged(const value& literal) {
+    const std::string_view text = literal.as_json().value_or("");
+    if (!text.starts_with('{')) return literal;
     if (auto time = only_field(text, "time")) {
         if (auto ms = number_in(*time).as_int()) return value::of_time_ms(*ms);
     }
@@ -64,12 +74,8 @@ value value_in(std::string_view text) {
         if (*name == "\"inf\"") return std::numeric_limits<double>::infinity();
         if (*name == "\"-inf\"") return -std::numeric_limits<double>::infinity();
     }
-    auto kept = value::of_json(text);
-    WEFT_CHECK(kept.has_value()); // it is a part of JSON that was checked
-    return std::move(*kept);
+    return literal;
 }
-
-} // namespace
 
 value json_array_of(std::span<const value> elements) {
     std::string text = "[";
@@ -79,7 +85,7 @@ value json_array_of(std::span<const value> elements) {
     return made ? std::move(*made) : value(text + "]");
 }
 
-std::optional<std::vector<value>> elements_of_json(const value& array) {
+std::optional<std::vector<value>> literal_elements_of_json(const value& array) {
     auto text = array.as_json();
     if (!text || text->front() != '[') return std::nullopt;
     std::vector<value> out;
@@ -93,7 +99,8 @@ std::optional<std::vector<value>> elements_of_json(const value& array) {
     return out;
 }
 
-std::optional<std::vector<std::pair<std::string, value>>> fields_of_json(const value& object) {
+std::optional<std::vector<std::pair<std::string, value>>>
+literal_fields_of_json(const value& object) {
     auto text = object.as_json();
     if (!text || text->front() != '{') return std::nullopt;
     std::vector<std::pair<std::string, value>> out;
@@ -104,6 +111,24 @@ std::optional<std::vector<std::pair<std::string, value>>> fields_of_json(const v
         out.emplace_back(json_unescaped(text->substr(at + 1, quote - at - 1)),
                          value_in(text->substr(quote + 2, end - quote - 2)));
         at = end + 1;
+    }
+    return out;
+}
+
+std::optional<std::vector<value>> elements_of_json(const value& array) {
+    auto out = literal_elements_of_json(array);
+    if (!out) return out;
+    for (value& one : *out) {
+        if (one.as_json()) one = untagged(one);
+    }
+    return out;
+}
+
+std::optional<std::vector<std::pair<std::string, value>>> fields_of_json(const value& object) {
+    auto out = literal_fields_of_json(object);
+    if (!out) return out;
+    for (auto& [name, one] : *out) {
+        if (one.as_json()) one = untagged(one);
     }
     return out;
 }

@@ -21,4 +21,13 @@ namespace weft {
 [[nodiscard]] std::optional<std::vector<std::pair<std::string, value>>>
 fields_of_json(const value& object);
 
+// The two calls above take an object such as {"bytes":"AB"} for a time, bytes or a number. These two leave
+// each object as it was written, for a reader that may want a map.
+[[nodiscard]] std::optional<std::vector<value>> literal_elements_of_json(const value& array);
+// The fields of a JSON object, as they were written.
+[[nodiscard]] std::optional<std::vector<std::pair<std::string, value>>>
+literal_fields_of_json(const value& object);
+// The time, bytes or number that such an object stands for. Any other value stays as it is.
+[[nodiscard]] value untagged(const value& literal);
+
 } // namespace weft

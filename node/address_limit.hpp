@@ -10,6 +10,8 @@ namespace weft {
 void fit_allocator_to_address_limit(char** argv);
 // Whether this process is the result of that.
 [[nodiscard]] bool has_changed_allocator();
+// Whether the limit is tight, and this program could not change its allocator.
+[[nodiscard]] bool may_run_out_of_addresses();
 // What to give to reserve_addresses.
 [[nodiscard]] std::int64_t address_reserve_bytes();
 

@@ -55,6 +55,8 @@ inline constexpr std::uint64_t feature_attachments = 524'288; // bit 19: parts o
 inline constexpr std::uint64_t feature_many_parts = 1'048'576;
 // Bit 21: an idle link between a device and a member has rare pings, also if it is not metered.
 inline constexpr std::uint64_t feature_rare_pings = 2'097'152;
+// Bit 22: it answers the question whether it has compared all areas.
+inline constexpr std::uint64_t feature_comparisons = 4'194'304;
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;

@@ -35,8 +35,11 @@ void print_pending(const json::object& now) {
         print_line(padded(name, 14) + text);
     };
     print("uploaded", now.at("uploaded") == true ? "yes" : "NO: " + pending_text(now));
-    print("state", plain(now.at("state")) +
-                       (now.at("reason").is_null() ? "" : ": " + plain(now.at("reason"))));
+    const bool counts_say_it =
+        now.at("state") == "syncing" && (now.at("changes") != 0 || now.at("attachments") != 0);
+    print("state",
+          plain(now.at("state")) +
+              (now.at("reason").is_null() || counts_say_it ? "" : ": " + plain(now.at("reason"))));
     if (const json::value& heard = now.at("last_contact_ms"); !heard.is_null())
         print("last contact", exact_time_text(heard.to_number<std::int64_t>() / 1'000 * 1'000));
     if (now.at("incoming_attachments") != 0)

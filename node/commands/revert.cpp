@@ -105,6 +105,12 @@ void print_end(const json::object& done, const revert_request& asked) {
                     counted(number_in(done, "other_areas"), "more area") +
                     ", where it stays; 'weft revert --area AREA' undoes it there");
     }
+    if (const std::uint64_t unseen = number_in(done, "unseen_operations"); unseen > 0) {
+        print_error("weft: warning: the archive's moment has " + counted(unseen, "operation") +
+                    " that this member has never had. The revert writes their effects anew, so "
+                    "counters, texts and lists have them twice if they still arrive. 'weft status' "
+                    "says what the member lacks");
+    }
     print_skipped(done, asked.dry_run);
     print_attachments(done);
     if (const std::uint64_t expired = number_in(done, "expired"); expired > 0) {

@@ -2,6 +2,7 @@
 
 #include "base/system/process.hpp"
 #include "base/unreadable_block.hpp"
+#include "node/address_limit.hpp"
 #include "node/commands.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
@@ -110,6 +111,12 @@ int run(const serve_command& args) {
             for (const std::string& line : describe(*report))
                 print_event({severity::warning, "repair.done", line});
         }
+    }
+    if (may_run_out_of_addresses()) {
+        print_event({severity::warning, "memory.address_limit",
+                     "under 'ulimit -v' or '-d' this program can abort when it is busy, because it "
+                     "cannot change its allocator. Limit its memory with a cgroup, or use a "
+                     "dynamically linked weft"});
     }
     options.is_dedicated = true;
     options.transports["exec"] = over_programs();

@@ -19,6 +19,7 @@ constexpr std::int64_t ample_address_bytes = std::int64_t{8} << 30U;
 constexpr const char* outer_preload_name = "WEFT_OUTER_PRELOAD";
 
 bool is_allocator_changed = false;
+bool is_allocator_unfit = false;
 
 bool is_tight(address_kind which) {
     return address_limit_bytes(which).value_or(ample_address_bytes) < ample_address_bytes;
@@ -44,6 +45,7 @@ void fit_allocator_to_address_limit(char** argv) {
     const bool is_chosen = preload.find("malloc") != std::string::npos; // by the user
     std::error_code failed;
     const auto program = std::filesystem::read_symlink("/proc/self/exe", failed);
+    is_allocator_unfit = !can_preload || !is_chosen; // unless the program is executed anew
     if (!can_preload || is_chosen || failed) return;
     ::setenv(outer_preload_name, preload.c_str(), 1);
     ::setenv("LD_PRELOAD", (preload + " libstdc++.so.6 libc.so.6").c_str(), 1);
@@ -53,6 +55,8 @@ void fit_allocator_to_address_limit(char** argv) {
 }
 
 bool has_changed_allocator() { return is_allocator_changed; }
+
+bool may_run_out_of_addresses() { return is_allocator_unfit; }
 
 std::int64_t address_reserve_bytes() {
     if (!is_allocator_changed) return 224 << 20;

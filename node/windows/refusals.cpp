@@ -31,6 +31,8 @@ void fit_allocator_to_address_limit(char** /*argv*/) {}
 
 bool has_changed_allocator() { return false; }
 
+bool may_run_out_of_addresses() { return false; }
+
 std::int64_t address_reserve_bytes() { return 0; }
 
 } // namespace weft

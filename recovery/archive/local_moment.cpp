@@ -80,10 +80,18 @@ bool may_have_been_away(engine_port& member, std::uint64_t wall_ms) {
     return !is_linked;
 }
 
+instant instant_of(engine_port& engine, std::uint64_t wall_ms) {
+    return engine.now().after_ms(-static_cast<std::int64_t>(engine.wall_ms() - wall_ms));
+}
+
 // Up to when the links that are younger than that time may have brought older changes; 0 if there is none.
 std::uint64_t end_of_catching_up_ms(engine_port& member, std::uint64_t wall_ms) {
     constexpr std::uint64_t catching_up_ms = 10'000;
     std::uint64_t out = 0;
+    if (const auto end = member.end_of_catching_up(instant_of(member, wall_ms)))
+        out = member.wall_ms() - static_cast<std::uint64_t>(member.now().ms_since(*end)) +
+              contact_slack_ms;
+    // A peer may have been catching up itself, and pass changes on a little later.
     for (const peer_session& s : member.sessions()) {
         const std::uint64_t opened_ms =
             member.wall_ms() - static_cast<std::uint64_t>(member.now().ms_since(s.opened));
@@ -189,6 +197,8 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         auto then = newest_mark(engine.marks(), engine.log().end(), end_ms);
         came_with_link = then && *then && end_ms < engine.wall_ms() ? (*then)->vector()
                                                                     : engine.position().applied;
+    } else {
+        came_with_link = engine.relayed_before_start(instant_of(engine, wall_ms));
     }
     auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
     if (may_have_been_away(*engine.member(), wall_ms)) {

@@ -356,6 +356,8 @@ private:
 
     void compared() {
         report_.keys = keys_.size();
+        if (!keys_.empty() && !undoes())
+            report_.unseen_operations = to_.upto.operations_beyond(record_.begun);
         auto possible =
             obstacles_.check(request_, [this](const std::string& key) { return is_removed(key); });
         if (!possible) return finish(fail(possible.error()));

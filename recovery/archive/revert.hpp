@@ -90,6 +90,9 @@ struct revert_report {
     std::vector<std::string> lost_attachment_names = {};
     std::uint64_t expired =
         0; // of `keys`: those that stay away, because they have expired meanwhile
+    // Operations of the moment that the archive has, and this member has never had. The revert writes their
+    // effects anew, so counters, texts and lists have them twice if they still arrive.
+    std::uint64_t unseen_operations = 0;
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

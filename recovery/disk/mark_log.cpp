@@ -51,6 +51,7 @@ public:
     }
 
     void add(const time_mark& mark) override {
+        last_read_.reset();
         auto written = write(mark);
         if (written) {
             failed_ = false;
@@ -65,6 +66,8 @@ public:
     }
 
     result<std::vector<time_mark>> read(log_index from, std::size_t most) override {
+        if (last_read_ && last_read_->from == from && last_read_->marks.size() < most)
+            return last_read_->marks;
         std::vector<time_mark> out;
         for (std::size_t i = 0; i < parts_.size() && out.size() < most; ++i) {
             if (i + 1 < parts_.size() && parts_[i + 1].first < from) continue;
@@ -74,12 +77,14 @@ public:
                 if (mark.at >= from && out.size() < most) out.push_back(std::move(mark));
             }
         }
+        if (out.size() < std::min(most, remembered_marks_max)) last_read_ = {from, out};
         return out;
     }
 
     void drop_before(log_index first) override {
         while (parts_.size() > 1 && parts_[1].first <= first) {
             if (!files_.remove(marks_name(parts_.front().number))) return; // or the next time
+            last_read_.reset();
             parts_.pop_front();
         }
     }
@@ -89,6 +94,12 @@ private:
         std::uint64_t number = 0;
         log_index first{}; // of its first mark
     };
+    // All marks from one place on. An idle archiver asks for the same ones in each round.
+    struct newest_marks {
+        log_index from;
+        std::vector<time_mark> marks;
+    };
+    static constexpr std::size_t remembered_marks_max = 16;
     struct file_end {
         bool is_whole = false;
         std::uint64_t size_bytes = 0;
@@ -157,6 +168,7 @@ private:
     event_sink& events_;
     std::string cluster_;
     std::deque<part> parts_;
+    std::optional<newest_marks> last_read_;
     std::uint64_t next_ = 1;
     std::unique_ptr<file> newest_;
     mark_series series_;

@@ -299,6 +299,14 @@ result<void> rejoin_replay::expire_again(const attempt& at, const operation& op)
         moments, [&](const auto& one) { return !was_seen(at, key, one.at) && one.payload > 0; });
     if (op.what != action::write) {
         if (newer || state.is_hidden(key)) return {};
+        // The end of a move. A field that somebody wrote meanwhile keeps the document.
+        const object* document =
+            state.creations_of(key) ? state.find(op.path, {type_kind::map}) : nullptr;
+        if (op.moment < 0 && document != nullptr &&
+            std::ranges::none_of(
+                document->as<map_store>().children(),
+                [](const auto& one) { return one.value.live(); }))
+            return changes_.end_emptied(key);
         return changes_.apply(operation_at(op.path, type_kind::expiry, action::remove));
     }
     std::int64_t moment_ms = moment_again(at, key, moment_in(op));

@@ -471,60 +471,6 @@ result<void> replica::remove_peer(std::string_view peer) {
     return {};
 }
 
-void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
-                        std::function<void(result<void>)> done) {
-    if (!driver_->is_common() && !driver_->inside() && !driver_->closed()) {
-        // Only the member knows its addresses to join by.
-        auto name = member()->with_open_core([&](core& c) -> result<std::string> {
-            return c.links.peers.find(peer).map([&](peer_id id) { return c.links.peers[id].name; });
-        });
-        if (name && !name->empty() && *name != peer)
-            return when_peer(*name, what, timeout_ms, std::move(done));
-    }
-    done = driver_->outward(std::move(done));
-    if (!driver_->closed()) {
-        // After the common area, wait for the other areas. Files come last.
-        done = [weak = std::weak_ptr(driver_), peer = std::string(peer), what,
-                done = std::move(done),
-                until = driver_->now().after_ms(timeout_ms)](const result<void>& common) {
-            auto engine = weak.lock();
-            if (!common || !engine) return done(common);
-            auto name = engine->with_open_core([&](core& c) -> result<std::string> {
-                return c.links.peers.find(peer).map(
-                    [&](peer_id id) { return c.links.peers[id].name; });
-            });
-            if (!name) return done(fail(name.error()));
-            auto then = [all = engine->ties().all, area = engine->area(), member = *name, what,
-                         until, done](const result<void>& changes) {
-                if (!changes || what != peer_wait::until_it_has_all) return done(changes);
-                features_of(*all).work().when_peer_has_rest(member, area, until, done);
-            };
-            engine->is_common() ? engine->ties().all->links().when_peer(*name, what, until, then)
-                                : then({});
-        };
-    }
-    once_linked([peer = std::string(peer), what, timeout_ms, done = std::move(done)](
-                    replica& linked) { linked.when_peer_now(peer, what, timeout_ms, done); });
-}
-
-void replica::when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
-                            std::function<void(result<void>)> done) {
-    auto found = peer_of(peer);
-    if (!found) return done(fail(found.error()));
-    auto asked = driver_->with_open_core([&](core& c) -> result<void> {
-        instant now = driver_->now();
-        c.wait_for_peer(*found, what, now, now.after_ms(timeout_ms), std::move(done));
-        return {};
-    });
-    if (!asked) done(asked);
-}
-
-result<void> replica::wait_for_peer(std::string_view peer, peer_wait what,
-                                    std::int64_t timeout_ms) {
-    return blocking_call<void>(
-        *driver_, [&](auto answer) { when_peer(peer, what, timeout_ms, std::move(answer)); });
-}
-
 result<subscription_id> replica::on_peer_progress(progress_callback callback) {
     // A peer that had everything for a moment is reported so, even if it lacks something again.
     auto add = [](peer_progress& waiting, const peer_progress& fresh) {

@@ -61,6 +61,10 @@ void write_fields(byte_writer& out, const part_frame& what) {
     out.u32(what.offset);
     out.raw(what.data);
 }
+void write_fields(byte_writer& out, const area_comparison& what) {
+    out.varint(what.number);
+    out.u8(what.is_answer ? 1 : 0);
+}
 
 std::string read_area_name(byte_reader& in, bool may_be_common = false) {
     std::string_view name = in.text(limits::name_bytes_max);
@@ -154,6 +158,7 @@ result<area_frame> decode_area_frame(byte_view content) {
         case 6: out = read_change_parts(in); break;
         case 7: out = read_device_terms(in); break;
         case part_frame_index: out = read_part_frame(in); break;
+        case 9: out = area_comparison{in.varint(), in.u8() != 0}; break;
         default: break;
     }
     if (!in.good()) return fail(errc::bad_message, "a frame about an area: " + in.problem());

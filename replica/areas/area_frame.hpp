@@ -108,10 +108,18 @@ struct part_frame {
     bool operator==(const part_frame&) const = default;
 };
 
+// Equal areas get no channel, so silence cannot say that nothing is to come. The answer has the number of the
+// question. It follows once the peer has opened a channel for each area that it knows to differ.
+struct area_comparison {
+    std::uint64_t number = 0;
+    bool is_answer = false;
+    bool operator==(const area_comparison&) const = default;
+};
+
 // std::monostate is a frame of a later release. It is passed over, and never sent.
 using area_frame =
     std::variant<std::monostate, channel_open, channel_data, channel_close, area_offer,
-                 area_withdrawal, change_parts, device_terms, part_frame>;
+                 area_withdrawal, change_parts, device_terms, part_frame, area_comparison>;
 
 inline constexpr std::size_t offered_areas_max = 1'000; // in one frame
 

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t channels_at_once = 16; // that one task of the loop opens
 constexpr std::int64_t linking_ms_max = 3'000;
+constexpr std::int64_t comparing_ms = 500; // for a peer that does not say when it is done
 
 // Whether the area has a channel, or is about to get one.
 bool is_brought(const std::string& area, area_offers& offers, const area_channels& channels) {
@@ -57,6 +58,7 @@ area_channels::listener area_links::channel_listener() {
 }
 
 void area_links::start() {
+    started_ = areas_.now();
     channels_ = std::make_shared<area_channels>(areas_.member().run(), channel_listener());
 }
 
@@ -95,6 +97,7 @@ void area_links::follow_member() {
         area_discovery::peer peer;
         std::string url;
         bool full = false;
+        bool answers = false; // questions about comparisons
     };
     std::map<session_id, open_link> links;
     auto circle = std::make_shared<member_circle>();
@@ -102,7 +105,8 @@ void area_links::follow_member() {
     areas_.member().with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
             if (s.open && s.knows_areas())
-                links[id] = {as_giver(s, areas_.now()), s.url, s.is_full()};
+                links[id] = {as_giver(s, areas_.now()), s.url, s.is_full(),
+                             s.has(feature_comparisons)};
         }
         *circle = areas_.view().refresh(c);
     });
@@ -120,6 +124,7 @@ void area_links::follow_member() {
         if (links.contains(id)) continue;
         gone.push_back(id);
         has_lost_full = has_lost_full || peer.full;
+        if (peer.full && !peer.has_caught_up) caught_up_at_ = areas_.now();
     }
     auto channels = channels_;
     for (session_id id : gone) {
@@ -137,6 +142,11 @@ void area_links::follow_member() {
         offers_.add_link(id, one.peer.name, one.full);
         offers_.find(id)->since = areas_.now();
         offers_.find(id)->awaits_end = one.full && one.peer.is_new;
+        // Only a full member answers a partial one by channels alone. Others make offers of their own.
+        if (!one.answers)
+            offers_.find(id)->compared.go_by_silence(
+                one.full && areas_.is_partial() ? comparing_ms + 4 * one.peer.handshake_ms : 0);
+        if (one.full) newest_full_link_ = areas_.now();
         if (one.full) discovery_.add_link(id, one.peer, areas_.now());
     }
     discovery_.forget(circle->gone);
@@ -254,7 +264,15 @@ void area_links::on_frame(session_id over, const area_message& incoming) {
     // the area.
     if (auto* data = std::get_if<channel_data>(&*frame))
         return channels->take(over, std::move(*data));
-    if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
+    if (const auto* about = std::get_if<area_comparison>(&*frame)) {
+        about->is_answer ? from->compared.on_answer(about->number)
+                         : offers_.on_question(over, about->number);
+        areas_.hooks().on_step(false); // what is pending may have changed
+    }
+    if (auto* opens = std::get_if<channel_open>(&*frame)) {
+        from->compared.on_channel_opened(areas_.now());
+        channels->take(over, *opens);
+    }
     if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
     if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);
     if (auto* terms = std::get_if<device_terms>(&*frame)) areas_.hooks().on_terms(over, *terms);
@@ -298,9 +316,12 @@ void area_links::offer(session_id to, const std::vector<held_area*>& areas, bool
     if (last && areas_.is_partial()) out.ends = offers_end::last;
     if (last && !areas_.is_partial() && peer.awaits_end && areas_.in_use())
         out.ends = peer.sent_end = discovery_.own_end();
-    if (out.ends == offers_end::more && out.areas.empty()) return;
-    channels_->send(to, out);
-    areas_.tick_soon();
+    const bool offers = out.ends != offers_end::more || !out.areas.empty();
+    const auto question =
+        last && areas_.in_use() ? peer.compared.ask_about_offers(areas_.now()) : std::nullopt;
+    if (offers) channels_->send(to, out);
+    if (question) channels_->send(to, *question);
+    if (offers) areas_.tick_soon();
 }
 
 void area_links::on_offer(session_id from, const area_offer& incoming) {
@@ -428,11 +449,11 @@ void area_links::link_now(const std::string& name) {
 
 // A member that awaits its own first state links no area: it cannot tell yet what its cluster has.
 void area_links::open_channels() {
-    if (areas_.view().awaits()) return;
+    if (areas_.view().awaits()) return tick_comparisons();
     for (std::size_t opened = 0; areas_.is_running(); ++opened) {
         if (opened == channels_at_once) return areas_.tick_soon();
         auto chosen = offers_.next(areas_.now());
-        if (!chosen) return;
+        if (!chosen) return tick_comparisons();
         held_area* area = areas_.find(chosen->area);
         bool opens = area != nullptr && areas_.hooks().may_read(area->name) &&
                      !channels_->has(chosen->over, chosen->area) && areas_.open_area(*area) &&
@@ -529,58 +550,6 @@ void area_links::when_linked(const std::string& name, std::function<void()> then
         {[this, name] { return areas_.find(name) == nullptr || is_linked(*areas_.find(name)); },
          areas_.now().after_ms(linking_ms_max),
          [kept = *kept, then = std::move(then)](bool) { then(); }});
-}
-
-// First every area that differs gets its channel and catches up. Then each channel is asked as a link is.
-void area_links::when_peer(const std::string& peer, peer_wait what, instant until,
-                           area_answer done) {
-    if (!areas_.is_running() || !areas_.in_use()) return done({});
-    for (const std::string& name : std::set(areas_.open_names())) {
-        if (auto engine = areas_.engine_of(name); engine && engine->has_unlogged())
-            engine->happened(woken{});
-    }
-    auto link_of = [this, peer]() -> std::optional<session_id> {
-        for (const auto& [id, one] : offers_.links()) {
-            if (one.name == peer) return id;
-        }
-        return std::nullopt;
-    };
-    if (areas_.view().is_stale()) follow_member();
-    if (!areas_.is_running() || !link_of()) return done({}); // its release knows no areas
-    auto have_caught_up = [this, link_of] {
-        auto id = link_of();
-        if (!id) return false;
-        if (!offers_.find(*id)->named_all || !offers_.coming(*id).empty()) return false;
-        return std::all_of(areas_.open_names().begin(), areas_.open_names().end(),
-                           [&](const std::string& name) {
-                               const held_area::in_memory& open = *areas_.find(name)->open;
-                               return !channels_->has(*id, name) ||
-                                      (open.channels_to_come == 0 && open.last.caught_up);
-                           });
-    };
-    auto ask_channels = [this, link_of, peer, what, until, done = std::move(done)](bool in_time) {
-        if (!areas_.is_running()) return done(fail(errc::closed, "the replica is closed"));
-        if (!in_time)
-            return done(fail(errc::timed_out, "the peer's areas did not catch up in time"));
-        auto outcome = std::shared_ptr<result<void>>(new result<void>, [done](result<void>* first) {
-            done(*std::unique_ptr<result<void>>(first));
-        });
-        auto id = link_of();
-        for (const std::string& name : areas_.open_names()) {
-            if (!id || !channels_->has(*id, name)) continue;
-            areas_.find(name)->open->engine->with_core([&](core& c) {
-                auto entry = c.links.peers.named(peer);
-                if (!entry || !c.links.peers[*entry].session) return;
-                c.wait_for_peer(
-                    *entry, what, areas_.now(), until, [outcome, name](const result<void>& one) {
-                        if (one || !*outcome) return;
-                        *outcome =
-                            fail(one.error().code, "area '" + name + "': " + one.error().detail);
-                    });
-            });
-        }
-    };
-    areas_.wait({have_caught_up, until, std::move(ask_channels)});
 }
 
 // ---- changes in several areas

@@ -75,8 +75,19 @@ public:
     [[nodiscard]] channel_close closing_of(const std::string& name);
     // Calls `then` once the area has a session with each linked member that holds it, or a little later.
     void when_linked(const std::string& name, std::function<void()> then);
+
+    // ---- whether a peer has more: area_catch_up.cpp
+
     // As replica::when_peer, for all areas that the peer holds.
     void when_peer(const std::string& peer, peer_wait what, instant until, area_answer done);
+    // Whether each area that differed when that link began has its channel, or is known to need one.
+    [[nodiscard]] bool is_compared(session_id id) const;
+    // Whether that linked member has announced areas, and none has come yet.
+    [[nodiscard]] bool awaits_first_offers(const std::string& peer);
+    // Until when links with full members that began after `since` brought what was older than they. Nothing
+    // if there was no such link.
+    [[nodiscard]] std::optional<instant> end_of_catching_up(instant since) const;
+    [[nodiscard]] instant started() const { return started_; }
 
     // ---- changes in several areas
 
@@ -96,11 +107,16 @@ private:
     void open_channel(session_id over, held_area& area);
     void send_parts(session_id to, std::uint64_t number);
     [[nodiscard]] bool is_linked(held_area& area);
+    [[nodiscard]] bool has_caught_up(session_id id) const;
+    void tick_comparisons();
 
     area_set& areas_;
     std::shared_ptr<area_channels> channels_; // from `start` to `stop`
     area_offers offers_;
     stored_discovery discovery_;
+    instant started_;
+    std::optional<instant> newest_full_link_;
+    instant caught_up_at_; // when such a link last caught up, or ended before that
     // The changes whose parts a partial peer is sent once it has offered its areas.
     std::map<session_id, std::vector<std::uint64_t>> unsent_parts_;
 };

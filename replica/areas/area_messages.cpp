@@ -26,7 +26,11 @@ void check_awaited_writes(area_set& areas, std::set<std::string>& awaiting) {
         if (!name) return areas.is_partial() ? one.last.counter : 0;
         auto engine = areas.open_engine(*name);
         if (!engine) return 0;
-        return (*engine)->with_core([&](core& c) { return c.applied().at(one.last.replica); });
+        return (*engine)->with_core([&](core& c) {
+            const bool is_own =
+                one.last.replica == c.data.ids.id(); // see earlier_writes::are_durable
+            return (is_own ? c.data.durability.durable() : c.applied()).at(one.last.replica);
+        });
     };
     for (const std::string& name : std::set(awaiting)) {
         std::shared_ptr<driver> engine = areas.engine_of(name);

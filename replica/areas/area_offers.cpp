@@ -74,6 +74,22 @@ std::set<std::string> area_offers::coming(session_id id) const {
     return out;
 }
 
+bool area_offers::has_unopened(session_id id, const retry_test& may_open) const {
+    const peer& to = peers_.at(id);
+    return !to.waiting_.empty() || std::ranges::any_of(to.retries_, [&](const auto& e) {
+        return e.second.at != instant::never() && may_open(id, e.first, e.second.failures);
+    });
+}
+
+std::map<session_id, area_comparison> area_offers::take_answers(const retry_test& may_open) {
+    std::map<session_id, area_comparison> out;
+    for (const auto& [id, number] : questions_) {
+        if (!has_unopened(id, may_open)) out[id] = {number, true};
+    }
+    for (const auto& [id, given] : out) questions_.erase(id);
+    return out;
+}
+
 std::optional<area_offers::next_channel> area_offers::next(instant now) {
     for (auto at = busy_.begin(); at != busy_.end();
          at = has_work(*at) ? std::next(at) : busy_.erase(at)) {
@@ -105,6 +121,7 @@ void area_offers::caught_up(session_id id, const std::string& area) {
 
 void area_offers::check_invariants() const {
     for (const auto& [id, to] : peers_) WEFT_CHECK(!has_work(id) || busy_.contains(id));
+    for (const auto& [id, number] : questions_) WEFT_CHECK(peers_.contains(id));
 }
 
 instant area_offers::due() const {

@@ -2,8 +2,10 @@
 #include "base/env.hpp"
 #include "base/ids.hpp"
 #include "replica/areas/area_frame.hpp"
+#include "replica/areas/comparison_state.hpp"
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -30,6 +32,8 @@ public:
         std::set<std::string> offered; // the areas that a partial member was offered
         bool awaits_end = false;       // a new full member: it wants to know when our offers end
         offers_end sent_end{};
+        comparison_state compared;
+        bool has_caught_up = false; // once, in all areas
 
     private:
         friend class area_offers;
@@ -51,6 +55,7 @@ public:
     void remove_link(session_id id) {
         peers_.erase(id);
         busy_.erase(id);
+        questions_.erase(id);
     }
     [[nodiscard]] std::map<session_id, peer>& links() { return peers_; }
     [[nodiscard]] const std::map<session_id, peer>& links() const { return peers_; }
@@ -66,6 +71,14 @@ public:
     // All areas for which is_coming is true on that link.
     [[nodiscard]] std::set<std::string> coming(session_id id) const;
 
+    // Whether a channel has yet to be opened. One that has failed counts while `may_open` says so, which gets
+    // the area and its failures.
+    using retry_test = std::function<bool(session_id, const std::string&, unsigned)>;
+    [[nodiscard]] bool has_unopened(session_id id, const retry_test& may_open) const;
+    void on_question(session_id from, std::uint64_t number) { questions_[from] = number; }
+    // The answers that are due, because their links have no unopened channel.
+    [[nodiscard]] std::map<session_id, area_comparison> take_answers(const retry_test& may_open);
+
     struct next_channel {
         session_id over{};
         std::string area;
@@ -79,7 +92,8 @@ public:
 
 private:
     std::map<session_id, peer> peers_;
-    std::set<session_id> busy_; // at least the peers that have work
+    std::set<session_id> busy_;                     // at least the peers that have work
+    std::map<session_id, std::uint64_t> questions_; // the newest unanswered one of each peer
 };
 
 } // namespace weft

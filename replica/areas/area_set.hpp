@@ -110,6 +110,8 @@ public:
     void set_circle(std::shared_ptr<const member_circle> circle);
     void mark_in_use() { in_use_ = true; }
 
+    [[nodiscard]] bool is_disk_full() const { return disk_.full; }
+
     // ---- opening and closing
 
     [[nodiscard]] result<held_area*> add(const std::string& name);

@@ -118,7 +118,7 @@ bool is_costly_to_link(const core& decisions) {
                           : decisions.basics.options.is_device() && links.sessions.size() > 0);
 }
 
-bool is_in_use(const core& decisions) {
+const char* why_in_use(const core& decisions) {
     const history_parts& data = decisions.data;
     const link_parts& links = decisions.links;
     // Of a transfer without a link, the bytes are in a file.
@@ -132,17 +132,25 @@ bool is_in_use(const core& decisions) {
                (decisions.basics.step.now < s.flow.backlog_until &&
                 !decisions.applied().covers(s.their_applied) && !s.stands_still());
     };
-    if (std::ranges::any_of(links.sessions, waits_for_line)) return true;
-    if (links.devices && links.devices->is_busy()) return true;
-    if (links.differences_in.is_under_way() || links.differences_out.is_under_way()) return true;
-    return !channels_caught_up(decisions) || decisions.basics.subscribers.following().size() > 0 ||
-           decisions.basics.subscribers.of_changes() ||
-           decisions.basics.subscribers.of_conflicts() || links.progress.is_watched() ||
-           data.durability.has_callers() || data.snapshots.in_progress() || takes_state ||
-           data.history.held().runs() > 0 || links.claims.in_progress() ||
-           links.presence_channel.is_in_use() || links.digests.due() != instant::never() ||
-           links.tombstone_collection.due() != instant::never() || links.expiry.is_removing() ||
-           links.forks.mends() || links.forks.void_changes() > 0;
+    if (std::ranges::any_of(links.sessions, waits_for_line)) return "changes wait for a line";
+    if (links.devices && links.devices->is_busy()) return "a device is served";
+    if (links.differences_in.is_under_way() || links.differences_out.is_under_way())
+        return "a difference is under way";
+    if (!channels_caught_up(decisions)) return "a channel catches up";
+    if (const auto& all = decisions.basics.subscribers;
+        all.following().size() > 0 || all.of_changes() || all.of_conflicts())
+        return "it has subscribers";
+    if (links.progress.is_watched() || data.durability.has_callers()) return "a caller waits";
+    if (data.snapshots.in_progress()) return "a snapshot is written";
+    if (takes_state) return "it takes a state";
+    if (data.history.held().runs() > 0) return "runs are held back";
+    if (links.claims.in_progress()) return "rights are claimed";
+    if (links.presence_channel.is_in_use()) return "it has presence or messages";
+    if (links.digests.due() != instant::never()) return "digests are compared";
+    if (links.tombstone_collection.due() != instant::never()) return "tombstones are collected";
+    if (links.expiry.is_removing()) return "expired keys are removed";
+    if (links.forks.mends()) return "it starts afresh";
+    return links.forks.void_changes() > 0 ? "void changes are listed" : nullptr;
 }
 
 } // namespace weft

@@ -73,7 +73,7 @@ struct held_area {
 // cost far more than the next change.
 [[nodiscard]] bool is_costly_to_link(const core& decisions);
 
-// Whether closing the area would end something that a caller or a peer waits for.
-[[nodiscard]] bool is_in_use(const core& decisions);
+// What closing the area would end, that a caller or a peer waits for. Null if there is nothing.
+[[nodiscard]] const char* why_in_use(const core& decisions);
 
 } // namespace weft

@@ -30,7 +30,7 @@ std::uint64_t bytes_in_use(area_set& areas) {
         const bool is_kept = is_kept_by_caller(open);
         open.engine->with_core([&](core& c) {
             const std::uint64_t size = c.data.history.objects().state_bytes();
-            if (size < small_bytes && (is_kept || is_in_use(c))) out += size;
+            if (size < small_bytes && (is_kept || why_in_use(c) != nullptr)) out += size;
         });
     }
     return out;
@@ -45,8 +45,9 @@ bool area_set::begin_closing(held_area& area, bool must) {
     if (is_kept_by_caller(open) || open.channels_to_come > 0 || disk_.full) return false;
     // Just after a start, the core has not counted its void changes yet.
     if (open.engine->mending() && open.engine->mending()->has_set_aside()) return false;
-    if (open.engine->with_core(
-            [must](core& c) { return is_in_use(c) || (!must && is_costly_to_link(c)); }))
+    if (open.engine->with_core([must](core& c) {
+            return why_in_use(c) != nullptr || (!must && is_costly_to_link(c));
+        }))
         return false;
     area_summary summary = summary_now(*this, area);
     if (summary.state_bytes > limits::area_stays_bytes) return false;

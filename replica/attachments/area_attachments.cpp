@@ -16,9 +16,10 @@ void start_attachments(area_set& areas, attachment_keeper& keeper) {
         bool lacks =
             counted && counted->count > 0 && (counted->missing > 0 || !keeper.store().has_folder());
         bool has_unsent = areas.is_partial() && counted && counted->only_here > 0;
+        bool may_have_lost = lacks && area.summary.pending && area.summary.pending->attachments > 0;
         bool is_cached =
             counted && counted->count > 0 && areas.member().options().attachment_cache_bytes > 0;
-        if (area.summary.closed && (!counted || is_cached || has_unsent ||
+        if (area.summary.closed && (!counted || is_cached || has_unsent || may_have_lost ||
                                     (lacks && !areas.member().options().attachments_on_demand)))
             keeper.look_at(name);
     }

@@ -9,6 +9,9 @@
 namespace weft {
 namespace {
 
+// An empty file of an area. It says that collected entries have come, and no search has followed yet.
+constexpr std::string_view owed_search_file = "search.weft";
+
 std::set<part_id> listed_parts(const keyspace& state, const std::string& area) {
     std::set<part_id> out;
     for_each_attachment_entry(state, "", [&](const attachment_entry& one) {
@@ -51,6 +54,20 @@ attachment_keeper::finished_search(core& locked, const std::vector<attachment_en
     if (search->is_done()) return std::exchange(search, std::nullopt);
     tick_soon();
     return std::nullopt;
+}
+
+bool attachment_keeper::owes_search(driver& engine) {
+    std::optional<bool>& is_owed = erasing_[engine.area()].is_owed;
+    if (!is_owed) is_owed = engine.files().open(owed_search_file).has_value();
+    return *is_owed;
+}
+
+// If that fails, the next call tries again.
+void attachment_keeper::note_owed_search(driver& engine, bool is_owed) {
+    if (owes_search(engine) == is_owed) return;
+    erasing_[engine.area()].is_owed.reset();
+    is_owed ? (void)engine.files().create(owed_search_file)
+            : (void)engine.files().remove(owed_search_file);
 }
 
 void attachment_keeper::search_references() {

@@ -309,10 +309,12 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
             if (entry && !is_listed) collected.push_back(std::move(*entry));
         }
         want_missing(c, missing);
-        bool is_done = erase_collected(c, collected, has_single_news, notes);
+        const bool are_new = !collected.empty() && (has_single_news || owes_search(**engine));
+        bool is_done = erase_collected(c, collected, are_new, notes);
         if (options.is_device() && !(*engine)->takes_writes()) notes.clear();
         if (!notes.empty())
             is_done = store_.sync_once() && write_notes(c, (*engine)->wall_ms(), notes) && is_done;
+        if (are_new) note_owed_search(**engine, !is_done || unnoted_.contains(area));
         if (is_done) return;
         if (unnoted_.empty()) next_note_ = member_.now().after_ms(note_again_ms);
         for (const catalogue_write& one : notes) unnoted_[area].hashes.insert(one.fields.front());

@@ -139,6 +139,8 @@ public:
     // Visits the files of that area that are here, and of which no other full member has a confirmed note.
     void for_each_only_here(driver& engine,
                             const std::function<void(const attachment_entry&)>& visit);
+    // Empty unless that call has last found an own file of the area whose bytes are nowhere.
+    [[nodiscard]] std::string why_lost(const std::string& area) const;
     [[nodiscard]] bool is_asked_by_full_member() const;
     // The unnoted files of that area, or with "" of all areas. None unless the peer is a linked full member.
     [[nodiscard]] std::vector<unnoted_files::name> unnoted_for(const std::string& peer,
@@ -173,7 +175,10 @@ private:
     struct erasing_state {
         instant not_before;
         std::optional<reference_search> search;
+        std::optional<bool> is_owed; // a search, as the area's files say
     };
+    [[nodiscard]] bool owes_search(driver& engine);
+    void note_owed_search(driver& engine, bool is_owed);
     [[nodiscard]] std::optional<reference_search>
     finished_search(core& locked, const std::vector<attachment_entry>& collected);
     void search_references();
@@ -217,6 +222,7 @@ private:
     std::optional<attachment_cache> cache_;
     std::map<std::string, erasing_state> erasing_; // by area
     unnoted_files outgoing_;
+    std::map<std::string, std::string> lost_keys_; // by area: one key that names a lost file
     mutable std::mutex traffic_mutex_;
     attachment_traffic traffic_;
     instant next_measuring_;

@@ -3,6 +3,7 @@
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/attachment_marks.hpp"
 
 #include <algorithm>
 
@@ -13,6 +14,15 @@ constexpr std::int64_t stuck_after_ms = 30'000;
 constexpr std::int64_t measuring_ms = 500;
 constexpr std::uint64_t measured_per_ms =
     20; // attachments; so that many of them are measured less often
+
+std::optional<std::string> key_that_names(const keyspace& state, const attachment_entry& file) {
+    for (const std::string& key : keys_with_copies(state, file)) {
+        std::set<std::string> named;
+        if (!state.is_hidden(key)) add_referenced_hashes(state, key, named);
+        if (named.contains(file.sha256)) return key;
+    }
+    return std::nullopt;
+}
 
 } // namespace
 
@@ -25,7 +35,8 @@ bool attachment_keeper::is_other_keeper(const std::string& name) const {
 // A note that the linked members lack was lost in a restore, and so were the bytes.
 void attachment_keeper::for_each_only_here(
     driver& engine, const std::function<void(const attachment_entry&)>& visit) {
-    if (!store_.has_folder()) return;
+    lost_keys_.erase(engine.area());
+    if (!engine.with_core([](core& c) { return has_attachment_table(c.state()); })) return;
     follow_member();
     engine.with_core([&](core& c) {
         const version_vector& confirmed = c.links.holders.of_full().confirmed();
@@ -33,15 +44,27 @@ void attachment_keeper::for_each_only_here(
             auto keeps = [&](const std::string& name) {
                 return is_other_keeper(name) && covers_note(confirmed, c.state(), one.sha256, name);
             };
-            // An own file that has lost a part here has to be attached again. A device without a grant
-            // hears no more notes, so it answers only for its own files.
-            if (std::ranges::none_of(one.kept_by, keeps) &&
-                (std::ranges::count(one.attached_by, member_.options().name) > 0 ||
-                 (areas_.hooks().may_read(engine.area()) && is_here(engine.area(), one))))
+            if (std::ranges::any_of(one.kept_by, keeps)) return true;
+            const bool is_own = std::ranges::count(one.attached_by, member_.options().name) > 0;
+            if (is_here(engine.area(), one)) {
+                // A device without a grant hears no more notes, so it answers only for its own files.
+                if (is_own || areas_.hooks().may_read(engine.area())) visit(one);
+            } else if (const auto key = is_own ? key_that_names(c.state(), one) : std::nullopt) {
                 visit(one);
+                if (std::ranges::none_of(
+                        one.kept_by, [this](const auto& name) { return is_other_keeper(name); }))
+                    lost_keys_[engine.area()] = *key;
+            }
             return true;
         });
     });
+}
+
+std::string attachment_keeper::why_lost(const std::string& area) const {
+    const auto found = lost_keys_.find(area);
+    if (found == lost_keys_.end()) return {};
+    return "a file of '" + found->second +
+           "' is lost here, and no member is known to have it: attach it again, or delete it";
 }
 
 bool attachment_keeper::is_asked_by_full_member() const {

@@ -87,6 +87,10 @@ result<void> device_channels::take(session_id from, area_frame frame, instant no
         accounts_.at(from)->waits.erase(gone->area);
         accounts_.at(from)->healing.erase(gone->area);
         withdraw(from, gone->area);
+    } else if (const auto* asked = std::get_if<area_comparison>(&frame);
+               asked != nullptr && !asked->is_answer) {
+        offers_.on_question(from, asked->number);
+        has_work_();
     } else {
         return fail(errc::forbidden, "it sent a frame about areas that a device may not send");
     }
@@ -151,12 +155,20 @@ void device_channels::tick(instant now) {
     }
     for (std::size_t opened = 0; opened < device_channels_at_once; ++opened) {
         auto chosen = offers_.next(now);
-        if (!chosen) return;
+        if (!chosen) return answer_questions();
         offers_.caught_up(chosen->over, chosen->area); // the device's allowance sets the pace
         if (!channels_->has(chosen->over, chosen->area) && !open(chosen->over, chosen->area))
             offers_.want_again(chosen->over, chosen->area, now);
     }
     has_work_();
+}
+
+// The device is told why an area waits. Other channels open once its allowance permits.
+void device_channels::answer_questions() {
+    auto may_open = [this](session_id id, const std::string& area, unsigned /*failures*/) {
+        return !accounts_.at(id)->waits.contains(area);
+    };
+    for (const auto& [id, given] : offers_.take_answers(may_open)) send(id, given);
 }
 
 // As between members: the side that has more opens a channel after an idle one has ended.

@@ -52,6 +52,7 @@ private:
     void withdraw(session_id id, const std::string& area);
     void want(session_id id, const std::string& area);
     [[nodiscard]] bool open(session_id id, const std::string& area);
+    void answer_questions();
     void on_ended(session_id over, const channel_close& ours, const channel_close& theirs);
 
     area_set& areas_;

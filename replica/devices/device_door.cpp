@@ -363,7 +363,8 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.id = replica_id{static_cast<std::uint64_t>(hash_of(as_bytes(ours.name))) | 1U};
     ours.process_nonce = nonce_;
     ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet |
-                    feature_attachments | feature_many_parts | feature_rare_pings;
+                    feature_attachments | feature_many_parts | feature_rare_pings |
+                    feature_comparisons;
     ours.formats = {{ours.name, format_level, 1}};
     ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
     links_.send(id, *shown_to_device(std::move(ours)));

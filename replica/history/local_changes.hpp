@@ -57,6 +57,8 @@ public:
     // In the open change, whether the objects are hidden or not.
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);
+    // In the open change: hides a document whose fields are removed, until a concurrent edit comes.
+    [[nodiscard]] result<void> end_emptied(std::string_view key);
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
     // The replica id comes from the disk, so it may have another history. The first change under it begins
     // with a start mark (state/start_marks.hpp), which holds the number `start`.

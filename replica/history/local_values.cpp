@@ -163,6 +163,11 @@ result<void> local_changes::remove_seen(std::string_view key) {
         removal.type = field.key.type();
         if (auto done = apply(std::move(removal)); !done) return done;
     }
+    return end_emptied(key);
+}
+
+result<void> local_changes::end_emptied(std::string_view key) {
+    if (auto marked = write_start_mark(); !marked) return marked;
     if (!carries_moments() || history_.state().types_at({&key, 1}).size() > 1) return {};
     operation ending = operation_at({&key, 1}, type_kind::expiry, action::remove);
     ending.moment = carried(

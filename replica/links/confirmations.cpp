@@ -33,9 +33,17 @@ void confirmations::follow_sessions(version_vector earlier) {
     if (shown) earlier.meet(*shown);
     next.join(earlier);
     if (next == confirmed_) return;
-    auto is_own = [this](const auto& e) { return history_.member_of(e.replica) == options_.name; };
+    // A revert must know, also after a kill, which changes of devices a new link may have brought.
+    const bool catches_up =
+        !options_.is_common() && !options_.is_device() &&
+        std::ranges::any_of(sessions_, [](const auto& e) { return !e.second.caught_up; });
+    auto is_urgent = [&](const auto& e) {
+        const std::string writer = history_.member_of(e.replica);
+        return writer == options_.name ||
+               (catches_up && (writer.empty() || is_device_name(writer)));
+    };
     change made = change::others_confirmed;
-    if (std::ranges::any_of(next.above(confirmed_), is_own)) made = change::own_confirmed;
+    if (std::ranges::any_of(next.above(confirmed_), is_urgent)) made = change::own_confirmed;
     if (!next.covers(confirmed_)) made = change::taken_back;
     unstored_ = std::max(unstored_, made);
     confirmed_ = std::move(next);

@@ -9,7 +9,7 @@ namespace {
 constexpr std::uint64_t features_of_devices =
     feature_bare_runs | feature_areas | feature_forks | feature_pieces | feature_differences |
     feature_metered | feature_wants_log | feature_wants_difference | feature_quiet |
-    feature_attachments | feature_many_parts | feature_rare_pings;
+    feature_attachments | feature_many_parts | feature_rare_pings | feature_comparisons;
 
 // Of all that the sender knows of formats, only its own.
 std::vector<member_format> own_format_in(const hello_message& hello) {

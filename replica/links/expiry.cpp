@@ -313,10 +313,15 @@ void expiry::update_outlook(std::int64_t first_ms, const std::vector<std::string
         outlook_.check_at_ms = std::min(outlook_.check_at_ms, now_ms + limits::expired_kept_ms);
     if (now_ms - first_ms < notable_wait_ms) {
         outlook_.check_at_ms = first_ms + notable_wait_ms;
+    } else if (holds_.has_backlog() && awaited.empty() && first_ms <= trusted_ms_) {
+        outlook_.why = holds_.describe_backlog(step_.now);
     } else if (!awaited.empty()) {
         outlook_.why = first_names(awaited) +
                        " may have renewed them, and must first be linked, with a clock that is "
                        "right. 'weft member remove' takes out a member that is gone for good";
+        if (!options_.is_common())
+            outlook_.why += ". A linked member may be waiting for a device: see its status";
+        if (holds_.has_backlog()) outlook_.why += ". Also, " + holds_.describe_backlog(step_.now);
         if (!may_decide_without(awaited))
             outlook_.why += ". --expired-wait applies only at a full member that is in contact "
                             "with half of the full members";

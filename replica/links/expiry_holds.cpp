@@ -23,6 +23,14 @@ void expiry_holds::await_backlog(const std::string& device, const version_vector
     }
 }
 
+std::string expiry_holds::describe_backlog(instant now) const {
+    const auto& [device, last] =
+        *std::ranges::max_element(backlogs_, {}, [](const auto& e) { return e.second.since; });
+    const std::int64_t left_ms = limits::expired_kept_ms - now.ms_since(last.since);
+    return "'" + device + "' has changes that have not arrived, and may renew them. They go in " +
+           std::to_string(left_ms / 60'000 + 1) + " minutes at the latest";
+}
+
 std::uint64_t expiry_holds::mark_of_backlogs() const {
     if (backlogs_.empty() || state_.expiries().size() == 0) return 0;
     return begun_backlogs_;

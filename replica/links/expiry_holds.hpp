@@ -23,6 +23,8 @@ public:
     void await_backlog(const std::string& device, const version_vector& has, instant now,
                        std::int64_t now_ms);
     [[nodiscard]] bool has_backlog() const { return !backlogs_.empty(); }
+    // For people: whose backlog holds keys, and for how long. There must be one.
+    [[nodiscard]] std::string describe_backlog(instant now) const;
     // For the next start. The mark changes when the backlogs have to be stored again; it is 0 if none
     // matters.
     [[nodiscard]] std::uint64_t mark_of_backlogs() const;

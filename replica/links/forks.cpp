@@ -245,8 +245,26 @@ forks::compared_heads forks::compare_heads(std::span<const origin_state> heads,
     return out;
 }
 
+// A restore can lose all record of a member, so nobody asks it before a device writes its changes again.
+void forks::report_doubles(const session& s, const hello_message& hello) {
+    if (options_.is_device() || !has_fork_notes(history_.objects())) return;
+    version_vector theirs;
+    for (const origin_state& one : hello.applied) theirs.advance(one.origin, one.counter);
+    for (const new_span& one : doubled_spans(history_.objects(), history_.applied(), theirs)) {
+        step_.report(severity::error, "device.counted_twice",
+                     "'" + s.name + "' brings changes that '" +
+                         history_.name_of(one.first.replica) +
+                         "' has written again after a restore, so they count twice. The copies are "
+                         "among the operations " +
+                         to_string(one.first) + " to " + std::to_string(one.last) +
+                         ". 'weft revert --area " + word_for_shell(options_.area) + " --change " +
+                         to_string(one.first) + "' undoes the first one");
+    }
+}
+
 bool forks::check_hello(session& s, const hello_message& hello) {
     if (yields_rights(s)) return false;
+    report_doubles(s, hello);
     auto [findings, on_disk, void_runs] = compare_heads(hello.applied);
     for (std::size_t i = 0; i < findings.size(); ++i) {
         const origin_state& theirs = hello.applied[i];

@@ -91,6 +91,7 @@ public:
     void set_void_changes(std::uint64_t count) { void_changes_ = count; }
 
 private:
+    void report_doubles(const session& s, const hello_message& hello);
     [[nodiscard]] bool found_at(session& s, replica_id which);
     [[nodiscard]] bool stop_spreading(replica_id which, const error& why);
     void ask_again(session& s);

@@ -104,7 +104,8 @@ hello_message handshake::make_hello() const {
     hello.features = feature_checks | feature_election | feature_bare_runs | feature_consent |
                      feature_address | feature_areas | feature_presence | feature_forks |
                      feature_pieces | feature_differences | feature_quiet | feature_ends_offers |
-                     feature_attachments | feature_many_parts | stated_features_ |
+                     feature_attachments | feature_many_parts |
+                     (options_.is_common() ? feature_comparisons : 0) | stated_features_ |
                      (options_.is_partial() ? 0 : feature_full);
     if (options_.is_common() && initial_sync_.polls()) hello.features |= feature_is_new;
     if (options_.is_common() && initial_sync_.is_on_its_way())

@@ -67,7 +67,8 @@ std::optional<holder_roll_call::doubt> holder_roll_call::find_absent(const sessi
     if (const auto names = unheard(asker, asked); !names.empty())
         return doubt{"'" + names.front() +
                          "' may hold the area, and is not linked with this member or with a "
-                         "neighbour of it. Start it, or run 'weft member remove " +
+                         "neighbour of it. Start it, give it a link with this member, or run 'weft "
+                         "member remove " +
                          word_for_shell(names.front()) + "' if it is gone",
                      heard.size() > 1 ? holders_relay_ms : holders_link_ms};
     for (const std::string& name : asked.writers) {
@@ -102,7 +103,8 @@ std::optional<holder_roll_call::doubt> holder_roll_call::find_doubt(const sessio
     }
     if (!has_changes_of(asker, *archived)) return std::nullopt;
     return doubt{"the archive has changes that this member lacks. Members fetch them; 'weft "
-                 "status' says if they cannot"};
+                 "status' says if they cannot. If the archive belongs to an earlier cluster, "
+                 "restore from it, or give the members another one"};
 }
 
 void holder_roll_call::check_invariants(const sessions& of_devices) const {

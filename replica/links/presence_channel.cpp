@@ -17,12 +17,15 @@ constexpr std::int64_t frames_pause_us_max = 100'000;
 
 } // namespace
 
-presence_channel::presence_channel(step_context& step, presence& presence, messages& messages,
-                                   const history& history, const membership& membership,
-                                   sessions& sessions, session_teardown& session_teardown)
-    : step_(step), presence_(presence), messages_(messages), membership_(membership),
-      sessions_(sessions), teardown_(session_teardown),
-      waiting_(step, presence, messages, history.applied()), sent_revision_(presence.revision()) {}
+presence_channel::presence_channel(const replica_options& options, step_context& step,
+                                   const durability& durability, presence& presence,
+                                   messages& messages, const history& history,
+                                   const membership& membership, sessions& sessions,
+                                   session_teardown& session_teardown)
+    : options_(options), step_(step), durability_(durability), presence_(presence),
+      messages_(messages), membership_(membership), sessions_(sessions),
+      teardown_(session_teardown), waiting_(step, presence, messages, history.applied()),
+      sent_revision_(presence.revision()) {}
 
 bool presence_channel::is_in_use() const {
     return wants_links() || messages_.expects_copies() || presence_.is_watched() ||
@@ -134,7 +137,13 @@ bool presence_channel::has_news() const {
 void presence_channel::tick() {
     follow_sessions();
     waiting_.tick();
-    presence_.tick();
+    // Under other policies a crash brings a new replica id.
+    const leave_test may_leave = [this](const std::vector<earlier_write>& after) {
+        return options_.sync != sync_policy::commit ||
+               waiting_.are_durable(after, durability_.durable());
+    };
+    presence_.tick(may_leave);
+    messages_.release(may_leave);
     messages_.tick();
     if (has_news() && step_.now >= next_frames_) send_all(true);
 }
@@ -147,7 +156,9 @@ instant presence_channel::due() const {
 void presence_channel::leave() {
     (void)presence_.set({});
     follow_sessions();
-    presence_.tick();
+    const leave_test always = [](const auto&) { return true; }; // a clean stop syncs the log
+    presence_.tick(always);
+    messages_.release(always);
     do {
         send_all(false);
     } while (some_link_is_behind_);

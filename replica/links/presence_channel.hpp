@@ -28,7 +28,8 @@ namespace weft {
 //   silence  nothing is sent before somebody has entries or publishes
 class presence_channel {
 public:
-    presence_channel(step_context& step, presence& presence, messages& messages,
+    presence_channel(const replica_options& options, step_context& step,
+                     const durability& durability, presence& presence, messages& messages,
                      const history& history, const membership& membership, sessions& sessions,
                      session_teardown& session_teardown);
 
@@ -78,7 +79,9 @@ private:
     [[nodiscard]] bool send_frame(session_id id, peer_link& to);
     void write_links(peer_link& to, messages::position from, byte_writer& out) const;
 
+    const replica_options& options_;
     step_context& step_;
+    const durability& durability_;
     presence& presence_;
     messages& messages_;
     const membership& membership_;

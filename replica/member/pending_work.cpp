@@ -17,9 +17,19 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t counted_at_once_bytes = 2 << 20; // in one task of the loop
+constexpr std::string_view feared_restore =
+    "a member may have been restored, and has not confirmed this device's changes since";
 
 std::string about_area(const std::string& area, const std::string& text) {
     return area.empty() ? text : "area '" + area + "': " + text;
+}
+
+obstacle blocking(std::string why) {
+    return {sync_state::blocked, obstacle::upload::unaffected, std::move(why)};
+}
+
+obstacle unconfirmed(std::string why) {
+    return {sync_state::syncing, obstacle::upload::unfinished, std::move(why)};
 }
 
 // The links with other full members.
@@ -48,7 +58,7 @@ full_links full_links_of(const core& common) {
     for (const peer_entry& p : common.links.peers) {
         if (p.session || is_partial(p.name)) continue;
         if (p.ever_open) hear(p.heard);
-        if (p.last_error) out.why_none = p.last_error->detail;
+        if (p.last_error && !p.last_error->detail.empty()) out.why_none = p.last_error->detail;
         if (p.paused) out.why_none = "the link with '" + p.shown_name() + "' is paused";
     }
     const catalogue& all = common.links.membership.listed();
@@ -112,9 +122,9 @@ area_pending pending_work::pending_at_close(driver& engine) {
     return out;
 }
 
-// Adds one area. `reason` gets the first thing that blocks.
-bool pending_work::add_pending(const std::string& name, std::int64_t& budget_bytes,
-                               std::uint64_t& weight, pending_status& sum) {
+// Adds one area.
+bool pending_work::add_pending(const std::string& name, std::int64_t& budget_bytes, tally& all) {
+    pending_status& sum = all.sum;
     area_pending work;
     std::string why;
     bool has_void = false;
@@ -134,65 +144,83 @@ bool pending_work::add_pending(const std::string& name, std::int64_t& budget_byt
     } else {
         const held_area& area = *areas_.find(name);
         work = pending_while_closed(areas_, area);
-        if (area.stopped && sum.reason.empty()) sum.reason = area.stopped->detail;
+        if (area.stopped) all.obstacles.push_back(blocking(area.stopped->detail));
     }
     if (!work.empty() && !name.empty() && !areas_.hooks().may_read(name))
         why = "without a grant to read, no member confirms this device's work there";
-    if (sum.reason.empty() && !why.empty()) sum.reason = about_area(name, why);
+    if (why.empty() && work.attachments > 0) why = attachments_.why_lost(name);
+    if (!why.empty()) all.obstacles.push_back(blocking(about_area(name, why)));
     if (!work.empty() || has_void) sum.areas.push_back(name);
-    weight += work.weight;
+    all.weight += work.weight;
     sum.is_exact = sum.is_exact && work.is_exact;
     sum.attachments += work.attachments;
     sum.attachment_bytes += work.attachment_bytes;
     return true;
 }
 
-std::optional<pending_status> pending_work::pending() {
-    if (!areas_.is_running()) return std::nullopt;
-    pending_status out;
-    out.reason = rejoin.value_or("");
-    if (areas_.view().is_removed()) out.reason = "this member was removed from its cluster";
-    if (device_ != nullptr) {
-        const std::vector<device_wait> waits = device_->status_of_device(areas_.member()).waits;
-        if (!waits.empty()) out.reason = about_area(waits.front().area, waits.front().why.detail);
-    }
-    std::int64_t budget_bytes = counted_at_once_bytes;
-    std::uint64_t weight = 0;
-    if (!add_pending("", budget_bytes, weight, out)) return std::nullopt;
-    for (const auto& [name, area] : areas_.held()) {
-        if (!add_pending(name, budget_bytes, weight, out)) return std::nullopt;
-    }
-    out.changes = (weight + change_weight - 1) / change_weight;
-    // A full member that asks for a file may be the successor of the one that has noted it.
-    out.uploaded =
-        out.areas.empty() && !rejoin &&
-        (device_ == nullptr || (!device_->fears_restore() &&
-                                !confirmed_change_waits(areas_, device_->own().status().waits))) &&
-        !areas_.view().glance().hears_of_restore &&
-        !(areas_.is_partial() && attachments_.is_asked_by_full_member());
-    const attachment_traffic files = attachments_.measure_traffic();
-    out.incoming_attachments = files.wanted;
-    out.incoming_bytes = files.wanted_bytes;
+// Why work may be missing at the other members, though they have confirmed it.
+void pending_work::add_doubts(std::vector<obstacle>& to) {
+    if (rejoin) to.push_back(unconfirmed("a rejoin is writing the old member's changes again"));
+    if (areas_.view().glance().hears_of_restore || (device_ != nullptr && device_->fears_restore()))
+        to.push_back(unconfirmed(std::string(feared_restore)));
+    if (device_ != nullptr && confirmed_change_waits(areas_, device_->own().status().waits))
+        to.push_back(unconfirmed("a linked member lacks changes that another one has confirmed"));
+    // It may be the successor of the one that has noted the file.
+    if (areas_.is_partial() && attachments_.is_asked_by_full_member())
+        to.push_back(unconfirmed("a full member is still fetching a file from here"));
+}
 
+void pending_work::add_links(tally& all) {
+    using enum obstacle::upload;
     const full_links full = areas_.member().with_core([](core& c) { return full_links_of(c); });
-    out.uploaded = out.uploaded && !full.are_all_removed;
     if (full.heard) {
         const auto ago_ms = static_cast<std::uint64_t>(areas_.now().ms_since(*full.heard));
-        out.last_contact_ms = std::max(areas_.member().wall_ms(), ago_ms) - ago_ms;
+        all.sum.last_contact_ms = std::max(areas_.member().wall_ms(), ago_ms) - ago_ms;
     }
-    if (out.reason.empty()) out.reason = files.why_stuck;
-    if (!out.reason.empty()) {
-        out.state = sync_state::blocked;
-    } else if (full.linked.empty()) {
-        out.reason = full.why_none;
-    } else {
-        const bool gets_more =
-            files.wanted > 0 || std::ranges::any_of(full.linked, [this](const std::string& name) {
-                return !progress_of(name).gave_all;
-            });
-        out.state = gets_more || !out.uploaded ? sync_state::syncing : sync_state::idle;
+    if (full.linked.empty())
+        return all.obstacles.push_back(
+            {sync_state::offline, full.are_all_removed ? unfinished : unaffected, full.why_none});
+    if (all.sum.incoming_attachments > 0 ||
+        !std::ranges::all_of(
+            full.linked, [this](const std::string& name) { return progress_of(name).gave_all; }))
+        all.obstacles.push_back({sync_state::syncing, unaffected, ""});
+    if (!all.obstacles.empty() && (areas_.is_disk_full() || areas_.member().with_core([](core& c) {
+            return c.data.durability.disk_full();
+        })))
+        all.obstacles.push_back(blocking("this replica's disk is full: make space"));
+}
+
+std::optional<pending_work::tally> pending_work::count_all() {
+    if (!areas_.is_running()) return std::nullopt;
+    tally all;
+    if (device_ != nullptr) {
+        for (const device_wait& one : device_->status_of_device(areas_.member()).waits)
+            all.obstacles.push_back(blocking(about_area(one.area, one.why.detail)));
     }
-    return out;
+    if (areas_.view().is_removed())
+        all.obstacles.push_back(blocking("this member was removed from its cluster"));
+    if (rejoin && !rejoin->empty()) all.obstacles.push_back(blocking(*rejoin));
+    std::int64_t budget_bytes = counted_at_once_bytes;
+    if (!add_pending("", budget_bytes, all)) return std::nullopt;
+    for (const auto& [name, area] : areas_.held()) {
+        if (!add_pending(name, budget_bytes, all)) return std::nullopt;
+    }
+    all.sum.changes = (all.weight + change_weight - 1) / change_weight;
+    if (!all.sum.areas.empty())
+        all.obstacles.push_back(unconfirmed("no other full member has confirmed all work yet"));
+    add_doubts(all.obstacles);
+    const attachment_traffic files = attachments_.measure_traffic();
+    all.sum.incoming_attachments = files.wanted;
+    all.sum.incoming_bytes = files.wanted_bytes;
+    if (!files.why_stuck.empty()) all.obstacles.push_back(blocking(files.why_stuck));
+    add_links(all);
+    judge_by(all.obstacles, all.sum);
+    return all;
+}
+
+std::optional<pending_status> pending_work::pending() {
+    std::optional<tally> all = count_all();
+    return all ? std::optional(std::move(all->sum)) : std::nullopt;
 }
 
 // A member with the sync policy `none` syncs only if it is asked.
@@ -212,18 +240,17 @@ void pending_work::ask_for_confirmations() {
 
 // Why this device may have the only copy of something in that open area.
 std::optional<std::string> pending_work::why_not_confirmed(held_area& area) {
-    pending_status left;
+    tally all;
+    const pending_status& left = all.sum;
     std::int64_t budget_bytes = INT64_MAX;
-    std::uint64_t weight = 0;
-    (void)add_pending(area.name, budget_bytes, weight, left);
-    if (weight > 0 || !left.is_exact)
+    (void)add_pending(area.name, budget_bytes, all);
+    if (all.weight > 0 || !left.is_exact)
         return "no member has confirmed all of this device's changes there";
     if (left.attachments > 0)
         return "no member has all bytes of " + std::to_string(left.attachments) +
                " of its attachments yet";
     if (!left.areas.empty()) return "a reset has left changes that only this device has";
-    if (device_->fears_restore())
-        return "a member may have been restored, and has not confirmed this device's changes since";
+    if (device_->fears_restore()) return std::string(feared_restore);
     for (const device_wait& one : device_->status_of_device(areas_.member()).waits) {
         if (one.area == area.name) return one.why.detail;
     }
@@ -257,10 +284,11 @@ peer_progress pending_work::progress_of(const std::string& peer) {
     peer_progress out = areas_.member().with_core([&](core& c) { return progress_in(c, peer); });
     out.has_all =
         out.has_all && attachments_.unnoted_for(peer, "").empty() && !area_without_grant();
-    if (areas_.in_use() && areas_.view().is_stale()) return {peer};
+    if (areas_.in_use() ? areas_.view().is_stale() : areas_.links().awaits_first_offers(peer))
+        return {peer};
     for (const auto& [id, link] : areas_.links().peers()) {
         if (link.name != peer) continue;
-        if (!link.named_all || areas_.links().offers().has_work(id)) return {peer};
+        if (!areas_.links().is_compared(id) || areas_.links().offers().has_work(id)) return {peer};
         for (const std::string& name : areas_.open_names()) {
             const held_area::in_memory& open = *areas_.find(name)->open;
             if (!link.has(name) || !areas_.hooks().may_read(name)) continue;

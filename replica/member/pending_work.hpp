@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/areas/held_area.hpp"
+#include "replica/member/obstacles.hpp"
 #include "replica/types/peer_progress.hpp"
 #include "replica/types/pending.hpp"
 
@@ -22,6 +23,13 @@ public:
 
     // The one answer to "is all work uploaded?". Nothing while logs have yet to be read: call it again.
     [[nodiscard]] std::optional<pending_status> pending();
+    // The same with all that is in the way, of which the status names only one.
+    struct tally {
+        pending_status sum;
+        std::vector<obstacle> obstacles;
+        std::uint64_t weight = 0; // of the changes
+    };
+    [[nodiscard]] std::optional<tally> count_all();
     [[nodiscard]] area_pending pending_at_close(driver& engine);
     [[nodiscard]] std::optional<std::string> why_not_confirmed(held_area& area);
     void ask_for_confirmations();
@@ -39,8 +47,9 @@ public:
 private:
     [[nodiscard]] bool count_pending(driver& engine, std::int64_t& budget_bytes,
                                      area_pending& into);
-    [[nodiscard]] bool add_pending(const std::string& name, std::int64_t& budget_bytes,
-                                   std::uint64_t& weight, pending_status& sum);
+    [[nodiscard]] bool add_pending(const std::string& name, std::int64_t& budget_bytes, tally& all);
+    void add_doubts(std::vector<obstacle>& to);
+    void add_links(tally& all);
     [[nodiscard]] std::optional<std::string> area_without_grant();
     [[nodiscard]] peer_progress progress_of(const std::string& peer);
 

@@ -80,8 +80,17 @@ instant earlier_writes::due() const {
     return out;
 }
 
+bool earlier_writes::are_durable(const std::vector<earlier_write>& own,
+                                 const version_vector& durable) {
+    return std::ranges::all_of(own, [&](const earlier_write& one) {
+        if (one.area == 0) return durable.covers(one.last);
+        if (!is_here(one) && own_elsewhere_.insert(one).second) ++revision_;
+        return is_here(one);
+    });
+}
+
 std::set<earlier_write> earlier_writes::in_other_areas() const {
-    std::set<earlier_write> out;
+    std::set<earlier_write> out = own_elsewhere_;
     for (const auto& [life, queue] : waiting_) {
         for (const earlier_write& one : writes_before(queue.front().what)) {
             if (one.area != 0 && !is_here(one)) out.insert(one);
@@ -90,10 +99,13 @@ std::set<earlier_write> earlier_writes::in_other_areas() const {
     return out;
 }
 
-bool earlier_writes::may_wait_for_other_areas() const { return !waiting_.empty() && revision_ > 0; }
+bool earlier_writes::may_wait_for_other_areas() const {
+    return !own_elsewhere_.empty() || (!waiting_.empty() && revision_ > 0);
+}
 
 void earlier_writes::has_come(const earlier_write& upto) {
     elsewhere_.advance(upto.last.replica, upto.last.counter);
+    std::erase_if(own_elsewhere_, [this](const earlier_write& one) { return is_here(one); });
     step_.again();
 }
 

@@ -32,6 +32,11 @@ public:
     [[nodiscard]] instant due() const;
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
 
+    // Whether these own writes are durable. Until then no record that names them may leave: after a crash
+    // other writes would get their dots, and a receiver would take those for the awaited ones.
+    [[nodiscard]] bool are_durable(const std::vector<earlier_write>& own,
+                                   const version_vector& durable);
+
     // The writes in other areas that the first record of each sender waits for. `revision` grows when there
     // may be new ones.
     [[nodiscard]] std::set<earlier_write> in_other_areas() const;
@@ -60,6 +65,7 @@ private:
 
     std::map<std::uint64_t, std::deque<waiting_record>> waiting_; // by the sender's life
     std::size_t bytes_ = 0;
+    std::set<earlier_write> own_elsewhere_; // that are not known to be durable
     version_vector elsewhere_; // what other areas are known to have; each area has ids of its own
     std::uint64_t revision_ = 0;
 };

@@ -16,7 +16,7 @@ std::size_t memory_bytes_of(const published_message& what) {
 result<void> messages::publish(std::string_view topic, std::string_view text, instant now,
                                std::vector<earlier_write> after) {
     if (auto good = check_published(topic, text); !good) return good;
-    if (bytes_from(fastest_) >= limits::messages_waiting_bytes_max / 2) {
+    if (held_bytes_ + bytes_from(fastest_) >= limits::messages_waiting_bytes_max / 2) {
         return fail(errc::over_budget,
                     "messages are published faster than any link takes them. This one was not "
                     "sent: wait a moment, and publish it again");
@@ -24,7 +24,9 @@ result<void> messages::publish(std::string_view topic, std::string_view text, in
     if (counted_.published == 0) own_life_ = random_.next();
     auto made = encode_published({options_.name, own_life_, ++counted_.published,
                                   std::string(topic), std::string(text), std::move(after)});
-    add({std::move(made), now, now, {}}, true);
+    if (is_watched()) untold_.push_back({made, true});
+    held_bytes_ += memory_bytes_of(*made);
+    held_.push_back({std::move(made), now, now, {}});
     step_.again();
     return {};
 }
@@ -47,7 +49,8 @@ void messages::take(std::shared_ptr<const published_message> what, std::int64_t 
     bool is_own = counted_.published > 0 && what->life == own_life_;
     if (is_own || !is_new(*what)) return;
     ++counted_.received;
-    add({std::move(what), step_.now.after_ms(-age_ms), step_.now, onward}, false);
+    if (is_watched()) untold_.push_back({what, false});
+    add({std::move(what), step_.now.after_ms(-age_ms), step_.now, onward});
 }
 
 // With too many gaps, the oldest gap counts as seen. With too many publishers, the one that was silent
@@ -77,8 +80,24 @@ bool messages::is_new(const published_message& what) {
     return true;
 }
 
-void messages::add(waiting_message fresh, bool local) {
-    if (is_watched()) untold_.push_back({fresh.what, local});
+void messages::release(const leave_test& may_leave) {
+    for (; !held_.empty(); held_.pop_front()) {
+        const waiting_message& first = held_.front();
+        if (may_leave(first.what->after)) {
+            add({first.what, step_.now, step_.now, {}});
+        } else if (step_.now.ms_since(first.made) < limits::earlier_writes_wait_ms) {
+            return;
+        } else {
+            ++counted_.dropped;
+            step_.report_rate_limited(
+                severity::warning, "messages.dropped", options_.name,
+                "the changes that were made before them have not reached this member's disk");
+        }
+        held_bytes_ -= memory_bytes_of(*first.what);
+    }
+}
+
+void messages::add(waiting_message fresh) {
     expects_copies_until_ = fresh.came.after_ms(2 * limits::message_age_ms_max);
     fresh.bytes_before = all_bytes_;
     all_bytes_ += memory_bytes_of(*fresh.what);
@@ -135,6 +154,8 @@ void messages::tick() {
 }
 
 instant messages::due() const {
+    if (queue_.empty() && !held_.empty())
+        return held_.front().made.after_ms(limits::earlier_writes_wait_ms);
     if (queue_.empty()) return expects_copies_until_;
     return queue_.front().made.after_ms(limits::message_age_ms_max);
 }

@@ -61,11 +61,13 @@ public:
     // Says where the slowest and the fastest link stand.
     void note_sent(position slowest, position fastest);
 
+    // Gives own messages to the links, in their order, as far as they may leave.
+    void release(const leave_test& may_leave);
     // Drops old messages, and tells subscribers.
     void tick();
     [[nodiscard]] instant due() const;
 
-    [[nodiscard]] bool has_waiting() const { return !queue_.empty(); }
+    [[nodiscard]] bool has_waiting() const { return !queue_.empty() || !held_.empty(); }
     // Whether a copy of a message that was here may still come.
     [[nodiscard]] bool expects_copies() const { return expects_copies_until_ != instant::never(); }
     [[nodiscard]] bool is_watched() const { return !subscribers_.empty(); }
@@ -90,7 +92,7 @@ private:
     };
 
     [[nodiscard]] bool is_new(const published_message& what);
-    void add(waiting_message fresh, bool local);
+    void add(waiting_message fresh);
     void drop_first();
     [[nodiscard]] std::uint64_t bytes_from(position at) const;
     void notify();
@@ -104,6 +106,8 @@ private:
     std::map<std::uint64_t, publisher> publishers_; // by life
     instant expects_copies_until_ = instant::never();
 
+    std::deque<waiting_message> held_; // own ones that are not in the queue yet
+    std::uint64_t held_bytes_ = 0;
     std::deque<waiting_message> queue_;
     position first_ = 0;
     std::uint64_t all_bytes_ = 0; // of all messages that were ever in the queue

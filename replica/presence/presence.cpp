@@ -79,10 +79,8 @@ void presence::make_step() {
     own_.changed = false;
     own_.next_step =
         own_.entries.empty() ? instant::never() : step_.now.after_ms(limits::presence_repeat_ms);
-    hold(steps_[{options_.name, own_.began_ms, own_.life}],
-         encode_step(
-             {options_.name, own_.began_ms, own_.life, ++own_.steps, own_.entries, own_.after}),
-         step_.now, {});
+    own_.unsent = encode_step(
+        {options_.name, own_.began_ms, own_.life, ++own_.steps, own_.entries, own_.after});
 }
 
 void presence::hold(held_step& place, std::shared_ptr<const presence_step> step, instant made,
@@ -132,8 +130,13 @@ void presence::write(session_id link, cursor& at, byte_writer& out, std::size_t 
     at.done = at.round;
 }
 
-void presence::tick() {
-    if (own_.changed || step_.now >= own_.next_step) make_step();
+void presence::tick(const leave_test& may_leave) {
+    while (own_.unsent || own_.changed || step_.now >= own_.next_step) {
+        if (!own_.unsent) make_step();
+        if (!may_leave(own_.unsent->after)) break;
+        hold(steps_[{options_.name, own_.began_ms, own_.life}], std::exchange(own_.unsent, nullptr),
+             step_.now, {});
+    }
     if (step_.now >= next_vanishing_) let_vanish();
     if (untold_.empty()) return;
     auto events = std::make_shared<const decltype(untold_)>(std::exchange(untold_, {}));

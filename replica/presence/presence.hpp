@@ -61,10 +61,12 @@ public:
     [[nodiscard]] bool has_more(const cursor& at) const { return at.done < revision_; }
 
     // Makes this member's step if one is due, lets steps vanish, and tells subscribers.
-    void tick();
-    [[nodiscard]] instant due() const { return std::min(own_.next_step, next_vanishing_); }
+    void tick(const leave_test& may_leave);
+    [[nodiscard]] instant due() const {
+        return std::min(own_.unsent ? instant::never() : own_.next_step, next_vanishing_);
+    }
     // Whether some member has a step here, or is about to make one.
-    [[nodiscard]] bool has_steps() const { return own_.changed || !steps_.empty(); }
+    [[nodiscard]] bool has_steps() const { return own_.changed || own_.unsent || !steps_.empty(); }
     [[nodiscard]] bool is_watched() const { return !subscribers_.empty(); }
     [[nodiscard]] std::size_t members() const { return shown_.size(); } // that are present
 
@@ -97,6 +99,8 @@ private:
     struct {
         presence_entries entries;
         std::vector<earlier_write> after;
+        // It waits for its writes. No later step replaces it, or none might ever leave.
+        std::shared_ptr<const presence_step> unsent;
         bool changed = false; // since the last step
         std::uint64_t began_ms = 0;
         std::uint64_t life = 0;

@@ -4,6 +4,7 @@
 #include "clock/dot.hpp"
 #include "replica/types/presence_event.hpp"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -82,5 +83,8 @@ struct presence_records {
 // bad_message for a record that is cut short or beyond the limits. Records of unknown kinds, and bytes behind
 // the known fields of a record, are passed over.
 [[nodiscard]] result<presence_records> decode_presence_records(byte_view records);
+
+// Says whether an own record may leave that names these writes.
+using leave_test = std::function<bool(const std::vector<earlier_write>&)>;
 
 } // namespace weft

@@ -306,6 +306,15 @@ std::vector<peer_session> engine_port::sessions() {
     });
 }
 
+std::optional<instant> engine_port::end_of_catching_up(instant since) {
+    return driver_.ties().all->links().end_of_catching_up(since);
+}
+
+version_vector engine_port::relayed_before_start(instant since) {
+    if (driver_.ties().all->links().started() <= since) return {};
+    return driver_.with_core([](core& c) { return c.links.holders.of_full().confirmed(); });
+}
+
 bool engine_port::is_catching_up(std::int64_t quiet_ms) {
     return driver_.with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {

@@ -15,6 +15,7 @@ constexpr std::size_t bytes_an_entry = 512; // of a value: about the time that a
 
 std::uint64_t hash_of_vector(const version_vector& vector) {
     byte_writer out;
+    out.reserve(2 * sizeof(std::uint64_t) * vector.size());
     for (const auto& e : vector.entries()) {
         out.u64(static_cast<std::uint64_t>(e.replica));
         out.u64(e.counter);

@@ -167,6 +167,29 @@ bool repeats_change_of(const version_vector& has, std::span<const operation> all
     });
 }
 
+std::vector<new_span> doubled_spans(const keyspace& state, const version_vector& here,
+                                    const version_vector& there) {
+    std::vector<new_span> out;
+    const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
+    if (all == nullptr) return out;
+    for (const auto& branch : all->as<map_store>().children()) {
+        const auto origin = origin_of_device_branch(branch.key.name());
+        if (!origin || there.at(*origin) <= here.at(*origin)) continue;
+        bool is_doubled = false;
+        for_each_note(state, spans_field, branch.key.name(), [&](auto, const value& content) {
+            byte_reader in(content.as_binary().value_or(byte_view()));
+            const std::uint64_t first = in.varint();
+            (void)in.varint();
+            is_doubled =
+                is_doubled || (!in.at_end() && in.u8() == 1 && there.covers({*origin, first}));
+        });
+        if (is_doubled)
+            std::ranges::copy(new_spans(state, std::string(branch.key.name())),
+                              std::back_inserter(out));
+    }
+    return out;
+}
+
 std::optional<hlc> earliest_former_stamp(const keyspace& state, dot write, hlc stamp) {
     const object* all = state.find(std::array{forks_key, spans_field}, {type_kind::map});
     if (all == nullptr) return std::nullopt;

@@ -94,6 +94,9 @@ struct void_span {
 // Those of one replica id that were written again in this state, by changes that `after` lacks.
 [[nodiscard]] std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin,
                                                    const version_vector& after = {});
+// The copies of changes that devices wrote again because `here` lacks them, and whose originals are `there`.
+[[nodiscard]] std::vector<new_span> doubled_spans(const keyspace& state, const version_vector& here,
+                                                  const version_vector& there);
 // Nothing unless the operation is a write_of_span.
 [[nodiscard]] std::optional<void_span> void_span_in(const operation& op);
 // Whether a void change, too, may have had that dot.

@@ -29,7 +29,7 @@ std::map<std::string, value> identity_in(const value& element, const member_tree
 std::string packed_elements(const member_tree& all, const value& stored) {
     std::multimap<std::map<std::string, value>, value> old;
     if (!all.parts.empty() && all.parts.front().what == member_tree::form::record) {
-        for (const value& one : elements_of_json(stored).value_or(std::vector<value>()))
+        for (const value& one : literal_elements_of_json(stored).value_or(std::vector<value>()))
             old.emplace(identity_in(one, all.parts.front()), one);
     }
     std::vector<std::string> texts;
@@ -48,7 +48,7 @@ std::string packed_elements(const member_tree& all, const value& stored) {
 std::string packed_fields(const member_tree& map, const value& stored) {
     std::map<std::string_view, value> old;
     std::map<std::string_view, std::string> texts;
-    const auto fields = fields_of_json(as_json_object(stored));
+    const auto fields = literal_fields_of_json(as_json_object(stored));
     for (std::size_t at = 0; fields && at < fields->size(); ++at) {
         const auto& [name, one] = (*fields)[at];
         old[name] = one;

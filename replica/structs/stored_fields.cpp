@@ -124,16 +124,16 @@ std::optional<value> stored_fields::json_in(std::string_view name, char bracket)
     const entry* there = find(name, {bracket == '[' ? type_kind::list : type_kind::map});
     if (there == nullptr || there->key.type().kind != type_kind::lww_register) return std::nullopt;
     value made;
-    const value* content = content_of(*there, made);
     // Inside JSON, a struct whose only member is called `time` looks like a time.
-    if (content != nullptr && opened_ != nullptr) content = &(made = as_json_object(*content));
+    const value* content = opened_ != nullptr ? &latest(*there->value.writes())->payload.content
+                                              : content_of(*there, made);
     if (content == nullptr || !content->as_json().value_or("").starts_with(bracket))
         return std::nullopt;
     return *content;
 }
 
 std::optional<stored_fields> stored_fields::opened(const value& content) const {
-    auto fields = fields_of_json(content);
+    auto fields = literal_fields_of_json(content);
     if (!fields) return std::nullopt;
     auto map = std::make_shared<map_store>();
     for (auto& [name, one] : *fields) {
@@ -235,6 +235,8 @@ const value* stored_fields::content_of(const entry& field, value& made) const {
         if (content == nullptr) refuse_as(field.key.name(), "a " + to_string(field.key.type()));
         return content;
     }
+    if (opened_ != nullptr && latest(*writes)->payload.content.as_json())
+        return &(made = untagged(latest(*writes)->payload.content));
     if (rules_ == nullptr) return &latest(*writes)->payload.content;
     std::vector<std::string_view> parts = path();
     parts.push_back(field.key.name());
@@ -364,6 +366,7 @@ std::optional<stored_fields> stored_fields::map(std::string_view name) const {
 }
 
 std::optional<stored_fields> stored_fields::whole(std::string_view name) const {
+    if (opened_ != nullptr) return map(name);
     const entry* there = find(name);
     value made;
     const value* content =
@@ -385,8 +388,7 @@ std::vector<stored_fields> stored_fields::list(std::string_view name) const {
                                     ? nullptr
                                     : objects->as<map_store>().find({*inner, {type_kind::map}}));
         } else if (element != nullptr) {
-            one =
-                below("", nullptr).opened(opened_ == nullptr ? *element : as_json_object(*element));
+            one = below("", nullptr).opened(*element);
         }
         if (!one) {
             refuse_as(name, "a list whose element " + std::to_string(out.size()) + " is no map");
@@ -400,7 +402,7 @@ std::vector<stored_fields> stored_fields::list(std::string_view name) const {
         return true;
     };
     if (auto array = json_in(name, '[')) {
-        for (const value& one : elements_of_json(*array).value_or(std::vector<value>())) {
+        for (const value& one : literal_elements_of_json(*array).value_or(std::vector<value>())) {
             if (!add(no_item, {}, &one)) break;
         }
         return out;

@@ -22,7 +22,7 @@ enum class sync_state : std::uint8_t {
 // The work of a device or member that no other full member is known to keep, over all its areas.
 struct pending_status {
     sync_state state = sync_state::offline;
-    std::string reason = {}; // of `offline` and `blocked`, for people
+    std::string reason = {}; // for people; never empty if offline, blocked or not uploaded
     // When a full member was last heard, in Unix milliseconds; 0 if that is not known.
     std::uint64_t last_contact_ms = 0;
 

@@ -87,11 +87,12 @@ void client_seat::leave() {
 
 void client_seat::refuse(const error& why) {
     const bool may_pass = why.code == errc::over_budget || why.code == errc::disk_full;
-    if (!is_hocuspocus() || !(may_pass || lasting_close_code(why.code))) return to_.close(why);
+    if (!may_pass && !(is_hocuspocus() && lasting_close_code(why.code))) return to_.close(why);
     wants_retry_ = wants_retry_ || may_pass;
     is_stalled_ = true;
     to_.report(why);
-    send(leave_message(why.detail));
+    send(is_hocuspocus() ? leave_message(why.detail)
+                         : login_message(login_step::token, why.detail));
 }
 
 void client_seat::close(const error& why) {

@@ -179,6 +179,7 @@ json::object json_of(const revert_report& done) {
         {"expired", done.expired},
         {"going", done.going},
         {"other_areas", done.other_areas},
+        {"unseen_operations", done.unseen_operations},
         {"list", std::move(list)},
         {"who", std::move(deeds)},
         {"to", done.to},

@@ -22,6 +22,10 @@ class Downloads(Case):
         shutil.unpack_archive(archive, self.place)
         return self.place / archive.name.removesuffix(".tar.gz")
 
+    def test_the_static_program_warns_of_a_limit_of_addresses(self):
+        self.assertNotIn("memory.address_limit", Node(self, "a").events())
+        self.assertIn("memory.address_limit", Node(self, "b", under=("prlimit", f"--as={6 << 30}")).events())
+
     def test_the_checksums_hold(self):
         checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=WEFT.parent, text=True)
         self.assertEqual(len(checked.splitlines()), 4)

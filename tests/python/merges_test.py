@@ -61,6 +61,16 @@ def test_a_mark_on_another_type_is_refused(r, mark):
         r.collection(make_dataclass("Wrong", [("n", Annotated[int, mark])]), "w:")
 
 
+@pytest.mark.parametrize("inner, content", [
+    (dict[str, str], {"bytes": "AB"}), (dict[str, str], {"real": "nan"}), (bytes, b"\xab"),
+    (dict[str, dict[str, str]], {"deep": {"bytes": "AB"}})])
+def test_a_nested_dict_is_not_taken_for_the_value_that_it_looks_like(r, inner, content):
+    kind = make_dataclass("Port", [("labels", Annotated[dict[str, inner], weft.Whole])])
+    ports = r.collection(kind, "p:")
+    ports["p:1"] = kind({"unit": content})
+    assert ports["p:1"] == kind({"unit": content})
+
+
 def test_a_whole_dict_is_replaced_by_one_with_empty_entries(r):
     kind = make_dataclass("Groups", [("all", Annotated[dict[str, set[str]], weft.Whole])])
     groups = r.collection(kind, "g:")

@@ -264,6 +264,32 @@ BOOST_AUTO_TEST_CASE(what_is_attached_or_named_concurrently_stays) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_member_without_the_bytes_ends_its_search_after_a_restart) {
+    office_with_files s;
+    host& gateway = s.gateway("gw", "site");
+    must_be(gateway.stop());
+    gateway.options().attachments_on_demand = true;
+    s.start(gateway);
+    attachment what = s.attach_at(s.hub, "site", "k", 1'000);
+    s.run_ms(3'000);
+    s.cut("hub", "gw");
+    must_be(s.hub->area("site").remove("k"));
+    must_be(gateway->area("site").lww_register<std::string>("copy").set(what.text()));
+    BOOST_TEST(s.collect("site").freed == 1U);
+    {
+        auto upload = must_be(attachment_upload::begin(gateway->area("site"), "other", {}));
+        must_be(
+            outcome_in<void>(s, [&](const auto& done) { upload.append(noise_of(10, 1), done); }));
+        s.network().heal_all();
+        s.run_ms(30'000); // an upload puts the search off
+        BOOST_TEST_REQUIRE(status_at(gateway, "site", what).size == 0U);
+    }
+    must_be(gateway.stop());
+    s.start(gateway);
+    s.run_ms(30'000);
+    BOOST_TEST(status_at(s.hub, "site", what).size == what.size);
+}
+
 BOOST_AUTO_TEST_CASE(a_deletion_that_a_power_cut_takes_back_has_erased_no_file) {
     int taken_back = 0;
     for (const char* area : {"", "site"}) {

@@ -390,4 +390,26 @@ BOOST_AUTO_TEST_CASE(a_removed_gateway_rejoins_with_what_only_its_areas_have) {
     BOOST_TEST(s.count_in(s.hub, "site") == 6);
 }
 
+BOOST_AUTO_TEST_CASE(a_revert_to_a_time_says_that_it_brings_what_the_member_never_had) {
+    archiving_office s;
+    s.gateway("gw", "other"); // so that the cluster outlives the hub's disk
+    s.add_in(s.hub, "site", 10);
+    must_be(s.backup(s.hub, {}));
+    s.run_ms(3'000);
+    s.unpack_parcels();
+    // Only the backup has that change, so the empty hub cannot fetch it.
+    for (const std::string& name : s.objects_at("areas/site/runs/")) s.store.objects.erase(name);
+    s.wipe_hub();
+    s.run_ms(60'000);
+    s.add_in(s.hub, "site", 100);
+    const std::string then = s.now();
+    BOOST_TEST_REQUIRE(s.count_in(s.hub, "site") == 100);
+    s.add_in(s.hub, "site", 1'000);
+    s.run_ms(3'000);
+
+    const auto done = s.revert_in(s.hub, "site", {.all = true, .to = {then}, .archive = "sim"});
+    BOOST_TEST(must_be(done).unseen_operations > 0U);
+    BOOST_TEST(s.count_in(s.hub, "site") == 110);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

@@ -2,6 +2,7 @@
 
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/cache_budgets.hpp"
+#include "tests/sim/state_dump.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -194,6 +195,10 @@ void area_world::note_links(std::size_t area) {
     }
 }
 
+void area_world::dump() {
+    for (const auto& one : cluster_.all()) note("STATE of " + dump_of(*one, options_.dumped_area));
+}
+
 void area_world::problem(std::string what) {
     note("WRONG: " + what);
     constexpr std::size_t told_max = 5;
@@ -233,6 +238,7 @@ void area_world::run_ms(std::int64_t ms) {
 }
 
 void area_world::run() {
+    if (options_.dump_at_ms) after_ms(*options_.dump_at_ms - cluster_.now_ms(), [this] { dump(); });
     stock_up();
     begin_workloads();
     begin_ = cluster_.timeline().now();
@@ -255,6 +261,11 @@ void area_world::run() {
           &area_world::check_revert, &area_world::check_outage}) {
         if (problems_.empty()) (this->*phase)();
     }
+    if (problems_.empty() || !options_.print) return;
+    dump();
+    if (options_.go_on_ms == 0) return;
+    cluster_.run_ms(options_.go_on_ms);
+    dump();
 }
 
 void area_world::perform(const area_step& step) {

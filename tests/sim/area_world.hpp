@@ -215,6 +215,7 @@ private:
     [[nodiscard]] std::int64_t unspendable(std::size_t area);
     [[nodiscard]] bool claim_rights(std::size_t area);
     void check_quiet();
+    [[nodiscard]] std::string unrest_in_window();
     void check_presence();
     void check_last_writes();
     void check_restarts();
@@ -232,6 +233,7 @@ private:
     void after_ms(std::int64_t ms, std::function<void()> then);
     void run_ms(std::int64_t ms);
     void note(const std::string& what) const;
+    void dump();
     void problem(std::string what);
 
     world_options options_;

@@ -1,4 +1,5 @@
 #include "replica/areas/area_frame.hpp"
+#include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/area_world.hpp"
@@ -385,20 +386,36 @@ void area_world::check_rights() {
 void area_world::check_quiet() {
     if (is_archive_foreign_) return; // areas stay open until the archive has them
     run_ms(2 * limits::area_idle_ms + 15'000);
+    // A survey of the archive may open an area once.
+    std::string why;
+    for (int windows = store_ ? 3 : 1; windows > 0; --windows) {
+        why = unrest_in_window();
+        if (why.empty()) return;
+    }
+    problem(why);
+}
+
+std::string area_world::unrest_in_window() {
     std::uint64_t before = area_frames_;
     run_ms(limits::area_idle_ms + 5'000);
-    if (area_frames_ != before && !(devices_ && devices_->asks_for_holders())) {
-        problem("a quiet cluster sends " + std::to_string(area_frames_ - before) +
-                " frames about areas");
-    }
+    if (area_frames_ != before && !(devices_ && devices_->asks_for_holders()))
+        return "a quiet cluster sends " + std::to_string(area_frames_ - before) +
+               " frames about areas";
     for (std::size_t index = 0; index < members_.size(); ++index) {
         if (members_[index].gone) continue;
         auto listed = at(index)->areas();
         for (const area_status& area : *listed) {
-            if (area.open && !(devices_ && devices_->waits_in(area.name)))
-                problem(at(index).name() + " keeps " + area.name + " open, which is idle");
+            if (!area.open || (devices_ && devices_->waits_in(area.name))) continue;
+            const char* use =
+                why_in_use(at(index)->engine().ties().all->engine_of(area.name)->unlocked_core());
+            if (use != nullptr && !forks_.empty() &&
+                std::string_view(use) == "void changes are listed")
+                continue;
+            return at(index).name() + " keeps " + area.name +
+                   " open: " + (use != nullptr ? use : "it is idle");
         }
     }
+    return {};
 }
 
 void area_world::check_presence() {

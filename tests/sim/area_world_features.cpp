@@ -153,6 +153,13 @@ void area_world::check_expired() {
     for (std::size_t area = 0; area < model_.areas() && problems_.empty(); ++area) {
         // Without a list of members, nobody knows that a distant gateway does not hold the area.
         if (!drawn_.plan && holders(area).size() < members_.size()) continue;
+        auto awaits_device = [&](host* office) {
+            const auto status = (*office)->area(model_.name(area)).status();
+            return status && status->expiry_waits.find("has changes that have not arrived") !=
+                                 std::string::npos;
+        };
+        if (!setting_.losses.empty() && std::ranges::any_of(setting_.offices, awaits_device))
+            continue;
         for (std::size_t index : holders(area)) {
             auto status = at(index)->area(model_.name(area)).status();
             if (status && status->expired_objects == 0) continue;

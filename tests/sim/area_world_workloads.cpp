@@ -106,6 +106,9 @@ void area_world::revert_to(std::size_t index, const restored_area& then) {
     if (!done && done.error().code != errc::not_found && done.error().code != errc::dot_reused)
         return problem(what + " fails: " + to_string(done.error()));
     if (!done) return note(what + " is refused: " + to_string(done.error()));
+    if (done->unseen_operations > 0 && !setting_.losses.empty() &&
+        !then.moment.starts_with("backup"))
+        return note(what + " says that the archive has more of that time than the member had");
     ++counts_["reverted"];
     if (lasting_keys(*opened) != then.keys)
         return problem(what + " leaves the keys " + lasting_keys(*opened) + "and not " + then.keys);

@@ -270,6 +270,27 @@ void device_workload::accept_loss(const device& one) {
         in_.count("accepted losses");
 }
 
+// What members say of a device that may not heal yet.
+void device_workload::follow_advice(device& one) {
+    for (host* office : in_.offices) {
+        std::string said;
+        for (const device_status& seen :
+             (*office)->devices(one.machine->name()).value_or(std::vector<device_status>())) {
+            for (const device_wait& wait : seen.waits) said += wait.why.detail;
+        }
+        for (const auto& other : in_.cluster.all()) {
+            if (said.find("'" + other->name() + "' may hold the area") == std::string::npos)
+                continue;
+            in_.note(office->name() + " gets a link with " + other->name());
+            (void)(*office)->add_peer("sim:" + other->name());
+        }
+        const auto archive = (*office)->status().value().archive;
+        if (said.find("an earlier cluster") != std::string::npos && archive &&
+            archive->error.starts_with(to_string(errc::wrong_cluster)))
+            one.may_wait = true;
+    }
+}
+
 void device_workload::apply_remedies() {
     in_.note("the remedies for devices");
     for (device& one : devices_) {
@@ -309,6 +330,7 @@ void device_workload::apply_remedies() {
                  archive_has_more ? std::vector<std::string>() : one.areas)
                 (*one.machine)->area(area).settle_void(void_action::retry, {}, [](const auto&) {});
             reset_waiting(one);
+            if (round > 1) follow_advice(one);
         }
         in_.cluster.run_ms(devices_linked_ms);
         hold_all();
@@ -371,7 +393,9 @@ void device_workload::check_healed() {
         // A file of two parts takes many minutes on some links.
         for (int minutes = 0; minutes < 30; ++minutes) {
             const pending_status left = (*one.machine)->pending().value();
-            if (left.attachments == 0 || left.state != sync_state::syncing) break;
+            const bool files_move =
+                left.attachments > 0 || left.reason.find("still fetching") != std::string::npos;
+            if (!files_move || left.state != sync_state::syncing) break;
             in_.cluster.run_ms(60'000);
         }
         if (auto left = (*one.machine)->pending().value(); !left.uploaded && !one.may_wait)

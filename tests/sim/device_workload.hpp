@@ -63,6 +63,7 @@ private:
     void change_grant(const device& one, const std::string& area, random_generator& random);
     void release(const device& one, const std::string& area);
     void reset_waiting(device& one);
+    void follow_advice(device& one);
     void accept_loss(const device& one);
     void check_uploaded(const device& one);
     void check_area(const device& of, const std::string& area);

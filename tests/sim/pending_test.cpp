@@ -1,3 +1,4 @@
+#include "replica/api/area_move.hpp"
 #include "tests/sanitized.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
@@ -96,6 +97,7 @@ struct upload_world : upload_story {
         BOOST_TEST((said.is_exact && said.uploaded == named.empty()));
         BOOST_TEST(
             (said.changes <= named.size() && named.size() <= said.changes + said.attachments));
+        BOOST_TEST((said.uploaded || !said.reason.empty()));
         uploads += said.uploaded ? 1 : 0;
         hub.kill(true);
         cut("tab", "hub");
@@ -350,6 +352,97 @@ BOOST_AUTO_TEST_CASE(a_silent_members_confirmation_is_doubted_while_the_change_w
     s.heal();
     s.run_ms(120'000);
     s.wait_until([&] { return pending_at(tab).uploaded; }, 120'000);
+}
+
+// The model is the price that the hub had when the wait began.
+BOOST_AUTO_TEST_CASE(a_replica_that_is_called_current_has_the_newest_price) {
+    for (const uploader_kind kind : uploader_kinds) {
+        upload_story s(kind);
+        random_generator chance(seeds::unit);
+        for (std::int64_t price = 1; price <= 24; ++price) {
+            BOOST_TEST_INFO_SCOPE(static_cast<int>(kind) << " " << price);
+            const std::string area = s.areas[chance.below(2)];
+            const bool restarts = price % 3 != 0;
+            s.run_ms(chance.chance(0.3) ? 45'000 : 1'000);
+            if (restarts) chance.chance(0.5) ? must_be(s.tab.stop()) : s.tab.kill(false);
+            must_be(s.hub->area(area).lww_register<std::int64_t>("price").set(price));
+            if (restarts) s.start(s.tab);
+            auto price_here = [&] {
+                return s.tab->area(area).lww_register<std::int64_t>("price").get();
+            };
+            if (restarts && price % 4 == 0) {
+                s.expect_idle();
+                BOOST_TEST((price_here() == price));
+                continue;
+            }
+            const char* url = kind == uploader_kind::device ? "sim:hub-door" : "sim:hub";
+            replica asked = s.tab->area(chance.chance(0.3) ? area : "");
+            must_be(outcome_in<void>(s, [&](const auto& done) {
+                asked.when_peer(chance.chance(0.5) ? "hub" : url, peer_wait::until_it_gave_all,
+                                30'000, [&, done](const result<void>& how) {
+                                    BOOST_TEST((price_here() == price));
+                                    done(how);
+                                });
+            }));
+        }
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_lost_file_blocks_only_while_a_value_names_it) {
+    for (const bool on_demand : {false, true}) {
+        upload_story s(uploader_kind::device);
+        s.cut("hub", "tab");
+        attach_in(s, s.tab, "a", {"report", "photo"}, noise_of(1'000, 1));
+        must_be(s.tab.stop());
+        for (const std::string& name : part_files_of(s.tab)) s.tab.directory().erase(name);
+        s.tab.options().attachments_on_demand = on_demand;
+        s.network().heal_all();
+        for (int starts = 0; starts < 2; ++starts) {
+            s.start(s.tab);
+            s.run_ms(90'000);
+            const pending_status said = pending_at(s.tab);
+            BOOST_TEST((!said.uploaded && said.state == sync_state::blocked));
+            BOOST_TEST(said.reason.find("a file of 'report' is lost") != std::string::npos,
+                       said.reason);
+            must_be(s.tab.stop());
+        }
+        s.start(s.tab);
+        attach_in(s, s.tab, "a", {"report", "photo"}, noise_of(1'000, 2));
+        s.expect_idle();
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_full_disk_is_the_reason_for_what_is_not_uploaded) {
+    for (const uploader_kind kind : uploader_kinds) {
+        upload_story s(kind);
+        s.tab.set_disk_fault(sim_fault{0, errc::disk_full, true, sim_operations::growth});
+        save_job(s.tab, s.areas.back(), "job:1", 900'000);
+        s.run_ms(3'000);
+        BOOST_TEST(pending_at(s.tab).reason == "this replica's disk is full: make space");
+        s.tab.set_disk_fault(std::nullopt);
+        s.expect_idle();
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_rejoin_leaves_no_empty_document_behind_a_move) {
+    upload_story s(uploader_kind::full);
+    for (const char* key : {"job:1", "job:2"})
+        must_be(s.tab->area("a").remove_wins_map(key).put("site", "Mill"));
+    s.expect_idle();
+    s.cut("hub", "tab");
+    {
+        replica from = s.tab->area("a");
+        BOOST_TEST(must_be(move_to_area(from, {.prefix = "job:", .to = "b"})).keys == 2U);
+    }
+    must_be(s.hub->area("a").map("job:2").put("note", "late"));
+    must_be(s.tab.stop());
+    must_be(s.hub->remove_member("tab"));
+    s.tab.options().rejoin = true;
+    s.network().heal_all();
+    s.start(s.tab);
+    s.run_ms(60'000);
+    BOOST_TEST(must_be(s.hub->area("b").keys()).size() == 2U);
+    BOOST_TEST(must_be(s.hub->area("a").keys()) == std::vector<std::string>{"job:2"});
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -194,6 +194,37 @@ BOOST_AUTO_TEST_CASE(a_member_that_stops_leaves_its_areas_at_once) {
     BOOST_TEST(texts == "bye");
 }
 
+BOOST_AUTO_TEST_CASE(nothing_is_told_of_a_write_that_a_power_cut_has_taken_back) {
+    host& a = open("a", {});
+    host& b = open("b", {"a"});
+    std::string texts;
+    const auto heard = listen(b, texts);
+    int losses = 0;
+    for (int round = 0; round < 12; ++round) {
+        const std::string area = round % 2 == 0 ? "" : "site";
+        const std::string key = "order" + std::to_string(round);
+        a.set_sync_ms(200, 200);
+        a->area(area).counter("n").increment().value();
+        run_ms(3'000);
+        {
+            replica written = a->area(area);
+            written.counter(key).increment().value();
+            a->publish("orders", key, std::array<const replica*, 1>{&written}).value();
+            if (area.empty()) a->presence().put("at", round).value();
+        }
+        run_ms(20);
+        a.kill(true);
+        start(a);
+        a->area(area).counter("n").increment().value();
+        run_ms(5'000);
+        if (b->area(area).counter(key).read() == 1) continue;
+        ++losses;
+        BOOST_TEST(texts.find(key) == std::string::npos, texts);
+        BOOST_TEST(present_at(b) != "a=" + std::to_string(round));
+    }
+    BOOST_TEST(losses > 0);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::sim

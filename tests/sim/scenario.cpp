@@ -1,5 +1,7 @@
 #include "tests/sim/scenario.hpp"
 
+#include "tests/sim/cache_budgets.hpp"
+
 #include <algorithm>
 #include <charconv>
 
@@ -150,6 +152,7 @@ std::string command_line(const world_options& options) {
     }
     if (options.fault_ms > 0) out += " --ms " + std::to_string(options.fault_ms);
     if (options.events) out += " --events " + tell_events(*options.events);
+    if (const auto budget = given_cache_bytes()) out += " --cache-bytes " + std::to_string(*budget);
     if (options.disks_lie) out += " --lying-disks";
     if (options.conflicts) out += " --conflicts";
     if (options.plans) out += " --plans";

@@ -9,13 +9,14 @@
 #include <array>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
+#include <set>
 #include <string>
 #include <sys/wait.h>
 #include <unistd.h>
 
 // Simulated clusters from the command line: one seed, or one seed after the other. Each world
-// runs in a process
-// of its own, so that one that aborts is found, shrunk and told of like one that only fails.
+// runs in a process of its own, so that one that aborts is found and traced like one that only fails.
 namespace {
 
 using namespace weft::sim;
@@ -94,7 +95,16 @@ outcome run_apart(const world_options& options, const char* output = "") {
     return told;
 }
 
-void explain(const world_options& failing, const outcome& how) {
+void write_trace(world_options options, const std::string& ending) {
+    const char* place = std::getenv("TMPDIR");
+    const std::string trace = std::string(place != nullptr ? place : "/tmp") + "/weft-sim-" +
+                              std::to_string(options.seed) + ending;
+    options.print = true;
+    (void)run_apart(options, trace.c_str());
+    std::printf("trace: %s\n", trace.c_str());
+}
+
+void shrink_and_tell(const world_options& failing, const outcome& how) {
     // These end with their first problem, and --verbose tells each change.
     if (failing.values || failing.devices) return;
     auto fails = [&how](const world_options& smaller) {
@@ -102,12 +112,8 @@ void explain(const world_options& failing, const outcome& how) {
         return !now.good && now.failure == how.failure;
     };
     world_options least = shrink(failing, fails);
-    const char* place = std::getenv("TMPDIR");
-    std::string trace = std::string(place != nullptr ? place : "/tmp") + "/weft-sim-" +
-                        std::to_string(failing.seed) + ".trace";
-    least.print = true;
-    (void)run_apart(least, trace.c_str());
-    std::printf("shrunk: ./dev sim %s\ntrace: %s\n", command_line(least).c_str(), trace.c_str());
+    std::printf("shrunk: ./dev sim %s\n", command_line(least).c_str());
+    write_trace(least, ".shrunk.trace");
     if (least.areas) return; // the trace tells each step
     for (const fault_event& event : scenario::draw(least).events) {
         std::printf("  %s\n", scenario::draw(least).tell(event, least.replicas).c_str());
@@ -142,7 +148,9 @@ int usage(const char* wrong) {
         "  --one-disk-lost  the same, and exactly one disk is lost\n"
         "  --features LIST  areas with `all` or some of: "
         "documents,expiry,archive,replace,rollback,\n"
-        "                   majority,guards,messages,metered,newcomers,attachments,devices,revert\n"
+        "                   "
+        "majority,guards,messages,metered,newcomers,attachments,devices,revert,\n"
+        "                   outage\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --devices        honest devices and a liar, with changing grants\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
@@ -151,6 +159,13 @@ int usage(const char* wrong) {
         "features;\n"
         "                   every fifth is encrypted. The default\n"
         "  --verbose        prints what replicas report\n"
+        "  --cache-bytes N  every replica packs the keys beyond that budget\n"
+        "  --shrink         after a failure and its trace, finds a smaller world that fails so\n"
+        "  --dump-at MS     with areas: also prints the state of all hosts at that time\n"
+        "  --go-on MS       with areas: runs on after a failure, and prints the state again\n"
+        "  --area NAME      such dumps show only that area\n"
+        "  --no-fork        in this process, for a debugger\n"
+        "  --release        only by ./dev sim: with the optimized build\n"
         "  --speed          how fast is simulated time under load and faults?\n"
         "exit status: 0 all is well, 1 usage, 2 something is wrong\n");
     return wrong != nullptr ? 1 : 0;
@@ -165,36 +180,29 @@ int main(int count, char** words) {
     bool until_failure = false;
     bool mixed = count == 1;
     world_options options;
+    bool shrinks = false;
+    bool stays_here = false;
+    const std::map<std::string, bool*> flags{{"--verbose", &options.print},
+                                             {"--until-failure", &until_failure},
+                                             {"--lying-disks", &options.disks_lie},
+                                             {"--presence", &options.presence},
+                                             {"--encrypted", &options.encrypted},
+                                             {"--plans", &options.plans},
+                                             {"--conflicts", &options.conflicts},
+                                             {"--values", &options.values},
+                                             {"--devices", &options.devices},
+                                             {"--mixed", &mixed},
+                                             {"--shrink", &shrinks},
+                                             {"--no-fork", &stays_here}};
+    const std::set<std::string> with_value{"--seed",   "--seeds",    "--replicas",    "--ms",
+                                           "--events", "--features", "--cache-bytes", "--dump-at",
+                                           "--go-on",  "--area"};
     for (int i = 1; i < count; ++i) {
         std::string word = words[i];
         if (word == "--help" || word == "-h") return usage(nullptr);
         if (word == "--speed") return print_speed();
-        if (word == "--verbose") {
-            options.print = true;
-            continue;
-        }
-        if (word == "--until-failure") {
-            until_failure = true;
-            continue;
-        }
-        if (word == "--lying-disks") {
-            options.disks_lie = true;
-            continue;
-        }
-        if (word == "--presence") {
-            options.presence = true;
-            continue;
-        }
-        if (word == "--encrypted") {
-            options.encrypted = true;
-            continue;
-        }
-        if (word == "--plans") {
-            options.plans = true;
-            continue;
-        }
-        if (word == "--conflicts") {
-            options.conflicts = true;
+        if (const auto flag = flags.find(word); flag != flags.end()) {
+            *flag->second = true;
             continue;
         }
         if (word == "--areas" || word == "--one-disk-lost") {
@@ -202,20 +210,13 @@ int main(int count, char** words) {
             options.one_disk_lost = word != "--areas";
             continue;
         }
-        if (word == "--values" || word == "--devices") {
-            (word == "--values" ? options.values : options.devices) = true;
-            continue;
-        }
-        if (word == "--mixed") {
-            mixed = true;
-            continue;
-        }
         bool named = word.starts_with("--");
-        if (named && word != "--seed" && word != "--seeds" && word != "--replicas" &&
-            word != "--ms" && word != "--events" && word != "--features") {
-            return usage(("unknown option " + word).c_str());
-        }
+        if (named && !with_value.contains(word)) return usage(("unknown option " + word).c_str());
         if (named && ++i == count) return usage((word + " wants a value").c_str());
+        if (word == "--area") {
+            options.dumped_area = words[i];
+            continue;
+        }
         if (word == "--events") {
             options.events = parse_events(words[i]);
             if (!options.events) return usage((std::string(words[i]) + " is no list").c_str());
@@ -239,6 +240,13 @@ int main(int count, char** words) {
         } else if (word == "--replicas") {
             if (number < 2 || number > 26) return usage("2 to 26 replicas");
             options.replicas = static_cast<std::size_t>(number);
+        } else if (word == "--cache-bytes") {
+            setenv("WEFT_CACHE_BYTES", words[i], 1);
+        } else if (word == "--dump-at") {
+            options.dump_at_ms = static_cast<std::int64_t>(number);
+            options.print = true;
+        } else if (word == "--go-on") {
+            options.go_on_ms = static_cast<std::int64_t>(number);
         } else if (word == "--ms") {
             options.fault_ms = static_cast<std::int64_t>(number);
         } else {
@@ -250,7 +258,7 @@ int main(int count, char** words) {
     while ((all.worlds < seeds || seeds == 0) && !(until_failure && all.failed > 0)) {
         options.seed = first + all.worlds++;
         if (mixed) choose_kind(options);
-        outcome told = run_apart(options);
+        outcome told = stays_here ? run_here(options) : run_apart(options);
         all.tried += told.available.tried;
         all.taken += told.available.taken;
         all.disk_full += told.available.disk_full;
@@ -259,7 +267,9 @@ int main(int count, char** words) {
         ++all.failed;
         std::printf("failure: %s\nreplay: ./dev sim %s\n", told.failure.data(),
                     command_line(options).c_str());
-        if (!until_failure && !options.print) explain(options, told);
+        if (until_failure || options.print) continue;
+        write_trace(options, ".trace");
+        if (shrinks) shrink_and_tell(options, told);
     }
     auto print = [](std::uint64_t n) { return static_cast<unsigned long long>(n); };
     double share = all.tried == 0

@@ -77,7 +77,7 @@ def main():
     if not args.minutes > 0 or args.seeds < 0:
         parser.error("--minutes and --seeds must be above 0")
     for before, word in zip(["", *options], options):
-        if word.isdigit() and before not in ("--replicas", "--ms", "--events"):
+        if word.isdigit() and before not in ("--replicas", "--ms", "--events", "--cache-bytes"):
             parser.error(f"with --minutes, give the first seed as --seed {word}")
     seeds = itertools.islice(itertools.count(args.seed), args.seeds or None)
     worlds, failures = sweep(lambda seed: run_world(args.program, seed, options or ["--mixed"]), seeds,

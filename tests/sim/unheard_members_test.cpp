@@ -1,4 +1,5 @@
-#include "tests/sim/archiving_office.hpp"
+#include "tests/sim/attaching.hpp"
+#include "tests/sim/restoring_story.hpp"
 
 // A member that has not been heard is neither an old one nor none.
 namespace weft::sim {
@@ -47,6 +48,32 @@ BOOST_FIXTURE_TEST_CASE(a_restored_member_names_whom_a_majority_lacks, archiving
     must_be(hub->remove_member("b"));
     must_be(hub->remove_member("c"));
     must_be(confirm());
+}
+
+BOOST_FIXTURE_TEST_CASE(what_an_unknown_member_doubles_is_reported_with_its_remedy,
+                        restoring_story) {
+    host& tab = device("tab");
+    keep_backup();
+    attach_in(*this, tab, "a", "photo",
+              noise_of(1'000, 1)); // the hub's note of it makes the device heal
+    run_ms(3'000);
+    add_in(tab, "a", 5);
+    run_ms(3'000);
+    must_be(tab.stop());
+    host& late = join("late", "hub");
+    wait_until([&] { return count_in(late, "a") == 105; });
+    must_be(late.stop());
+    restore_hub({.replace = "hub"});
+    must_be(hub->resume_devices());
+    start(tab);
+    wait_until([&] { return count_in(hub, "a") == 105; }, 120'000);
+    start(late);
+    wait_until([&] { return count_in(hub, "a") == 110; });
+    const auto told = std::ranges::find(hub.events(), "device.counted_twice", &log_event::what);
+    BOOST_REQUIRE(told != hub.events().end());
+    const std::string rest = told->text.substr(told->text.find("--change ") + 9);
+    must_be(revert_in(hub, "a", {.change = rest.substr(0, rest.find('\''))}));
+    BOOST_TEST(count_in(hub, "a") == 105);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -388,13 +388,32 @@ BOOST_AUTO_TEST_CASE(a_member_that_was_away_does_not_date_the_changes_of_devices
         s.run_ms(3'000);
         s.start(s.other);
         s.expect_confirmed(2);
-        std::optional<result<revert_report>> answer;
-        revert(*s.other->open_area("a").value(), request,
-               [&](result<revert_report> done) { answer = std::move(done); });
-        s.wait_until([&] { return answer.has_value(); });
-        BOOST_REQUIRE(!answer->has_value());
-        BOOST_TEST(answer->error().detail.find("cannot tell whether they had the change") !=
-                   std::string::npos);
+        auto revert_at = [&](host& one, const revert_request& asked) {
+            std::optional<result<revert_report>> answer;
+            revert(*one->open_area("a").value(), asked,
+                   [&](result<revert_report> done) { answer = std::move(done); });
+            s.wait_until([&] { return answer.has_value(); });
+            return *answer ? "" : answer->error().detail;
+        };
+        auto expect_refusal = [&] {
+            BOOST_TEST(
+                revert_at(s.other, request).find("cannot tell whether they had the change") !=
+                std::string::npos);
+        };
+        expect_refusal();
+        s.run_ms(15'000);
+        const revert_request later{
+            .all = true, .to = {time_text(s.hub->wall_ms())}, .dry_run = true};
+        s.run_ms(5'000);
+        s.add_in(s.tab, "a");
+        s.expect_confirmed(3);
+        s.hub.kill(false);
+        s.run_ms(10'000);
+        expect_refusal();
+        BOOST_TEST(revert_at(s.other, later) == ""); // that change came while all were linked
+        s.other.kill(false);
+        s.start(s.other);
+        expect_refusal();
     }
 }
 

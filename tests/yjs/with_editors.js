@@ -425,6 +425,19 @@ stories.an_edit_waits_on_its_socket_until_the_state_has_room = async () => {
     assert.deepEqual([a.text("doc").length, client.line.dials], [500_000, 1]);
 };
 
+stories.y_websocket_keeps_its_socket_while_the_state_is_full = async () => {
+    const a = await Node.start("a", "--state-bytes-max", "1000000");
+    fs.writeFileSync("large", "x".repeat(600_000));
+    for (const field of "abc") a.run("put", "large", field, "--file", "large");
+    const client = await new Client(plain, a, "doc").synced();
+    client.text.insert(0, "x".repeat(500_000));
+    await eventually("it is refused", () => a.events().includes("connections.refused"));
+    client.text.insert(0, "y");
+    a.do("delete", "large");
+    await eventually("it is stored", () => a.text("doc").length === 500_001);
+    assert.equal(client.line.dials, 1);
+};
+
 stories.a_refused_document_leaves_its_socket_open_and_heals = async () => {
     const a = await Node.start("a");
     for (const [kind, size] of [[hocuspocus, 7.6e6], [hocuspocus4, 9e6]]) {

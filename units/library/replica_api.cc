@@ -16,6 +16,7 @@
 #include "replica/api/pending_calls.cpp"
 #include "replica/api/presence_calls.cpp"
 #include "replica/api/primary.cpp"
+#include "replica/api/peer_waits.cpp"
 #include "replica/api/replica.cpp"
 #include "replica/api/commit.cpp"
 #include "replica/api/device_calls.cpp"

@@ -4,6 +4,7 @@
 #include "replica/areas/area_expiry.cpp"
 #include "replica/areas/area_exposure.cpp"
 #include "replica/areas/area_frame.cpp"
+#include "replica/areas/area_catch_up.cpp"
 #include "replica/areas/area_links.cpp"
 #include "replica/areas/area_messages.cpp"
 #include "replica/areas/area_offers.cpp"

@@ -10,3 +10,4 @@
 #include "tests/sim/value_model.cpp"
 #include "tests/sim/value_world.cpp"
 #include "tests/sim/area_world_workloads.cpp"
+#include "tests/sim/state_dump.cpp"

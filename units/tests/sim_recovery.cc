@@ -18,4 +18,3 @@
 #include "tests/sim/false_forks_test.cpp"
 #include "tests/sim/undo_conflicts_test.cpp"
 #include "tests/sim/unheard_members_test.cpp"
-#include "tests/sim/known_faults_test.cpp"

@@ -66,7 +66,12 @@ bool is_locked(const std::string& path) {
     std::string name = ":" + std::to_string(file.st_ino) + " ";
     std::ifstream all("/proc/locks");
     for (std::string line; std::getline(all, line);) {
-        if (line.find("FLOCK") != line.npos && line.find(name) != line.npos) return true;
+        if (line.find("FLOCK") == line.npos || line.find(name) == line.npos) continue;
+        // The inode may be one of another file system. Only now is the lock tried, because that could
+        // refuse a process that starts.
+        const int number = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+        const auto opened = opened_as(number, "open", path);
+        return !opened || opened->is_locked().value_or(true);
     }
     return false;
 }

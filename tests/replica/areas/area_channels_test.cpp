@@ -1,6 +1,7 @@
 #include "base/limits.hpp"
 #include "replica/areas/area_channels.hpp"
 #include "replica/areas/area_offers.hpp"
+#include "replica/areas/comparison_state.hpp"
 #include "replica/types/area_status.hpp"
 #include "simulator/time.hpp"
 
@@ -148,6 +149,7 @@ BOOST_AUTO_TEST_CASE(frames_read_as_they_were_written_and_no_shorter) {
         area_offer{{{"a", 0}, {"b", UINT64_MAX}}, offers_end::last},
         area_offer{{}, offers_end::whole},
         area_withdrawal{"a"},
+        area_comparison{300, true},
         part_frame{part_frame::step::ask, {"", sha256_of({}), 9}, 3},
         change_parts{9, {{"", {replica_id{1}, 300}}, {"a", {replica_id{2}, 1}}}}};
     for (const area_frame& one : all) {
@@ -203,6 +205,17 @@ BOOST_AUTO_TEST_CASE(long_names_of_areas_give_cluster_names_that_differ) {
     std::string one = cluster_of_area("weft1", name + "a");
     BOOST_TEST(one != cluster_of_area("weft1", name + "b"));
     BOOST_TEST((one.size() <= limits::name_bytes_max && is_utf8(one)));
+}
+
+BOOST_AUTO_TEST_CASE(a_peer_that_does_not_answer_has_compared_once_it_is_silent) {
+    comparison_state compared;
+    compared.go_by_silence(500);
+    const instant start;
+    BOOST_CHECK(!compared.ask_about_offers(start));
+    compared.on_channel_opened(start.after_ms(400));
+    BOOST_CHECK(!compared.is_done(start.after_ms(899)));
+    compared.on_channel_opened(start.after_ms(900));
+    BOOST_CHECK(compared.is_done(start.after_ms(900)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
