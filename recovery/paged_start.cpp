@@ -183,9 +183,9 @@ result<replayed_state> replay_with_blocks(env& environment, std::span<const snap
     if (!options.blocks) {
         auto out =
             replay_directory(environment, kept, options, known, worth_skipping_bytes(options));
-        // The log may need their space at once.
+        // On a full disk the log needs their space at once.
         const auto old = out && options.is_common() ? existing_blocks(environment.files) : nullptr;
-        if (old && old->disk_bytes() > 0)
+        if (old && old->disk_bytes() > 0 && !old->check_room(0, true))
             (void)old->erase_area(""); // or erase_blocks_of_areas does
         return out;
     }

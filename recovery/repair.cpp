@@ -137,6 +137,12 @@ result<void> salvage::use_checkpoint(disk& member, const std::optional<identity>
         salvage_checkpoint(member, options_, known, state_->applied(), newest_snapshot_, heads_at);
     if (!saved) return fail(saved.error());
     if (!*saved) return {};
+    if (keeps_runs_ && known) {
+        report_.found.emplace_back(
+            "the blocks have what the log has lost, but a device sends only from its log. If 'weft "
+            "pending' says 'blocked' after the next link, save the area with 'weft export', run "
+            "'weft reset --accept-own-loss' in it, and import what is missing");
+    }
     move_end_past(static_cast<std::uint64_t>((*saved)->header.at));
     state_ = std::make_unique<core>(options_, environment_.random.draw());
     return state_->data.history.load(std::move(**saved), environment_.time.wall_ms());

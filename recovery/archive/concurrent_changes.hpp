@@ -5,6 +5,7 @@
 #include "replica/state/operation_checks.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace weft {
 
@@ -14,7 +15,7 @@ class concurrent_changes {
 public:
     // `before` is the moment just before the change.
     explicit concurrent_changes(const moment& before) : undone_(before.change), upto_(before.upto) {
-        WEFT_CHECK(undone_ && !upto_.covers(undone_->last));
+        WEFT_CHECK(undone_ != nullptr);
     }
 
     void note(replica_id origin, const change_view& change) {
@@ -28,22 +29,25 @@ public:
         }
         for (const operation& op : change.operations) {
             if (is_reserved(op.path.front()) || !undone_->keys.contains(op.path.front())) continue;
-            shares_key_ = shares_key_ || !is_undone;
-            has_write_ = has_write_ || adds_state(op.what);
+            if (is_undone && adds_state(op.what)) undoes_write_ = true;
+            if (!is_undone) others_delete_[std::string(op.path.front())] = !adds_state(op.what);
         }
     }
 
     // Nothing if they do not matter. If two members have deleted the same, undoing one deletion is meant to
     // bring it back.
     [[nodiscard]] std::optional<version_vector> upto() const {
-        return shares_key_ && has_write_ ? std::optional(upto_) : std::nullopt;
+        const bool matter = std::ranges::any_of(
+            others_delete_, [this](const auto& e) { return undoes_write_ || !e.second; });
+        return matter ? std::optional(upto_) : std::nullopt;
     }
 
 private:
     std::shared_ptr<const named_change> undone_;
     version_vector upto_;
-    bool shares_key_ = false;
-    bool has_write_ = false;
+    bool undoes_write_ = false;
+    std::map<std::string, bool>
+        others_delete_; // by shared key: whether their last operation takes away
 };
 
 } // namespace weft

@@ -80,24 +80,38 @@ bool may_have_been_away(engine_port& member, std::uint64_t wall_ms) {
     return !is_linked;
 }
 
-instant instant_of(engine_port& engine, std::uint64_t wall_ms) {
-    return engine.now().after_ms(-static_cast<std::int64_t>(engine.wall_ms() - wall_ms));
-}
+// The operations that may have come with a link that is younger than some time.
+struct caught_up_part {
+    version_vector after;
+    version_vector upto;
 
-// Up to when the links that are younger than that time may have brought older changes; 0 if there is none.
-std::uint64_t end_of_catching_up_ms(engine_port& member, std::uint64_t wall_ms) {
-    constexpr std::uint64_t catching_up_ms = 10'000;
-    std::uint64_t out = 0;
-    if (const auto end = member.end_of_catching_up(instant_of(member, wall_ms)))
-        out = member.wall_ms() - static_cast<std::uint64_t>(member.now().ms_since(*end)) +
-              contact_slack_ms;
+    [[nodiscard]] bool has(dot one) const { return upto.covers(one) && !after.covers(one); }
+};
+
+caught_up_part caught_up_since(engine_port& area, std::uint64_t wall_ms) {
+    const instant now = area.now();
+    const std::uint64_t now_ms = area.wall_ms();
+    const instant since = now.after_ms(-static_cast<std::int64_t>(now_ms - wall_ms));
+    const auto span = area.catching_up_after(since);
+    if (!span) return {};
+    auto had_at = [&](instant at) -> std::optional<version_vector> {
+        if (at >= now) return std::nullopt;
+        auto mark = newest_mark(area.marks(), area.log().end(),
+                                now_ms - static_cast<std::uint64_t>(now.ms_since(at)));
+        return mark && *mark ? std::optional((*mark)->vector()) : std::nullopt;
+    };
     // A peer may have been catching up itself, and pass changes on a little later.
-    for (const peer_session& s : member.sessions()) {
-        const std::uint64_t opened_ms =
-            member.wall_ms() - static_cast<std::uint64_t>(member.now().ms_since(s.opened));
-        if (!s.is_partial && opened_ms > wall_ms)
-            out = std::max(out, (s.caught_up ? opened_ms : member.wall_ms()) + catching_up_ms);
+    constexpr std::int64_t relaying_ms = 10'000;
+    instant end = span->second.after_ms(contact_slack_ms);
+    bool is_linked = false;
+    for (const peer_session& s : area.member()->sessions()) {
+        if (s.is_partial || s.opened <= since) continue;
+        is_linked = true;
+        end = std::max(end, s.opened.after_ms(relaying_ms));
     }
+    caught_up_part out{had_at(span->first).value_or(version_vector()),
+                       had_at(end).value_or(area.position().applied)};
+    if (!is_linked) out.upto.meet(area.confirmed());
     return out;
 }
 
@@ -192,16 +206,10 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
     }
     // The stamp of a device dates nothing, but it may show that this member's marks are too late.
     // So may its arrival with a new link, whatever its stamp says.
-    version_vector came_with_link;
-    if (const std::uint64_t end_ms = end_of_catching_up_ms(*engine.member(), wall_ms); end_ms > 0) {
-        auto then = newest_mark(engine.marks(), engine.log().end(), end_ms);
-        came_with_link = then && *then && end_ms < engine.wall_ms() ? (*then)->vector()
-                                                                    : engine.position().applied;
-    } else {
-        came_with_link = engine.relayed_before_start(instant_of(engine, wall_ms));
-    }
+    const caught_up_part came_with_link = caught_up_since(engine, wall_ms);
+    const bool was_away = may_have_been_away(*engine.member(), wall_ms);
     auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
-    if (may_have_been_away(*engine.member(), wall_ms)) {
+    if (was_away || !came_with_link.upto.empty()) {
         done_ = [done = std::move(done_), doubted, wall_ms](result<moment> found) {
             for (const auto& [id, first] : *doubted) {
                 if (found && !found->upto.covers({id, first}))
@@ -211,12 +219,12 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         };
     }
     scan(
-        [this, trusts, of_devices, doubted, came_with_link](
-            const run_header& header, const shared_bytes& run) mutable -> result<bool> {
+        [this, trusts, of_devices, doubted, came_with_link,
+         was_away](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
             if (header.who && is_device_name(header.who->member)) of_devices.insert(header.origin);
             if (of_devices.contains(header.origin)) {
-                if (header.oldest.ms() + contact_slack_ms < found_.wall_ms ||
-                    came_with_link.covers({header.origin, header.first}))
+                if ((was_away && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
+                    came_with_link.has({header.origin, header.first}))
                     (*doubted)[header.origin] = header.first;
                 return false;
             }

@@ -267,6 +267,7 @@ public:
             written = keep_known_archive(files, store_.place(), about_.id);
         if (written && report_.devices > 0) written = write_pause(files);
         if (written) written = write_attachments("", common_, &files);
+        if (common_.replaces) count_writers_of_areas();
         if (written) written = write_history(environment, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
@@ -277,6 +278,18 @@ public:
 
 private:
     using area_function = std::function<result<void>(const std::string& area, restored&)>;
+
+    // Without a list of members, only the lost identity named those that never wrote in the common area. Each
+    // corrects this level when it links.
+    void count_writers_of_areas() {
+        if (read_catalogue(common_.image.objects).exists) return;
+        std::set<std::string> all = writers_;
+        all.insert(archiving_.begin(), archiving_.end());
+        for (const std::string& name : all) {
+            if (!name.empty() && !is_device_name(name) && !report_.writers.contains(name))
+                common_.who.formats.push_back({name, format_level, 1});
+        }
+    }
 
     result<void> choose_areas() {
         auto all = archived_areas(store_);

@@ -61,7 +61,9 @@ public:
                                "the state of area '" + engine->area() + "' is not here yet"));
         }
         if (auto claimed = claim(*engine); !claimed) return finish(fail(claimed.error()));
-        if (!request_.archive.empty()) return build_from_archive({errc::not_found, ""});
+        // The log has concurrent changes that an archive may lack.
+        if (!request_.archive.empty() && request_.change.empty())
+            return build_from_archive({errc::not_found, ""});
         search_ = std::make_shared<local_moment>(engine, request_.to);
         search_->find([this](result<moment> there) {
             if (there) return build_locally(std::move(*there));
@@ -148,7 +150,6 @@ private:
     void build_locally(moment when) {
         to_ = std::move(when);
         if (!to_.change || request_.change.empty()) return build(to_.upto, &revert_job::take_then);
-        take_change(*to_.change);
         concurrent_ = std::make_unique<concurrent_changes>(to_);
         read_log(&revert_job::note_concurrent, &revert_job::build_without_change);
     }
@@ -157,16 +158,18 @@ private:
         if (record_.begun.covers({origin, change.first})) concurrent_->note(origin, change);
     }
     void build_without_change() {
-        if (const auto upto = concurrent_->upto()) {
-            to_.upto = *upto;
-            record_.since.join(*upto);
-        }
+        to_.upto = concurrent_->upto().value_or(to_.upto);
+        take_change(*to_.change);
         build(to_.upto, &revert_job::take_then);
     }
     // What comes behind the change stays, and only its keys are looked at.
     void take_change(const named_change& undone) {
         if (request_.change.empty()) return;
         record_.since = undone.after;
+        record_.since.join(to_.upto);
+        // A concurrent deletion leaves the key in neither state.
+        if (record_.since != undone.after && std::ranges::any_of(undone.keys, filter()))
+            obstacles_.note_wanted_key();
         record_.undone = undone.last;
         report_.other_areas = undone.parts - 1;
     }
@@ -202,9 +205,19 @@ private:
         if (!store) return finish(fail(store.error()));
         auto found = std::make_shared<result<archived_past>>();
         auto build = [from = *store, found, to = request_.to, known, now = engine->wall_ms(),
-                      wanted = filter(), area = engine->area(),
-                      pages = paging_of(engine->options())] {
+                      wanted = filter(), area = engine->area(), here = record_.begun,
+                      is_undone = !request_.change.empty(), pages = paging_of(engine->options())] {
             *found = read_past(*from, area, to, known, now, wanted, pages);
+            if (!*found || !is_undone || !(*found)->when.change) return;
+            moment without = (*found)->when;
+            concurrent_changes later(without);
+            auto read = read_changes(*from, area, without.upto, here,
+                                     std::bind_front(&concurrent_changes::note, &later));
+            if (!read) *found = fail(read.error());
+            if (const auto upto = read ? later.upto() : std::nullopt) {
+                without.upto = *upto;
+                *found = read_past(*from, area, to, without, now, wanted, pages);
+            }
         };
         bool finds = known.upto.empty();
         worker_->run(build, [weak = weak_from_this(), found, finds, take, why_not_here] {

@@ -55,12 +55,21 @@ void area_links::tick_comparisons() {
     for (const auto& [id, given] : offers_.take_answers(is_reopening)) channels->send(id, given);
 }
 
-std::optional<instant> area_links::end_of_catching_up(instant since) const {
-    if (!newest_full_link_ || *newest_full_link_ <= since) return std::nullopt;
+void area_links::note_full_link() {
+    constexpr std::size_t remembered_max = 256;
+    full_links_.push_back(areas_.now());
+    if (full_links_.size() <= remembered_max) return;
+    known_since_ = full_links_.front();
+    full_links_.pop_front();
+}
+
+std::optional<std::pair<instant, instant>> area_links::catching_up_after(instant since) const {
+    const auto first = std::ranges::upper_bound(full_links_, since);
+    if (first == full_links_.end()) return std::nullopt;
     const bool goes_on = std::ranges::any_of(offers_.links(), [&](const auto& e) {
         return e.second.full && !e.second.has_caught_up && e.second.since > since;
     });
-    return goes_on ? areas_.now() : caught_up_at_;
+    return std::pair(since < known_since_ ? since : *first, goes_on ? areas_.now() : caught_up_at_);
 }
 
 // First every area that differs gets its channel and catches up. Then each channel is asked as a link is.

@@ -58,7 +58,7 @@ area_channels::listener area_links::channel_listener() {
 }
 
 void area_links::start() {
-    started_ = areas_.now();
+    known_since_ = areas_.now();
     channels_ = std::make_shared<area_channels>(areas_.member().run(), channel_listener());
 }
 
@@ -146,7 +146,7 @@ void area_links::follow_member() {
         if (!one.answers)
             offers_.find(id)->compared.go_by_silence(
                 one.full && areas_.is_partial() ? comparing_ms + 4 * one.peer.handshake_ms : 0);
-        if (one.full) newest_full_link_ = areas_.now();
+        if (one.full) note_full_link();
         if (one.full) discovery_.add_link(id, one.peer, areas_.now());
     }
     discovery_.forget(circle->gone);

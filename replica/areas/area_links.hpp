@@ -84,10 +84,11 @@ public:
     [[nodiscard]] bool is_compared(session_id id) const;
     // Whether that linked member has announced areas, and none has come yet.
     [[nodiscard]] bool awaits_first_offers(const std::string& peer);
-    // Until when links with full members that began after `since` brought what was older than they. Nothing
-    // if there was no such link.
-    [[nodiscard]] std::optional<instant> end_of_catching_up(instant since) const;
-    [[nodiscard]] instant started() const { return started_; }
+    // The time in which links with full members that began after `since` brought what was older than they.
+    // Nothing if this process has had no such link.
+    [[nodiscard]] std::optional<std::pair<instant, instant>> catching_up_after(instant since) const;
+    // Earlier links are forgotten.
+    [[nodiscard]] instant known_since() const { return known_since_; }
 
     // ---- changes in several areas
 
@@ -109,14 +110,15 @@ private:
     [[nodiscard]] bool is_linked(held_area& area);
     [[nodiscard]] bool has_caught_up(session_id id) const;
     void tick_comparisons();
+    void note_full_link();
 
     area_set& areas_;
     std::shared_ptr<area_channels> channels_; // from `start` to `stop`
     area_offers offers_;
     stored_discovery discovery_;
-    instant started_;
-    std::optional<instant> newest_full_link_;
-    instant caught_up_at_; // when such a link last caught up, or ended before that
+    instant known_since_;
+    std::deque<instant> full_links_; // when they began
+    instant caught_up_at_;           // when such a link last caught up, or ended before that
     // The changes whose parts a partial peer is sent once it has offered its areas.
     std::map<session_id, std::vector<std::uint64_t>> unsent_parts_;
 };

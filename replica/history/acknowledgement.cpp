@@ -13,7 +13,7 @@ std::string advice_about_unconfirmed(std::vector<std::string> members) {
     if (members.empty()) return {};
     return ". It is not confirmed by " + first_names(members) +
            ": 'weft status' shows the links, and 'weft member remove' takes out a member that is "
-           "gone for good";
+           "gone for good. If --peer names it, start without that address, too";
 }
 
 } // namespace

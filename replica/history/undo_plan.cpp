@@ -295,7 +295,15 @@ private:
     void take_back_increments(type_id type, const object_times& of) {
         if (written(of.begun) != written(of.now)) return;
         if (written(of.begun).empty() || written(of.begun) == written(of.then))
-            add_difference(type, read(type, of.then).value_or(0), read(type, of.begun).value_or(0));
+            return add_difference(type, read(type, of.then).value_or(0),
+                                  read(type, of.begun).value_or(0));
+        // The undone write still stands, below later increments.
+        const value before = read(type, of.then).value_or(0);
+        const auto* was = latest(*of.begun->writes());
+        const auto* is = latest(*of.now->writes());
+        if (!sum_of(before, 0.0) || was == nullptr || is == nullptr) return;
+        add(type, action::write, before);
+        add_difference(type, is->payload.content, was->payload.content);
     }
 
     // The increments of `then` that a deletion had not seen. They are still there, so they do not come back.

@@ -318,7 +318,8 @@ void expiry::update_outlook(std::int64_t first_ms, const std::vector<std::string
     } else if (!awaited.empty()) {
         outlook_.why = first_names(awaited) +
                        " may have renewed them, and must first be linked, with a clock that is "
-                       "right. 'weft member remove' takes out a member that is gone for good";
+                       "right. 'weft member remove' takes out a member that is gone for good, once "
+                       "--peer no longer names it";
         if (!options_.is_common())
             outlook_.why += ". A linked member may be waiting for a device: see its status";
         if (holds_.has_backlog()) outlook_.why += ". Also, " + holds_.describe_backlog(step_.now);

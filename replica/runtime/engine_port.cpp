@@ -306,12 +306,13 @@ std::vector<peer_session> engine_port::sessions() {
     });
 }
 
-std::optional<instant> engine_port::end_of_catching_up(instant since) {
-    return driver_.ties().all->links().end_of_catching_up(since);
+std::optional<std::pair<instant, instant>> engine_port::catching_up_after(instant since) {
+    const area_links& all = driver_.ties().all->links();
+    const auto out = all.catching_up_after(since);
+    return out || all.known_since() <= since ? out : std::pair(since, all.known_since());
 }
 
-version_vector engine_port::relayed_before_start(instant since) {
-    if (driver_.ties().all->links().started() <= since) return {};
+version_vector engine_port::confirmed() {
     return driver_.with_core([](core& c) { return c.links.holders.of_full().confirmed(); });
 }
 

@@ -1,6 +1,7 @@
 #include "base/limits.hpp"
 #include "find/collection.hpp"
 #include "recovery/archive/attachment_objects.hpp"
+#include "replica/member/member_features.hpp"
 #include "tests/sim/archiving_office.hpp"
 #include "tests/sim/attaching.hpp"
 
@@ -277,15 +278,14 @@ BOOST_AUTO_TEST_CASE(a_member_without_the_bytes_ends_its_search_after_a_restart)
     must_be(gateway->area("site").lww_register<std::string>("copy").set(what.text()));
     BOOST_TEST(s.collect("site").freed == 1U);
     {
-        auto upload = must_be(attachment_upload::begin(gateway->area("site"), "other", {}));
-        must_be(
-            outcome_in<void>(s, [&](const auto& done) { upload.append(noise_of(10, 1), done); }));
+        const auto upload = features_of(gateway->engine()).attachments().pin();
         s.network().heal_all();
         s.run_ms(30'000); // an upload puts the search off
         BOOST_TEST_REQUIRE(status_at(gateway, "site", what).size == 0U);
     }
     must_be(gateway.stop());
     s.start(gateway);
+    must_be(gateway->open_area("site"));
     s.run_ms(30'000);
     BOOST_TEST(status_at(s.hub, "site", what).size == what.size);
 }

@@ -427,7 +427,7 @@ BOOST_AUTO_TEST_CASE(a_full_disk_is_the_reason_for_what_is_not_uploaded) {
 BOOST_AUTO_TEST_CASE(a_rejoin_leaves_no_empty_document_behind_a_move) {
     upload_story s(uploader_kind::full);
     for (const char* key : {"job:1", "job:2"})
-        must_be(s.tab->area("a").remove_wins_map(key).put("site", "Mill"));
+        must_be(s.tab->area("a").remove_wins_map(key).put({{"site", "Mill"}}));
     s.expect_idle();
     s.cut("hub", "tab");
     {

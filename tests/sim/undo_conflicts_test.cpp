@@ -105,9 +105,45 @@ BOOST_AUTO_TEST_CASE(undoing_one_of_two_deletions_brings_the_key_back) {
     s.meet();
     s.cut("hub", "shop");
     auto remove = [](transaction& t) { return t.remove("price"); };
+    must_be(s.shop->lww_register<std::int64_t>("price").set(80));
     must_be(s.shop->transact(remove));
     const dot wrong = must_be(s.hub->transact(remove)).id();
     s.meet();
+    must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+    s.expect_twins();
+}
+
+BOOST_AUTO_TEST_CASE(a_later_increment_stays_on_top_of_the_right_value) {
+    for (const char* strategy : strategies) {
+        office_and_shop s(strategy);
+        s.cut("hub", "shop");
+        s.write(s.shop, 80);
+        const dot wrong = s.write(s.hub, 5, {""});
+        s.meet();
+        for (const char* key : {"price", "price twin"})
+            must_be(s.hub->lww_register<std::int64_t>(key).increment(100));
+        must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+        s.expect_twins();
+    }
+}
+
+BOOST_AUTO_TEST_CASE(the_archive_has_the_concurrent_writes_that_have_left_the_log) {
+    office_and_shop s("priority(hub)");
+    must_be(s.hub.stop());
+    s.hub.options().archive = {.url = "sim", .interval_ms = 200};
+    s.hub.options().snapshot_log_bytes = s.hub.options().log_segment_bytes = 1'000;
+    s.hub.options().log_bytes_max = 8'000;
+    s.cut("hub", "shop");
+    s.start(s.hub);
+    s.write(s.shop, 80);
+    s.write(s.hub, 50);
+    const dot wrong = s.write(s.hub, 5, {""});
+    s.meet();
+    for (int writes = 0; writes < 300; ++writes) {
+        s.add_in(s.hub, "");
+        s.run_ms(200);
+    }
+    BOOST_REQUIRE(s.hub->engine().log().floor().covers(wrong));
     must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
     s.expect_twins();
 }

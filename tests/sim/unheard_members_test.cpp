@@ -76,6 +76,26 @@ BOOST_FIXTURE_TEST_CASE(what_an_unknown_member_doubles_is_reported_with_its_reme
     BOOST_TEST(count_in(hub, "a") == 105);
 }
 
+BOOST_FIXTURE_TEST_CASE(without_a_list_a_restored_member_waits_for_the_writers_of_areas,
+                        archiving_office) {
+    host& shop = open("shop", {"hub"});
+    run_ms(3'000);
+    add_in(shop, "site");
+    must_be(shop->area("site").untyped("n").expire_at(static_cast<std::int64_t>(hub->wall_ms()) +
+                                                      20'000));
+    run_ms(5'000);
+    must_be(hub.stop());
+    must_be(shop->area("site").untyped("n").persist());
+    must_be(shop.stop());
+    hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    must_be(restore_to(hub.directory(), {.replace = "hub"}));
+    start(hub);
+    run_ms(60'000);
+    start(shop);
+    run_ms(20'000);
+    BOOST_TEST(count_in(hub, "site") == 1);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::sim

@@ -395,12 +395,12 @@ BOOST_AUTO_TEST_CASE(a_member_that_was_away_does_not_date_the_changes_of_devices
             s.wait_until([&] { return answer.has_value(); });
             return *answer ? "" : answer->error().detail;
         };
-        auto expect_refusal = [&] {
-            BOOST_TEST(
-                revert_at(s.other, request).find("cannot tell whether they had the change") !=
-                std::string::npos);
+        auto expect_refusal = [&](const char* when) {
+            const std::string said = revert_at(s.other, request);
+            BOOST_TEST(said.find("cannot tell whether they had the change") != said.npos,
+                       when << ": " << said);
         };
-        expect_refusal();
+        expect_refusal("linked");
         s.run_ms(15'000);
         const revert_request later{
             .all = true, .to = {time_text(s.hub->wall_ms())}, .dry_run = true};
@@ -409,11 +409,11 @@ BOOST_AUTO_TEST_CASE(a_member_that_was_away_does_not_date_the_changes_of_devices
         s.expect_confirmed(3);
         s.hub.kill(false);
         s.run_ms(10'000);
-        expect_refusal();
+        expect_refusal("without a link");
         BOOST_TEST(revert_at(s.other, later) == ""); // that change came while all were linked
         s.other.kill(false);
         s.start(s.other);
-        expect_refusal();
+        expect_refusal("after a kill");
     }
 }
 
