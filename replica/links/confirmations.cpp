@@ -34,13 +34,16 @@ void confirmations::follow_sessions(version_vector earlier) {
     next.join(earlier);
     if (next == confirmed_) return;
     // A revert must know, also after a kill, which changes of devices a new link may have brought.
-    const bool catches_up =
-        !options_.is_common() && !options_.is_device() &&
-        std::ranges::any_of(sessions_, [](const auto& e) { return !e.second.caught_up; });
+    auto came_with_link = [this](replica_id of) {
+        return !options_.is_common() && !options_.is_device() &&
+               std::ranges::any_of(sessions_, [&](const auto& e) {
+                   return e.second.greeting.their_start.at(of) > confirmed_.at(of);
+               });
+    };
     auto is_urgent = [&](const auto& e) {
         const std::string writer = history_.member_of(e.replica);
         return writer == options_.name ||
-               (catches_up && (writer.empty() || is_device_name(writer)));
+               ((writer.empty() || is_device_name(writer)) && came_with_link(e.replica));
     };
     change made = change::others_confirmed;
     if (std::ranges::any_of(next.above(confirmed_), is_urgent)) made = change::own_confirmed;
