@@ -94,6 +94,22 @@ void print_attachments(const json::object& done) {
     }
 }
 
+void warn_of_doubts(const json::object& done) {
+    if (number_in(done, "keys") == 0) return;
+    if (const std::uint64_t unseen = number_in(done, "unseen_operations"); unseen > 0) {
+        print_error("weft: warning: the archive's moment has " + counted(unseen, "operation") +
+                    " that this member has never had. The revert writes their effects anew, so "
+                    "counters, texts and lists have them twice if they still arrive. 'weft status' "
+                    "says what the member lacks");
+    }
+    if (const std::uint64_t late = number_in(done, "late_devices"); late > 0) {
+        print_error("weft: warning: changes of " + counted(late, "device") +
+                    " are stamped before that time, but came here later, so they count as later. "
+                    "If a link between other members was down then, revert at the device's member, "
+                    "or with --archive");
+    }
+}
+
 void print_end(const json::object& done, const revert_request& asked) {
     auto keys = number_in(done, "keys");
     std::string to = !done.at("moment").is_null() ? " as of " + plain(done.at("moment"))
@@ -104,12 +120,6 @@ void print_end(const json::object& done, const revert_request& asked) {
         print_error("weft: warning: that change wrote in " +
                     counted(number_in(done, "other_areas"), "more area") +
                     ", where it stays; 'weft revert --area AREA' undoes it there");
-    }
-    if (const std::uint64_t unseen = number_in(done, "unseen_operations"); unseen > 0) {
-        print_error("weft: warning: the archive's moment has " + counted(unseen, "operation") +
-                    " that this member has never had. The revert writes their effects anew, so "
-                    "counters, texts and lists have them twice if they still arrive. 'weft status' "
-                    "says what the member lacks");
     }
     print_skipped(done, asked.dry_run);
     print_attachments(done);
@@ -176,6 +186,7 @@ int run(const revert_command& args) {
         if (!plan) return complain(plan.error());
         const json::object& would = plan->as_object();
         print_plan(would, wanted, keys_shown);
+        warn_of_doubts(would);
         if (wanted.change.empty() && number_in(would, "going") > 0 && !confirm("Go on?")) {
             print_error("weft: nothing was changed");
             return data_problem;
@@ -199,6 +210,7 @@ int run(const revert_command& args) {
         print_content(to_text(*answer));
     } else {
         if (wanted.dry_run) print_plan(answer->as_object(), wanted, SIZE_MAX - 1);
+        if (!previews) warn_of_doubts(answer->as_object());
         print_end(answer->as_object(), wanted);
     }
     return done;

@@ -111,7 +111,7 @@ caught_up_part caught_up_since(engine_port& area, std::uint64_t wall_ms) {
     }
     caught_up_part out{had_at(span->first).value_or(version_vector()),
                        had_at(end).value_or(area.position().applied)};
-    if (!is_linked) out.upto.meet(area.confirmed());
+    if (!is_linked) out.upto.meet(area.brought());
     return out;
 }
 
@@ -208,6 +208,7 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
     // So may its arrival with a new link, whatever its stamp says.
     const caught_up_part came_with_link = caught_up_since(engine, wall_ms);
     const bool was_away = may_have_been_away(*engine.member(), wall_ms);
+    const bool has_peers = !engine.member()->sessions().empty();
     auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
     if (was_away || !came_with_link.upto.empty()) {
         done_ = [done = std::move(done_), doubted, wall_ms](result<moment> found) {
@@ -219,10 +220,12 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         };
     }
     scan(
-        [this, trusts, of_devices, doubted, came_with_link,
-         was_away](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
+        [this, trusts, of_devices, doubted, came_with_link, was_away,
+         has_peers](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
             if (header.who && is_device_name(header.who->member)) of_devices.insert(header.origin);
             if (of_devices.contains(header.origin)) {
+                if (has_peers && header.oldest.ms() + contact_slack_ms < found_.wall_ms)
+                    backdated_.advance(header.origin, header.first);
                 if ((was_away && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
                     came_with_link.has({header.origin, header.first}))
                     (*doubted)[header.origin] = header.first;

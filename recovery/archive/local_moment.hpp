@@ -22,6 +22,9 @@ public:
     using callback = std::function<void(result<moment>)>;
     // `done` is called once, perhaps before this returns, unless this or the replica goes before.
     void find(callback done);
+    // Of each device, its last run that came after the time and is stamped before it. A distant member may
+    // have had that run in time.
+    [[nodiscard]] const version_vector& backdated() const { return backdated_; }
 
 private:
     // Gives each run of the log from `at_` on to `take`, until that says true or the log ends; then `done_`.
@@ -36,6 +39,7 @@ private:
     wanted_moment wanted_;
     callback done_;
     log_index at_{};
+    version_vector backdated_;
     moment found_;
 };
 

@@ -66,6 +66,7 @@ public:
             return build_from_archive({errc::not_found, ""});
         search_ = std::make_shared<local_moment>(engine, request_.to);
         search_->find([this](result<moment> there) {
+            if (there) report_.late_devices = search_->backdated().above(there->upto).size();
             if (there) return build_locally(std::move(*there));
             if (there.error().code != errc::not_found) return finish(fail(there.error()));
             build_from_archive(there.error());

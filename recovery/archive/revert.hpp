@@ -93,6 +93,8 @@ struct revert_report {
     // Operations of the moment that the archive has, and this member has never had. The revert writes their
     // effects anew, so counters, texts and lists have them twice if they still arrive.
     std::uint64_t unseen_operations = 0;
+    // Devices with changes that are stamped before the time, and count as later because they came here later.
+    std::uint64_t late_devices = 0;
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

@@ -46,6 +46,8 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
             std::move(done), [is_ready, name = std::string(peer), what, until](const auto& self,
                                                                                const auto& answer) {
                 auto go_on = [view = view_of(self), name, what, until, answer](bool in_time) {
+                    if (!in_time && view->driver_->ties().all->is_running())
+                        return answer(fail(errc::timed_out, "there is no link with that peer"));
                     view->when_peer(name, what, in_time ? until.ms_since(view->driver_->now()) : 0,
                                     answer);
                 };
@@ -75,7 +77,10 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
             if (!name) return done(fail(name.error()));
             auto then = [all = engine->ties().all, area = engine->area(), member = *name, what,
                          until, done](const result<void>& changes) {
-                if (!changes || what != peer_wait::until_it_has_all) return done(changes);
+                if (!changes) return done(changes);
+                if (what != peer_wait::until_it_has_all)
+                    return done(area.empty() ? features_of(*all).work().check_all_served()
+                                             : changes);
                 features_of(*all).work().when_peer_has_rest(member, area, until, done);
             };
             engine->is_common() ? engine->ties().all->links().when_peer(*name, what, until, then)

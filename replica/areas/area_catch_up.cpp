@@ -37,7 +37,8 @@ bool area_links::awaits_first_offers(const std::string& peer) {
 }
 
 bool area_links::has_caught_up(session_id id) const {
-    if (!is_compared(id) || !offers_.coming(id).empty() || offers_.has_unopened(id, is_reopening))
+    if (!offers_.links().at(id).named_all || !offers_.coming(id).empty() ||
+        offers_.has_unopened(id, is_reopening))
         return false;
     return std::ranges::all_of(areas_.open_names(), [&](const std::string& name) {
         const held_area::in_memory& open = *areas_.find(name)->open;
@@ -47,7 +48,7 @@ bool area_links::has_caught_up(session_id id) const {
 
 void area_links::tick_comparisons() {
     for (auto& [id, peer] : offers_.links()) {
-        if (!peer.full || peer.has_caught_up || !has_caught_up(id)) continue;
+        if (!peer.full || peer.has_caught_up || !is_compared(id) || !has_caught_up(id)) continue;
         peer.has_caught_up = true;
         caught_up_at_ = areas_.now();
     }
@@ -95,10 +96,12 @@ void area_links::when_peer(const std::string& peer, peer_wait what, instant unti
         what == peer_wait::until_it_gave_all ? link_of() : std::nullopt;
     const auto question = asked ? offers_.find(*asked)->compared.ask() : std::nullopt;
     if (asked && question) channels_->send(*asked, *question);
-    auto have_caught_up = [this, link_of, asked, number = question ? question->number : 0] {
+    auto have_caught_up = [this, link_of, what, asked, number = question ? question->number : 0] {
         const auto id = link_of();
+        // Own work asks for its channels by itself, so it need not wait for an older peer's silence.
+        const instant now = what == peer_wait::until_it_gave_all ? areas_.now() : instant::never();
         return id && has_caught_up(*id) &&
-               (id != asked || offers_.find(*id)->compared.is_done(areas_.now(), number));
+               offers_.find(*id)->compared.is_done(now, id == asked ? number : 0);
     };
     auto ask_channels = [this, link_of, peer, what, until, done = std::move(done)](bool in_time) {
         if (!areas_.is_running()) return done(fail(errc::closed, "the replica is closed"));

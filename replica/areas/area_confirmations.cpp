@@ -13,6 +13,7 @@ namespace {
 
 // docs/internals/formats.md, "Confirmations".
 constexpr std::string_view confirmed_file = "confirmed.weft";
+constexpr std::string_view brought_file = "brought.weft";
 constexpr std::uint8_t confirmations_version = 1;
 constexpr std::int64_t confirmations_gathered_ms = 1'000;
 
@@ -37,7 +38,9 @@ version_vector decode_confirmed(const bytes& content) {
 // Release 0.4.0 wrote no such file. Its summary says whether the confirmations `were_complete`.
 void read_confirmations(driver& engine, bool were_complete) {
     auto content = read_file(engine.files(), confirmed_file);
+    const bytes brought = read_file(engine.files(), brought_file).value_or(bytes());
     engine.with_core([&](core& c) {
+        c.links.holders.of_full().recall_brought(decode_confirmed(brought));
         if (!content && were_complete && !c.applied().empty()) {
             content = encode_confirmed(c.applied());
             (void)write_whole(engine.files(), confirmed_file, *content);
@@ -61,15 +64,22 @@ void confirmation_store::store(driver& engine, bool may_wait) {
     }
     change made = change::none;
     bytes content;
+    version_vector brought;
     engine.with_core([&](core& c) {
         confirmations& all = c.links.holders.of_full();
         if (all.unstored() == change::none) return;
         made = all.unstored();
         all.on_stored();
+        for (const auto& e : all.brought().entries()) {
+            const std::string writer = c.data.history.member_of(e.replica);
+            if (writer.empty() || is_device_name(writer)) brought.advance(e.replica, e.counter);
+        }
         if (!c.applied().empty()) content = encode_confirmed(all.confirmed());
     });
     if (content.empty()) return;
     (void)write_whole(engine.files(), confirmed_file, content);
+    if (!brought.empty())
+        (void)write_whole(engine.files(), brought_file, encode_confirmed(brought));
     if (made != change::taken_back || engine.is_common()) return;
     if (areas_.is_partial()) areas_.store().sync_later([](const result<void>&) {});
     areas_.links().link_unconfirmed({engine.ties().held}); // another member may still have it

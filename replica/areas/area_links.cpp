@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t channels_at_once = 16; // that one task of the loop opens
 constexpr std::int64_t linking_ms_max = 3'000;
+constexpr std::int64_t offering_ms = 20;   // for one area, on a slow line
 constexpr std::int64_t comparing_ms = 500; // for a peer that does not say when it is done
 
 // Whether the area has a channel, or is about to get one.
@@ -145,7 +146,9 @@ void area_links::follow_member() {
         // Only a full member answers a partial one by channels alone. Others make offers of their own.
         if (!one.answers)
             offers_.find(id)->compared.go_by_silence(
-                one.full && areas_.is_partial() ? comparing_ms + 4 * one.peer.handshake_ms : 0);
+                one.full && areas_.is_partial() ? comparing_ms + 4 * one.peer.handshake_ms +
+                                                      offering_ms * std::ssize(areas_.held())
+                                                : 0);
         if (one.full) note_full_link();
         if (one.full) discovery_.add_link(id, one.peer, areas_.now());
     }

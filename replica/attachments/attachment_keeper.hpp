@@ -195,6 +195,8 @@ private:
     [[nodiscard]] error not_here_yet(const reading& what);
     [[nodiscard]] bool is_other_keeper(const std::string& name) const;
     void follow_notes(const unnoted_files::name& file, const attachment_entry* whole);
+    [[nodiscard]] std::optional<std::string> key_that_names(core& locked,
+                                                            const attachment_entry& file);
     void offer_last_copies(instant now);
     [[nodiscard]] instant publish_traffic();
     void tick_soon();
@@ -223,6 +225,8 @@ private:
     std::map<std::string, erasing_state> erasing_; // by area
     unnoted_files outgoing_;
     std::map<std::string, std::string> lost_keys_; // by area: one key that names a lost file
+    // Own files without bytes, for which all values were searched: the key that was found, if any.
+    std::map<unnoted_files::name, std::optional<std::string>> searched_;
     mutable std::mutex traffic_mutex_;
     attachment_traffic traffic_;
     instant next_measuring_;

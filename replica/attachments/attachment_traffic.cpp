@@ -15,16 +15,34 @@ constexpr std::int64_t measuring_ms = 500;
 constexpr std::uint64_t measured_per_ms =
     20; // attachments; so that many of them are measured less often
 
-std::optional<std::string> key_that_names(const keyspace& state, const attachment_entry& file) {
-    for (const std::string& key : keys_with_copies(state, file)) {
+} // namespace
+
+// An application may have copied the reference to any key. That search reads the whole area, so it is
+// repeated only when the key that it found has dropped the reference.
+std::optional<std::string> attachment_keeper::key_that_names(core& locked,
+                                                             const attachment_entry& file) {
+    const keyspace& state = locked.state();
+    auto names_it = [&](const std::string& key) {
         std::set<std::string> named;
         if (!state.is_hidden(key)) add_referenced_hashes(state, key, named);
-        if (named.contains(file.sha256)) return key;
+        return named.contains(file.sha256);
+    };
+    const unnoted_files::name name{locked.basics.options.area, file.sha256};
+    for (const std::string& key : keys_with_copies(state, file)) {
+        if (names_it(key)) return searched_[name] = key;
     }
-    return std::nullopt;
+    const auto [at, is_new] = searched_.try_emplace(name);
+    std::optional<std::string>& found = at->second;
+    if (!is_new && (!found || names_it(*found))) return found;
+    found.reset();
+    for (key_cursor next(state); next && !found; next.next_key()) {
+        std::set<std::string> named;
+        add_referenced_hashes(next, named);
+        if (named.contains(file.sha256) && !state.is_hidden(next->key.name()))
+            found = next->key.name();
+    }
+    return found;
 }
-
-} // namespace
 
 // A device does not know the members.
 bool attachment_keeper::is_other_keeper(const std::string& name) const {
@@ -49,7 +67,7 @@ void attachment_keeper::for_each_only_here(
             if (is_here(engine.area(), one)) {
                 // A device without a grant hears no more notes, so it answers only for its own files.
                 if (is_own || areas_.hooks().may_read(engine.area())) visit(one);
-            } else if (const auto key = is_own ? key_that_names(c.state(), one) : std::nullopt) {
+            } else if (const auto key = is_own ? key_that_names(c, one) : std::nullopt) {
                 visit(one);
                 if (std::ranges::none_of(
                         one.kept_by, [this](const auto& name) { return is_other_keeper(name); }))

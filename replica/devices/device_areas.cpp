@@ -83,6 +83,17 @@ result<void> device_areas::check_hold(const std::string& name) const {
             ". Release another one, or raise --max-areas with 'weft device set' at a member");
 }
 
+result<void> device_areas::check_all_served() const {
+    const std::uint64_t most = own_.status().settings.quota.areas;
+    const auto held = std::ranges::count_if(
+        areas_.held(), [this](const auto& e) { return areas_.hooks().may_read(e.first); });
+    if (static_cast<std::uint64_t>(held) <= most) return {};
+    return fail(errc::over_limit,
+                "this device holds " + std::to_string(held) + " areas, and members serve it only " +
+                    std::to_string(most) +
+                    ". Release some, or raise --max-areas with 'weft device set' at a member");
+}
+
 result<void> device_areas::check_release(const std::string& name) {
     auto is_refused = [this] { // a revoked device keeps its last grants
         return areas_.is_running() &&

@@ -43,6 +43,8 @@ public:
     void on_refused_for_restore();
     // Whether it was refused for a restore, and has not been served since.
     [[nodiscard]] bool fears_restore() const { return fears_restore_; }
+    // over_limit if it holds more areas than members serve it, because its quota was lowered.
+    [[nodiscard]] result<void> check_all_served() const;
 
 private:
     void follow_settings();

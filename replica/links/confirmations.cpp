@@ -22,31 +22,33 @@ void confirmations::tick() {
 
 void confirmations::take_back() { follow_sessions({}); }
 
+// An id that is not known here yet may be a device's.
+void confirmations::note_brought(const session& s) {
+    if (options_.is_common() || options_.is_device()) return;
+    for (const auto& e : s.greeting.their_start.above(s.greeting.our_start)) {
+        const std::string writer = history_.member_of(e.replica);
+        if (brought_.at(e.replica) >= e.counter || !(writer.empty() || is_device_name(writer)))
+            continue;
+        brought_.advance(e.replica, e.counter);
+        unstored_ = std::max(unstored_, change::own_confirmed);
+    }
+}
+
 void confirmations::follow_sessions(version_vector earlier) {
     std::optional<version_vector> shown;
     version_vector next;
     for (const auto& [id, s] : sessions_) {
         if (!s.open || s.is_partial()) continue;
         (shown ? *shown : shown.emplace()).join(s.their_applied);
+        note_brought(s);
         if (!s.stands_still()) next.join(s.their_durable);
     }
     if (shown) earlier.meet(*shown);
     next.join(earlier);
     if (next == confirmed_) return;
-    // A revert must know, also after a kill, which changes of devices a new link may have brought.
-    auto came_with_link = [this](replica_id of) {
-        return !options_.is_common() && !options_.is_device() &&
-               std::ranges::any_of(sessions_, [&](const auto& e) {
-                   return e.second.greeting.their_start.at(of) > confirmed_.at(of);
-               });
-    };
-    auto is_urgent = [&](const auto& e) {
-        const std::string writer = history_.member_of(e.replica);
-        return writer == options_.name ||
-               ((writer.empty() || is_device_name(writer)) && came_with_link(e.replica));
-    };
+    auto is_own = [this](const auto& e) { return history_.member_of(e.replica) == options_.name; };
     change made = change::others_confirmed;
-    if (std::ranges::any_of(next.above(confirmed_), is_urgent)) made = change::own_confirmed;
+    if (std::ranges::any_of(next.above(confirmed_), is_own)) made = change::own_confirmed;
     if (!next.covers(confirmed_)) made = change::taken_back;
     unstored_ = std::max(unstored_, made);
     confirmed_ = std::move(next);

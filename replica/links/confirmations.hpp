@@ -25,6 +25,11 @@ public:
 
     [[nodiscard]] const version_vector& confirmed() const { return confirmed_; }
 
+    // The newest operations of devices that another full member had, and this one lacked, when a channel
+    // opened. A revert cannot date those by their arrival. They are stored with the confirmations.
+    [[nodiscard]] const version_vector& brought() const { return brought_; }
+    void recall_brought(const version_vector& stored) { brought_.join(stored); }
+
     // How `confirmed` has changed since it was stored, by rising urgency.
     enum class change : std::uint8_t { none, others_confirmed, own_confirmed, taken_back };
     [[nodiscard]] change unstored() const { return unstored_; }
@@ -32,6 +37,7 @@ public:
 
 private:
     void check_invariants() const;
+    void note_brought(const session& s);
     void follow_sessions(version_vector earlier);
 
     const replica_options& options_;
@@ -40,6 +46,7 @@ private:
     const sessions& sessions_;
 
     version_vector confirmed_;
+    version_vector brought_;
     change unstored_ = change::none;
     std::uint64_t followed_news_ = 0;
 };

@@ -122,7 +122,10 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
         s.beats.answered = {std::min(step_.now.ns, static_cast<std::int64_t>(beat.pong))};
     }
     // A member shows a device no vector of the common area.
-    if (beat.ping != 0 || !beat.applied.empty() || (options_.is_device() && options_.is_common())) {
+    // On a quiet link, the hash in an answer states an empty vector.
+    if (beat.ping != 0 || !beat.applied.empty() ||
+        (s.their_applied.empty() && beat.applied_hash == hash_of_vector({})) ||
+        (options_.is_device() && options_.is_common())) {
         s.their_applied.join(beat.applied);
         s.beats.stated = s.beats.answered;
     }

@@ -156,9 +156,12 @@ instant presence_channel::due() const {
 void presence_channel::leave() {
     (void)presence_.set({});
     follow_sessions();
-    const leave_test always = [](const auto&) { return true; }; // a clean stop syncs the log
-    presence_.tick(always);
-    messages_.release(always);
+    // A clean stop syncs the log, unless the disk is full.
+    const leave_test may_leave = [this](const std::vector<earlier_write>& after) {
+        return !durability_.disk_full() || waiting_.are_durable(after, durability_.durable());
+    };
+    presence_.tick(may_leave);
+    messages_.release(may_leave);
     do {
         send_all(false);
     } while (some_link_is_behind_);

@@ -197,6 +197,8 @@ std::optional<pending_work::tally> pending_work::count_all() {
         for (const device_wait& one : device_->status_of_device(areas_.member()).waits)
             all.obstacles.push_back(blocking(about_area(one.area, one.why.detail)));
     }
+    if (auto served = check_all_served(); !served)
+        all.obstacles.push_back(blocking(served.error().detail));
     if (areas_.view().is_removed())
         all.obstacles.push_back(blocking("this member was removed from its cluster"));
     if (rejoin && !rejoin->empty()) all.obstacles.push_back(blocking(*rejoin));
@@ -267,6 +269,10 @@ std::optional<std::string> pending_work::why_not_confirmed(held_area& area) {
 
 // ---- single peers
 
+result<void> pending_work::check_all_served() const {
+    return device_ != nullptr ? device_->check_all_served() : result<void>();
+}
+
 bool pending_work::has_areas_or_files() const {
     return areas_.in_use() || attachments_.store().has_folder();
 }
@@ -284,6 +290,7 @@ peer_progress pending_work::progress_of(const std::string& peer) {
     peer_progress out = areas_.member().with_core([&](core& c) { return progress_in(c, peer); });
     out.has_all =
         out.has_all && attachments_.unnoted_for(peer, "").empty() && !area_without_grant();
+    out.gave_all = out.gave_all && check_all_served();
     if (areas_.in_use() ? areas_.view().is_stale() : areas_.links().awaits_first_offers(peer))
         return {peer};
     for (const auto& [id, link] : areas_.links().peers()) {

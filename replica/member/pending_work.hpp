@@ -34,6 +34,8 @@ public:
     [[nodiscard]] std::optional<std::string> why_not_confirmed(held_area& area);
     void ask_for_confirmations();
 
+    // An error if peers leave some area of this replica out.
+    [[nodiscard]] result<void> check_all_served() const;
     [[nodiscard]] bool has_areas_or_files() const;
     [[nodiscard]] std::vector<peer_progress> progress_of_peers();
     // What follows the changes in replica::when_peer: files, and areas without a grant. An empty `area` means

@@ -312,8 +312,8 @@ std::optional<std::pair<instant, instant>> engine_port::catching_up_after(instan
     return out || all.known_since() <= since ? out : std::pair(since, all.known_since());
 }
 
-version_vector engine_port::confirmed() {
-    return driver_.with_core([](core& c) { return c.links.holders.of_full().confirmed(); });
+version_vector engine_port::brought() {
+    return driver_.with_core([](core& c) { return c.links.holders.of_full().brought(); });
 }
 
 bool engine_port::is_catching_up(std::int64_t quiet_ms) {

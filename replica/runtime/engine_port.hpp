@@ -263,8 +263,8 @@ public:
     [[nodiscard]] std::vector<peer_session> sessions();
     // As area_links::catching_up_after. If that is not known, it is all the time until this process began.
     [[nodiscard]] std::optional<std::pair<instant, instant>> catching_up_after(instant since);
-    // The operations that another full member is known to have.
-    [[nodiscard]] version_vector confirmed();
+    // As confirmations::brought.
+    [[nodiscard]] version_vector brought();
     // Whether a state is arriving, or a peer that is still catching us up sent a run in the last `quiet_ms`.
     [[nodiscard]] bool is_catching_up(std::int64_t quiet_ms);
     // Whether a link has shown a fork that is not settled yet.

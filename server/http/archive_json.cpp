@@ -180,6 +180,7 @@ json::object json_of(const revert_report& done) {
         {"going", done.going},
         {"other_areas", done.other_areas},
         {"unseen_operations", done.unseen_operations},
+        {"late_devices", done.late_devices},
         {"list", std::move(list)},
         {"who", std::move(deeds)},
         {"to", done.to},

@@ -392,7 +392,10 @@ BOOST_AUTO_TEST_CASE(a_lost_file_blocks_only_while_a_value_names_it) {
     for (const bool on_demand : {false, true}) {
         upload_story s(uploader_kind::device);
         s.cut("hub", "tab");
-        attach_in(s, s.tab, "a", {"report", "photo"}, noise_of(1'000, 1));
+        const attachment photo =
+            attach_in(s, s.tab, "a", {on_demand ? "draft" : "report", "photo"}, noise_of(1'000, 1));
+        must_be(s.tab->area("a").map("report").put("photo", photo.text()));
+        if (on_demand) must_be(s.tab->area("a").remove("draft"));
         must_be(s.tab.stop());
         for (const std::string& name : part_files_of(s.tab)) s.tab.directory().erase(name);
         s.tab.options().attachments_on_demand = on_demand;
@@ -410,6 +413,32 @@ BOOST_AUTO_TEST_CASE(a_lost_file_blocks_only_while_a_value_names_it) {
         attach_in(s, s.tab, "a", {"report", "photo"}, noise_of(1'000, 2));
         s.expect_idle();
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_device_above_its_quota_of_areas_is_not_called_current) {
+    upload_story s(uploader_kind::device);
+    must_be(s.hub->change_device("tab", [](device_settings& to) {
+        to.grants.write = {"a*", "b*"};
+        to.quota.areas = 1;
+    }));
+    s.run_ms(20'000);
+    BOOST_TEST((pending_at(s.tab).state == sync_state::blocked));
+    const auto current = outcome_in<void>(s, [&](const auto& done) {
+        s.tab->when_peer("hub", peer_wait::until_it_gave_all, 20'000, done);
+    });
+    BOOST_TEST(fails_with(current, errc::over_limit, "--max-areas"));
+}
+
+BOOST_AUTO_TEST_CASE(a_metered_member_learns_at_once_that_its_peer_has_nothing) {
+    story s;
+    s.open("hub", {});
+    host& shop = s.add("shop", {"hub"});
+    shop.options().line = line_kind::metered;
+    s.start(shop);
+    s.run_ms(5'000);
+    must_be(outcome_in<void>(s, [&](const auto& done) {
+        shop->when_peer("hub", peer_wait::until_it_gave_all, 2'000, done);
+    }));
 }
 
 BOOST_AUTO_TEST_CASE(a_full_disk_is_the_reason_for_what_is_not_uploaded) {

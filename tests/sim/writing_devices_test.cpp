@@ -414,7 +414,26 @@ BOOST_AUTO_TEST_CASE(a_member_that_was_away_does_not_date_the_changes_of_devices
         s.other.kill(false);
         s.start(s.other);
         expect_refusal("after a kill");
+        BOOST_TEST(revert_at(s.other, later) == "");
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_revert_names_devices_whose_older_changes_came_after_its_time) {
+    writer_story s;
+    s.add_in(s.hub, "a");
+    s.expect_confirmed(1);
+    s.take_offline();
+    s.add_in(s.tab, "a");
+    s.run_ms(20'000);
+    const revert_request request{.all = true, .to = {time_text(s.hub->wall_ms())}, .dry_run = true};
+    s.run_ms(5'000);
+    s.network().heal_all();
+    s.expect_confirmed(2);
+    std::optional<result<revert_report>> answer;
+    revert(*s.other->open_area("a").value(), request,
+           [&](result<revert_report> done) { answer = std::move(done); });
+    s.wait_until([&] { return answer.has_value(); });
+    BOOST_TEST(answer->value().late_devices == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(a_device_releases_an_area_only_when_a_member_has_its_changes) {
