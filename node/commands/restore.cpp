@@ -166,6 +166,7 @@ json::object json_of(const restore_report& r, const std::string& dir) {
         {"left_out_operations", r.left_out_operations},
         {"on_ended_timeline", json::array(r.on_ended_timeline.begin(), r.on_ended_timeline.end())},
         {"ended_changes", r.ended_changes},
+        {"may_lack_members", r.may_lack_members},
         {"replica_ids", std::move(writers)},
         {"readable_ms", r.readable_ms},
         {"writable_ms", r.writable_ms}};
@@ -202,6 +203,11 @@ int run(const restore_command& args) {
         print_content(to_text(json_of(*made, args.dir)));
     } else {
         print(args, *made);
+    }
+    if (made->may_lack_members) {
+        print_error("weft: warning: this cluster has no list of members, so the backup knows only "
+                    "those that wrote. If there are others, name them with --peer at the first "
+                    "start. Otherwise expiry can erase keys that they have renewed since");
     }
     return done;
 }

@@ -1,3 +1,4 @@
+#include "base/name_list.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -95,6 +96,16 @@ void print_attachments(const json::object& done) {
 }
 
 void warn_of_doubts(const json::object& done) {
+    std::vector<std::string> unread;
+    if (const json::value* names = done.if_contains("unread_writers")) {
+        for (const json::value& one : names->as_array()) unread.push_back(plain(one));
+    }
+    if (!unread.empty()) {
+        print_error("weft: warning: changes of " + first_names(unread) +
+                    " came here only as a state or a difference, so they count as later than the "
+                    "undone change. If they were concurrent and wrote its keys, the result can be "
+                    "wrong. Check those keys, or revert at a member that was linked");
+    }
     if (number_in(done, "keys") == 0) return;
     if (const std::uint64_t unseen = number_in(done, "unseen_operations"); unseen > 0) {
         print_error("weft: warning: the archive's moment has " + counted(unseen, "operation") +
@@ -103,10 +114,12 @@ void warn_of_doubts(const json::object& done) {
                     "says what the member lacks");
     }
     if (const std::uint64_t late = number_in(done, "late_devices"); late > 0) {
-        print_error("weft: warning: changes of " + counted(late, "device") +
-                    " are stamped before that time, but came here later, so they count as later. "
-                    "If a link between other members was down then, revert at the device's member, "
-                    "or with --archive");
+        print_error(
+            "weft: warning: changes of " + counted(late, "device") +
+            " count as later because they came here after that time, but their stamps do not "
+            "confirm it. If a link between other members was down then, revert at the device's "
+            "member, "
+            "or with --archive");
     }
 }
 

@@ -1,6 +1,7 @@
 #include "recovery/archive/area_moments.hpp"
 
 #include "clock/time_text.hpp"
+#include "recovery/archive/concurrent_changes.hpp"
 #include "recovery/archive/run_order.hpp"
 
 #include <algorithm>
@@ -195,6 +196,23 @@ std::vector<std::string> torn_changes::describe() const {
                       (one->area.empty() ? "the common area" : "area '" + one->area + "'") +
                       ", made at " + time_text(one->stamp_ms));
     }
+    return out;
+}
+
+result<archived_past> add_concurrent_changes(object_store& whole, const std::string& area,
+                                             archived_past before, const version_vector& here,
+                                             const key_filter& wanted, const paging& pages) {
+    concurrent_changes later(before.when);
+    auto read = read_changes(whole, area, before.when.upto, here,
+                             std::bind_front(&concurrent_changes::note, &later));
+    if (!read) return fail(read.error());
+    result<archived_past> out = std::move(before);
+    if (const auto upto = later.upto()) {
+        moment without = out->when;
+        without.upto = *upto;
+        out = read_past(whole, area, {}, without, 0, wanted, pages);
+    }
+    if (out) out->unread = later.unread(here);
     return out;
 }
 

@@ -44,6 +44,7 @@ private:
 struct archived_past {
     moment when;
     keyspace objects;
+    std::vector<replica_id> unread = {}; // as in concurrent_changes
 };
 // The `wanted` keys of one area, or of the common one, as they were at a moment: at `known`, or at `to` if
 // `known` has nothing. not_found also if the archive does not know what the area had then.
@@ -51,6 +52,12 @@ struct archived_past {
                                               const wanted_moment& to, const moment& known,
                                               std::uint64_t now_ms, const key_filter& wanted,
                                               const paging& pages = {});
+
+// From the past just before a change: the past without that change, but with those of `here` that are
+// concurrent with it.
+[[nodiscard]] result<archived_past>
+add_concurrent_changes(object_store& whole, const std::string& area, archived_past before,
+                       const version_vector& here, const key_filter& wanted, const paging& pages);
 
 // Gives `take` the changes of one area, or of the common one, that lie between two version vectors, each
 // behind its causes. Returns how far the archive had them.

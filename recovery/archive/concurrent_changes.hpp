@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <vector>
 
 namespace weft {
 
@@ -22,9 +24,11 @@ public:
         const bool is_undone = dot{origin, change.end - 1} == undone_->last;
         auto is_there = [this](const auto& e) { return upto_.covers({e.replica, e.counter}); };
         if (!is_undone) {
-            if (change.first != upto_.at(origin) + 1 ||
-                !std::ranges::all_of(change.dependencies, is_there))
+            if (change.first != upto_.at(origin) + 1) return;
+            if (!std::ranges::all_of(change.dependencies, is_there)) {
+                ended_.insert(origin);
                 return;
+            }
             upto_.advance(origin, change.end - 1);
         }
         for (const operation& op : change.operations) {
@@ -42,9 +46,21 @@ public:
         return matter ? std::optional(upto_) : std::nullopt;
     }
 
+    // The origins in `all` whose next change was never given, so that it may be a concurrent one, too.
+    [[nodiscard]] std::vector<replica_id> unread(const version_vector& all) const {
+        std::vector<replica_id> out;
+        for (const auto& e : all.entries()) {
+            if (e.counter > upto_.at(e.replica) && e.replica != undone_->last.replica &&
+                !ended_.contains(e.replica))
+                out.push_back(e.replica);
+        }
+        return out;
+    }
+
 private:
     std::shared_ptr<const named_change> undone_;
     version_vector upto_;
+    std::set<replica_id> ended_; // origins whose next change builds on one that is not concurrent
     bool undoes_write_ = false;
     std::map<std::string, bool>
         others_delete_; // by shared key: whether their last operation takes away

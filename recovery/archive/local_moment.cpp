@@ -209,6 +209,8 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
     const caught_up_part came_with_link = caught_up_since(engine, wall_ms);
     const bool was_away = may_have_been_away(*engine.member(), wall_ms);
     const bool has_peers = !engine.member()->sessions().empty();
+    // This member cannot see whether the link between two others was down.
+    const bool has_distant_links = engine.member()->other_full_members().size() > 1;
     auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
     if (was_away || !came_with_link.upto.empty()) {
         done_ = [done = std::move(done_), doubted, wall_ms](result<moment> found) {
@@ -220,12 +222,13 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
         };
     }
     scan(
-        [this, trusts, of_devices, doubted, came_with_link, was_away,
-         has_peers](const run_header& header, const shared_bytes& run) mutable -> result<bool> {
+        [this, trusts, of_devices, doubted, came_with_link, was_away, has_peers, has_distant_links](
+            const run_header& header, const shared_bytes& run) mutable -> result<bool> {
             if (header.who && is_device_name(header.who->member)) of_devices.insert(header.origin);
             if (of_devices.contains(header.origin)) {
-                if (has_peers && header.oldest.ms() + contact_slack_ms < found_.wall_ms)
-                    backdated_.advance(header.origin, header.first);
+                if ((has_peers && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
+                    (has_distant_links && !came_when_stamped(header)))
+                    misdated_.advance(header.origin, header.first);
                 if ((was_away && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
                     came_with_link.has({header.origin, header.first}))
                     (*doubted)[header.origin] = header.first;
@@ -238,6 +241,14 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
             return false;
         },
         false);
+}
+
+// Of the run at `at_`. If not, it was delayed or its clock is wrong, and a delay can hide behind a fast
+// clock.
+bool local_moment::came_when_stamped(const run_header& header) {
+    const std::uint64_t came_ms = arrivals_.of_run_before(next(at_), *engine_.lock()).ms();
+    const std::uint64_t stamp_ms = header.oldest.ms();
+    return std::max(came_ms, stamp_ms) - std::min(came_ms, stamp_ms) <= contact_slack_ms;
 }
 
 // What came as a state is in no run of the log. It belongs to the moment if a change before the moment builds

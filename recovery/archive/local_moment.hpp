@@ -1,5 +1,6 @@
 #pragma once
 #include "recovery/archive/rebuild.hpp"
+#include "recovery/archive/revert_deeds.hpp"
 #include "replica/runtime/engine_port.hpp"
 
 #include <functional>
@@ -22,9 +23,9 @@ public:
     using callback = std::function<void(result<moment>)>;
     // `done` is called once, perhaps before this returns, unless this or the replica goes before.
     void find(callback done);
-    // Of each device, its last run that came after the time and is stamped before it. A distant member may
-    // have had that run in time.
-    [[nodiscard]] const version_vector& backdated() const { return backdated_; }
+    // Of each device, its last run that came after the time, and whose stamp does not confirm that it was
+    // made after the time. A distant member may have had that run in time.
+    [[nodiscard]] const version_vector& misdated() const { return misdated_; }
 
 private:
     // Gives each run of the log from `at_` on to `take`, until that says true or the log ends; then `done_`.
@@ -32,6 +33,7 @@ private:
               bool must_end);
     void refuse_before_state(engine_port& engine);
     void find_time(engine_port& engine, std::uint64_t wall_ms);
+    [[nodiscard]] bool came_when_stamped(const run_header& header);
     [[nodiscard]] result<void> add_mark_before(dot operation);
     void find_change(engine_port& engine, dot operation);
 
@@ -39,7 +41,8 @@ private:
     wanted_moment wanted_;
     callback done_;
     log_index at_{};
-    version_vector backdated_;
+    version_vector misdated_;
+    arrival_times arrivals_;
     moment found_;
 };
 

@@ -240,6 +240,8 @@ public:
         if (!made) return fail(made.error());
         common_ = std::move(*made);
         report_.devices = count_devices(common_.image.objects);
+        report_.may_lack_members =
+            common_.replaces && !read_catalogue(common_.image.objects).exists;
         report_.readable_ms = time_.now().ms_since(begun_);
         return areas_.empty() ? check_replaced() : result<void>{};
     }
@@ -267,7 +269,7 @@ public:
             written = keep_known_archive(files, store_.place(), about_.id);
         if (written && report_.devices > 0) written = write_pause(files);
         if (written) written = write_attachments("", common_, &files);
-        if (common_.replaces) count_writers_of_areas();
+        if (report_.may_lack_members) count_writers_of_areas();
         if (written) written = write_history(environment, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
@@ -282,7 +284,6 @@ private:
     // Without a list of members, only the lost identity named those that never wrote in the common area. Each
     // corrects this level when it links.
     void count_writers_of_areas() {
-        if (read_catalogue(common_.image.objects).exists) return;
         std::set<std::string> all = writers_;
         all.insert(archiving_.begin(), archiving_.end());
         for (const std::string& name : all) {

@@ -84,6 +84,9 @@ struct restore_report {
     std::optional<plan_shape> former_plan = {};
     // Likewise, what operators had set for each member.
     std::map<std::string, member_settings> former_settings = {};
+    // With `replace`: the cluster has no list of members, so the restored member knows only those that wrote
+    // or archived. It must be given the others as peers, or expiry does not wait for them.
+    bool may_lack_members = false;
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

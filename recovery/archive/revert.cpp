@@ -66,7 +66,7 @@ public:
             return build_from_archive({errc::not_found, ""});
         search_ = std::make_shared<local_moment>(engine, request_.to);
         search_->find([this](result<moment> there) {
-            if (there) report_.late_devices = search_->backdated().above(there->upto).size();
+            if (there) report_.late_devices = search_->misdated().above(there->upto).size();
             if (there) return build_locally(std::move(*there));
             if (there.error().code != errc::not_found) return finish(fail(there.error()));
             build_from_archive(there.error());
@@ -160,8 +160,14 @@ private:
     }
     void build_without_change() {
         to_.upto = concurrent_->upto().value_or(to_.upto);
+        note_unread(concurrent_->unread(record_.begun));
         take_change(*to_.change);
         build(to_.upto, &revert_job::take_then);
+    }
+    void note_unread(const std::vector<replica_id>& origins) {
+        std::set<std::string> names;
+        for (const replica_id one : origins) names.insert(engine_.lock()->member_of(one));
+        report_.unread_writers.assign(names.begin(), names.end());
     }
     // What comes behind the change stays, and only its keys are looked at.
     void take_change(const named_change& undone) {
@@ -209,16 +215,9 @@ private:
                       wanted = filter(), area = engine->area(), here = record_.begun,
                       is_undone = !request_.change.empty(), pages = paging_of(engine->options())] {
             *found = read_past(*from, area, to, known, now, wanted, pages);
-            if (!*found || !is_undone || !(*found)->when.change) return;
-            moment without = (*found)->when;
-            concurrent_changes later(without);
-            auto read = read_changes(*from, area, without.upto, here,
-                                     std::bind_front(&concurrent_changes::note, &later));
-            if (!read) *found = fail(read.error());
-            if (const auto upto = read ? later.upto() : std::nullopt) {
-                without.upto = *upto;
-                *found = read_past(*from, area, to, without, now, wanted, pages);
-            }
+            if (*found && is_undone && (*found)->when.change)
+                *found =
+                    add_concurrent_changes(*from, area, std::move(**found), here, wanted, pages);
         };
         bool finds = known.upto.empty();
         worker_->run(build, [weak = weak_from_this(), found, finds, take, why_not_here] {
@@ -231,6 +230,7 @@ private:
                 return self->finish(fail(std::move(why)));
             }
             if (finds) self->to_ = std::move((*found)->when);
+            if (finds) self->note_unread((*found)->unread);
             if (finds && self->to_.change) self->take_change(*self->to_.change);
             ((*self).*take)(std::move((*found)->objects));
         });

@@ -93,8 +93,12 @@ struct revert_report {
     // Operations of the moment that the archive has, and this member has never had. The revert writes their
     // effects anew, so counters, texts and lists have them twice if they still arrive.
     std::uint64_t unseen_operations = 0;
-    // Devices with changes that are stamped before the time, and count as later because they came here later.
+    // Devices with changes that count as later because they came here after the time, although their stamps
+    // do not confirm that. A distant member may have had them in time.
     std::uint64_t late_devices = 0;
+    // With `change`: members whose next changes came only as a state or a difference. These count as later
+    // than the undone change, although they may be concurrent with it.
+    std::vector<std::string> unread_writers = {};
 };
 
 // Writes new changes that make keys look as they did at a moment. Writers go on meanwhile, and what they

@@ -181,6 +181,7 @@ json::object json_of(const revert_report& done) {
         {"other_areas", done.other_areas},
         {"unseen_operations", done.unseen_operations},
         {"late_devices", done.late_devices},
+        {"unread_writers", json::array(done.unread_writers.begin(), done.unread_writers.end())},
         {"list", std::move(list)},
         {"who", std::move(deeds)},
         {"to", done.to},

@@ -75,10 +75,30 @@ BOOST_AUTO_TEST_CASE(keys_look_as_if_the_change_had_never_been_made) {
             s.expect_twins();
             s.write(s.shop, 90);
             s.meet();
-            must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}));
+            BOOST_TEST(must_be(s.revert_in(s.hub, "", {.change = to_string(wrong)}))
+                           .unread_writers.empty());
             s.expect_twins();
         }
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_revert_names_the_members_whose_changes_came_only_as_a_state) {
+    office_and_shop s("");
+    must_be(s.shop.stop());
+    s.shop.options().snapshot_log_bytes = s.shop.options().log_segment_bytes = 1'000;
+    s.shop.options().log_bytes_max = 8'000;
+    s.cut("hub", "shop");
+    s.start(s.shop);
+    s.write(s.shop, 80);
+    const dot wrong = s.write(s.hub, 5, {""});
+    for (int writes = 0; writes < 300; ++writes) {
+        s.add_in(s.shop, "");
+        s.run_ms(200);
+    }
+    s.meet();
+    const revert_report plan =
+        must_be(s.revert_in(s.hub, "", {.dry_run = true, .change = to_string(wrong)}));
+    BOOST_TEST(plan.unread_writers == std::vector<std::string>{"shop"});
 }
 
 BOOST_AUTO_TEST_CASE(a_write_that_arrives_after_the_preview_takes_the_place_of_the_wrong_one) {

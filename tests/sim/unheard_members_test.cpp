@@ -35,7 +35,7 @@ BOOST_FIXTURE_TEST_CASE(a_restored_member_names_whom_a_majority_lacks, archiving
     run_ms(10'000);
     for (host* one : {&hub, others[0], others[1]}) must_be(one->stop());
     hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
-    must_be(restore_to(hub.directory(), {.replace = "hub"}));
+    BOOST_TEST(!must_be(restore_to(hub.directory(), {.replace = "hub"})).may_lack_members);
     start(hub);
     const commit made = must_be(
         hub->area("site").transact([](transaction& t) { return t.counter("n").increment(); }));
@@ -88,7 +88,7 @@ BOOST_FIXTURE_TEST_CASE(without_a_list_a_restored_member_waits_for_the_writers_o
     must_be(shop->area("site").untyped("n").persist());
     must_be(shop.stop());
     hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
-    must_be(restore_to(hub.directory(), {.replace = "hub"}));
+    BOOST_TEST(must_be(restore_to(hub.directory(), {.replace = "hub"})).may_lack_members);
     start(hub);
     run_ms(60'000);
     start(shop);

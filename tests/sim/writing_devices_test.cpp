@@ -436,6 +436,35 @@ BOOST_AUTO_TEST_CASE(a_revert_names_devices_whose_older_changes_came_after_its_t
     BOOST_TEST(answer->value().late_devices == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(a_revert_names_a_device_whose_fast_clock_may_hide_a_distant_outage) {
+    for (const std::int64_t skew_ms : {0, 15'000, 3'600'000}) {
+        BOOST_TEST_INFO_SCOPE(skew_ms);
+        writer_story s;
+        host& far = s.open("far", {"other"});
+        s.add_in(s.hub, "a");
+        s.expect_count(far, "a", 1);
+        s.tab.kill(true);
+        s.tab.set_skew_ms(skew_ms);
+        s.cut("tab", "other");
+        s.start(s.tab);
+        s.run_ms(20'000);
+        if (skew_ms != 0) s.cut("hub", "other");
+        if (skew_ms != 0) s.add_in(s.tab, "a");
+        s.run_ms(5'000);
+        const revert_request request{
+            .all = true, .to = {time_text(far->wall_ms())}, .dry_run = true};
+        s.run_ms(30'000);
+        s.network().heal_all();
+        if (skew_ms == 0) s.add_in(s.tab, "a");
+        s.expect_count(far, "a", 2);
+        std::optional<result<revert_report>> answer;
+        revert(*far->open_area("a").value(), request,
+               [&](result<revert_report> done) { answer = std::move(done); });
+        s.wait_until([&] { return answer.has_value(); });
+        BOOST_TEST(answer->value().late_devices == (skew_ms == 0 ? 0U : 1U));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_device_releases_an_area_only_when_a_member_has_its_changes) {
     writer_story s;
     s.grant("tab", {.write = {"a*"}});
