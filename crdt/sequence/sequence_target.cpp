@@ -142,9 +142,7 @@ result<void> assign_text(sequence_target& to, std::string_view wanted) {
     std::vector<step> steps;
     std::size_t counted = 0; // bytes
     std::uint64_t at = 0;    // the same in code points
-    // A space would take the format of its word, and a line end would lose its own.
-    for (const replacement& each :
-         to.items().has_marks() ? text_difference(now, wanted) : text_edits(now, wanted)) {
+    for (const replacement& each : text_edits(now, wanted, text_part_starts(to.items()))) {
         std::string_view old(now);
         at += extent_of(old.substr(counted, each.first - counted)).points;
         std::uint64_t erased = extent_of(old.substr(each.first, each.end - each.first)).points;
@@ -337,6 +335,23 @@ std::vector<text_part> text_parts(const sequence& of) {
             out.push_back({std::string(run.text), value::absent(), now});
         }
     });
+    return out;
+}
+
+std::vector<std::size_t> text_part_starts(const sequence& of) {
+    constexpr std::size_t embedded_bytes = 3; // U+FFFC
+    std::vector<std::size_t> out;
+    bool is_plain = !of.has_marks();
+    if (is_plain)
+        of.for_each_run([&](const item_run& run) {
+            is_plain = is_plain && (run.deleted || run.kind != item_kind::element);
+        });
+    if (is_plain) return out;
+    std::size_t at = 0;
+    for (const text_part& one : text_parts(of)) {
+        out.push_back(at);
+        at += one.embedded.is_absent() ? one.text.size() : embedded_bytes;
+    }
     return out;
 }
 

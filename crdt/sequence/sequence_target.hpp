@@ -103,6 +103,8 @@ result<void> format_text(sequence_target& to, text_index at, std::uint64_t count
 
 // What readers see, cut wherever the formatting changes or something is embedded.
 [[nodiscard]] std::vector<text_part> text_parts(const sequence& of);
+// The bytes of the text at which its parts begin. Empty for a text without formats and embedded values.
+[[nodiscard]] std::vector<std::size_t> text_part_starts(const sequence& of);
 // An anchor for a position. It sticks to the item in front of the position; with `behind` false, to the item
 // behind the position.
 [[nodiscard]] result<text_anchor> anchor_at(const sequence& in, text_index at, bool behind = true);

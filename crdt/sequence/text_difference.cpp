@@ -1,8 +1,10 @@
 #include "crdt/sequence/text_difference.hpp"
 
+#include "base/whole_characters.hpp"
 #include "crdt/sequence/words.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <numeric>
 #include <optional>
 #include <utility>
@@ -212,29 +214,60 @@ std::size_t words_among(text_pieces all, std::size_t first, std::size_t end) {
         std::ranges::count_if(all.subspan(first, end - first), is_word_token));
 }
 
-// Appends an edit of the tokens `a`. It joins the last edit if no word and no line end stands between them.
-void append_joined(text_pieces a, const replacement& one, std::vector<replacement>& out) {
-    auto separates = [](std::string_view token) { return token == "\n" || is_word_token(token); };
-    if (out.empty() ||
-        std::ranges::any_of(a.subspan(out.back().end, one.first - out.back().end), separates))
-        return out.push_back(one);
-    out.back().end = one.end;
-    out.back().new_end = one.new_end;
+std::vector<std::string_view> characters_of(std::string_view text) {
+    std::vector<std::string_view> out;
+    for (; !text.empty(); text.remove_prefix(out.back().size()))
+        out.push_back(text.substr(0, character_bytes(text.front())));
+    return out;
 }
 
-// What a rewritten sentence shares with the old one is chance. If that stayed, two rewrites would interleave.
-std::vector<replacement> with_whole_sentences(text_pieces a, text_pieces b,
-                                              std::span<const replacement> edits) {
+// The deletions that turn the word `was` into `is`, as replacements of its bytes. None unless they are
+// enough, and most letters stay.
+std::vector<replacement> surplus_letters(std::string_view was, std::string_view is) {
+    if (is.size() >= was.size() || 2 * is.size() <= was.size() || has_digit(was)) return {};
     std::vector<replacement> out;
-    auto is_break = [&](std::size_t at) {
-        return at == 0 || at == a.size() || is_sentence_break(a[at - 1], a[at]);
-    };
-    while (!edits.empty()) {
-        const std::size_t reached = out.empty() ? 0 : out.back().end;
+    std::size_t at = 0;
+    std::size_t kept = 0;
+    for (std::string_view one : characters_of(was)) {
+        if (is.substr(kept).starts_with(one)) {
+            kept += one.size();
+        } else if (!out.empty() && out.back().end == at) {
+            out.back().end += one.size();
+        } else {
+            out.push_back({at, at + one.size(), kept, kept});
+        }
+        at += one.size();
+    }
+    if (kept < is.size()) out.clear();
+    return out;
+}
+
+// Widens edits of the tokens `a`, so that two rewrites of the same words do not interleave.
+class edit_widening {
+public:
+    // `is_uniform` says whether the tokens from `first` up to `end` have one format. New words get only one.
+    edit_widening(text_pieces a, text_pieces b,
+                  std::function<bool(std::size_t first, std::size_t end)> is_uniform)
+        : a_(a), b_(b), is_uniform_(std::move(is_uniform)) {}
+
+    std::vector<replacement> of(std::span<const replacement> edits) && {
+        while (!edits.empty()) edits = edits.subspan(take_sentence(edits));
+        return std::move(out_);
+    }
+
+private:
+    [[nodiscard]] bool is_break(std::size_t at) const {
+        return at == 0 || at == a_.size() || is_sentence_break(a_[at - 1], a_[at]);
+    }
+
+    // Takes the edits of the first one's sentence, and gives their number. What a rewritten sentence shares
+    // with the old one is chance, so it is replaced as a whole.
+    std::size_t take_sentence(std::span<const replacement> edits) {
+        const std::size_t reached = out_.empty() ? 0 : out_.back().end;
         std::size_t first = edits.front().first;
         while (first > reached && !is_break(first)) --first;
         std::size_t end = first;
-        std::size_t count = 0; // of the edits in this sentence
+        std::size_t count = 0;
         std::size_t erased = 0;
         std::size_t inserted = 0;
         while (count == 0 || !is_break(end)) {
@@ -243,32 +276,55 @@ std::vector<replacement> with_whole_sentences(text_pieces a, text_pieces b,
                 continue;
             }
             const replacement& one = edits[count++];
-            erased += words_among(a, one.first, one.end);
-            inserted += words_among(b, one.new_first, one.new_end);
+            erased += words_among(a_, one.first, one.end);
+            inserted += words_among(b_, one.new_first, one.new_end);
             end = one.end;
         }
-        const std::size_t kept = words_among(a, first, end) - erased;
+        const std::size_t kept = words_among(a_, first, end) - erased;
         const replacement& last = edits[count - 1];
         // Words in a row cannot interleave, so they have to be more of the sentence.
-        const bool is_one_row = words_among(a, edits.front().first, last.end) == erased;
-        if (std::min(erased, inserted) >=
-            (is_one_row ? 2 * kept + 1 : std::max<std::size_t>(kept, 2))) {
-            append_joined(a,
-                          {first, end, edits.front().new_first - (edits.front().first - first),
-                           last.new_end + (end - last.end)},
-                          out);
+        const bool is_one_row = words_among(a_, edits.front().first, last.end) == erased;
+        const std::size_t rewritten_min =
+            is_one_row ? 2 * kept + 1 : std::max<std::size_t>(kept, 2);
+        if (std::min(erased, inserted) >= rewritten_min && is_uniform_(first, end)) {
+            append({first, end, edits.front().new_first - (edits.front().first - first),
+                    last.new_end + (end - last.end)});
         } else {
-            for (const replacement& one : edits.first(count)) append_joined(a, one, out);
+            for (const replacement& one : edits.first(count)) append(one);
         }
-        edits = edits.subspan(count);
+        return count;
     }
-    return out;
-}
+
+    // An edit joins the last one if no word and no line end stands between them.
+    void append(const replacement& one) {
+        auto separates = [](std::string_view token) {
+            return token == "\n" || is_word_token(token);
+        };
+        if (out_.empty() ||
+            std::ranges::any_of(a_.subspan(out_.back().end, one.first - out_.back().end),
+                                separates) ||
+            !is_uniform_(out_.back().first, one.end))
+            return out_.push_back(one);
+        out_.back().end = one.end;
+        out_.back().new_end = one.new_end;
+    }
+
+    text_pieces a_;
+    text_pieces b_;
+    std::function<bool(std::size_t, std::size_t)> is_uniform_;
+    std::vector<replacement> out_;
+};
+
+struct comparison_rules {
+    text_grain grain = text_grain::sentences;
+    bool deletes_letters = false;
+    std::span<const std::size_t> part_starts = {};
+};
 
 class text_comparison {
 public:
-    text_comparison(std::string_view before, std::string_view after)
-        : before_(before), after_(after) {}
+    text_comparison(std::string_view before, std::string_view after, comparison_rules rules)
+        : before_(before), after_(after), rules_(rules) {}
 
     // Compares whole lines by words. If they differ much, it `may_split` them, and compares lines first.
     void compare(const replacement& range, bool may_split) {
@@ -278,8 +334,8 @@ public:
         std::vector<std::string_view> a = text_tokens(was);
         std::vector<std::string_view> b = text_tokens(is);
         if (auto found = token_edits(a, b, may_split)) {
-            for (const replacement& one : with_whole_sentences(a, b, *found))
-                edits.push_back(in_bytes(a, b, one));
+            if (rules_.grain == text_grain::sentences) return add_widened(a, b, *found);
+            for (const replacement& one : *found) edits.push_back(in_bytes(a, b, one));
             return;
         }
         a = lines_with_ends(was);
@@ -292,6 +348,38 @@ public:
     std::vector<replacement> edits;
 
 private:
+    void add_widened(text_pieces a, text_pieces b, std::span<const replacement> found) {
+        std::vector<replacement> deletions; // of letters, in bytes
+        std::vector<replacement> others;
+        for (const replacement& one : found) {
+            const bool is_one_word = one.end == one.first + 1 && one.new_end == one.new_first + 1;
+            const std::vector<replacement> letters =
+                is_one_word && rules_.deletes_letters
+                    ? surplus_letters(a[one.first], b[one.new_first])
+                    : std::vector<replacement>();
+            if (letters.empty()) others.push_back(one);
+            const replacement word = in_bytes(a, b, one);
+            for (const replacement& some : letters)
+                deletions.push_back({word.first + some.first, word.first + some.end,
+                                     word.new_first + some.new_first,
+                                     word.new_first + some.new_end});
+        }
+        auto is_uniform = [&, starts = rules_.part_starts](std::size_t first, std::size_t end) {
+            const replacement range = in_bytes(a, b, {first, end, 0, 0});
+            const auto next = std::ranges::upper_bound(starts, range.first);
+            return next == starts.end() || *next >= range.end;
+        };
+        auto next = deletions.begin();
+        for (const replacement& one : edit_widening(a, b, is_uniform).of(others)) {
+            const replacement wide = in_bytes(a, b, one);
+            for (; next != deletions.end() && next->first < wide.end; ++next) {
+                if (next->first < wide.first) edits.push_back(*next);
+            }
+            edits.push_back(wide);
+        }
+        edits.insert(edits.end(), next, deletions.end());
+    }
+
     std::optional<std::vector<replacement>> token_edits(text_pieces a, text_pieces b,
                                                         bool only_few) {
         const std::size_t front = equal_front(a, b);
@@ -320,6 +408,7 @@ private:
 
     std::string_view before_;
     std::string_view after_;
+    comparison_rules rules_;
     std::size_t steps_left_ = steps_max;
 };
 
@@ -346,9 +435,8 @@ void lead_with_spaces(std::string_view before, std::string_view after,
     }
 }
 
-} // namespace
-
-std::vector<replacement> text_difference(std::string_view before, std::string_view after) {
+std::vector<replacement> compare_texts(std::string_view before, std::string_view after,
+                                       comparison_rules rules) {
     if (before == after) return {};
     const std::size_t front = equal_front(before, after);
     const std::size_t back = before.size() - equal_back(before, after, front);
@@ -359,14 +447,61 @@ std::vector<replacement> text_difference(std::string_view before, std::string_vi
                  before.substr(0, front - std::min(front, context_bytes)).rfind(' ') + 1);
     const std::size_t end =
         std::min({before.find('\n', back), before.find(' ', back + context_bytes), before.size()});
-    text_comparison both(before, after);
+    text_comparison both(before, after, rules);
     both.compare({first, end, first, after.size() - (before.size() - end)}, true);
     lead_with_spaces(before, after, both.edits);
     return std::move(both.edits);
 }
 
-std::vector<replacement> text_edits(std::string_view before, std::string_view after) {
-    std::vector<replacement> out = text_difference(before, after);
+// Whether two thirds of the characters of each are in the other, too, and in the same order.
+bool is_spelled_alike(std::string_view one, std::string_view other) {
+    std::vector<std::string_view> a = characters_of(one);
+    std::vector<std::string_view> b = characters_of(other);
+    std::size_t steps_left = steps_max;
+    std::size_t shared = 0;
+    for (const common& part : equal_parts<std::string_view>(a, b, steps_left)) shared += part.size;
+    return 3 * shared >= 2 * std::max(a.size(), b.size());
+}
+
+std::string in_small_letters(std::string_view text) {
+    std::string out(text);
+    for (char& one : out) one = one >= 'A' && one <= 'Z' ? static_cast<char>(one - 'A' + 'a') : one;
+    return out;
+}
+
+} // namespace
+
+std::vector<replacement> text_difference(std::string_view before, std::string_view after,
+                                         text_grain grain) {
+    return compare_texts(before, after, {.grain = grain});
+}
+
+bool is_correction(std::string_view before, std::string_view after) {
+    const std::string was = in_small_letters(before);
+    const std::string is = in_small_letters(after);
+    auto has_word = [](std::string_view text) {
+        return std::ranges::any_of(text_tokens(text), is_word_token);
+    };
+    std::size_t added = 0; // bytes of words that only one of both has
+    std::size_t removed = 0;
+    for (const replacement& one : text_difference(was, is, text_grain::words)) {
+        const auto gone = std::string_view(was).substr(one.first, one.end - one.first);
+        const auto fresh = std::string_view(is).substr(one.new_first, one.new_end - one.new_first);
+        if (has_digit(gone) || has_digit(fresh)) return false;
+        if (is_spelled_alike(gone, fresh)) continue;
+        if (has_word(gone) && has_word(fresh)) return false;
+        removed += gone.size();
+        added += fresh.size();
+    }
+    return 3 * removed <= was.size() && 3 * added <= is.size();
+}
+
+std::vector<replacement> text_edits(std::string_view before, std::string_view after,
+                                    std::span<const std::size_t> part_starts) {
+    std::vector<replacement> out =
+        compare_texts(before, after, {.deletes_letters = true, .part_starts = part_starts});
+    // A space would take the format of its word, and a line end would lose its own.
+    if (!part_starts.empty()) return out;
     auto is_blank = [](char one) { return one == ' ' || one == '\n' || one == '\r'; };
     for (std::size_t at = 0; at < out.size(); ++at) {
         replacement& one = out[at];

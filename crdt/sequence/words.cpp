@@ -9,6 +9,7 @@ namespace {
 
 constexpr std::size_t word_bytes_max = 100;
 constexpr char32_t zero_width_joiner = 0x200D;
+constexpr char32_t embedded_value = 0xFFFC;
 
 enum class character_class : std::uint8_t {
     separator,
@@ -38,6 +39,7 @@ character_class class_of_character(char32_t code) {
         return modifier;
     if (in(0x2000, 0x206F) || in(0x20A0, 0x20CF) || in(0x3000, 0x3003) || in(0xFF01, 0xFF20))
         return separator;
+    if (code == embedded_value) return word;
     if (in(0x1F1E6, 0x1F1FF)) return letter; // two make a flag
     // Thai to Burmese, Khmer, symbols, Chinese and Japanese, and emoji.
     return in(0xE00, 0x109F) || in(0x1780, 0x17FF) || in(0x2100, 0x9FFF) || in(0xF900, 0xFAFF) ||
@@ -99,6 +101,13 @@ std::vector<std::string_view> text_tokens(std::string_view text) {
 
 bool is_word_token(std::string_view token) {
     return class_at(token, 0) != character_class::separator || end_of_word(token, 0) > 0;
+}
+
+bool has_digit(std::string_view text) {
+    for (std::size_t at = 0; at < text.size(); at += character_bytes(text[at])) {
+        if (class_at(text, at) == character_class::digit) return true;
+    }
+    return false;
 }
 
 bool is_sentence_break(std::string_view token, std::string_view next) {

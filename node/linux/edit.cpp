@@ -21,7 +21,14 @@ struct seen_text {
     std::string text;
     json::value items;            // the identity of its characters, which the node needs to merge
     json::value document = false; // the creation of the remove_wins_map around it, if there is one
+    std::vector<std::size_t> part_starts = {}; // as in text_edits
 };
+
+std::vector<std::size_t> part_starts_in(const json::object& read) {
+    const json::value* all = read.if_contains("part_starts");
+    return all == nullptr ? std::vector<std::size_t>()
+                          : json::value_to<std::vector<std::size_t>>(*all);
+}
 
 result<seen_text> read_text(const edit_command& args) {
     auto node = connect_to_write(args.to);
@@ -36,7 +43,7 @@ result<seen_text> read_text(const edit_command& args) {
     };
     if (answer)
         return seen_text{std::string(answer->at("value").as_string()), answer->at("items"),
-                         document_of(answer)};
+                         document_of(answer), part_starts_in(answer->as_object())};
     if (answer.error().code != errc::not_found) return fail(answer.error());
     auto other = node->ask("GET", target_of({"objects", args.to.key}, {{"field", field}}));
     if (!other) {
@@ -101,7 +108,7 @@ int run(const edit_command& args) {
         return keep({errc::invalid_argument, "the editor saved text that is not UTF-8"});
 
     json::array changes;
-    for (const replacement& each : text_edits(before->text, after)) {
+    for (const replacement& each : text_edits(before->text, after, before->part_starts)) {
         std::size_t first = units_before(before->text, each.first);
         changes.push_back(
             json::object{{"at", first},

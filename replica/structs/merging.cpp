@@ -98,6 +98,62 @@ void match_edited(const std::vector<member_tree>& before, const std::vector<memb
     }
 }
 
+// Whether two insertions at one place would join to one word. Two numbers get no space, because they are two
+// answers to one question.
+bool need_space_between(std::string_view one, std::string_view other) {
+    const std::size_t tokens = text_tokens(one).size() + text_tokens(other).size();
+    if (tokens == 2 && has_digit(one) && has_digit(other)) return false;
+    const std::string both = std::string(one) + std::string(other);
+    return std::ranges::none_of(text_tokens(both), [&](std::string_view token) {
+        return token.data() == both.data() + one.size();
+    });
+}
+
+std::optional<std::string> merge_edits(std::string_view base, std::string_view ours,
+                                       std::string_view theirs, text_grain grain) {
+    struct edit {
+        std::pair<std::size_t, std::size_t> erased;
+        std::string_view inserted;
+        bool operator==(const edit&) const = default;
+    };
+    std::vector<edit> all;
+    for (std::string_view side : {theirs, ours}) {
+        for (const replacement& one : text_difference(base, side, grain))
+            all.push_back(
+                {{one.first, one.end}, side.substr(one.new_first, one.new_end - one.new_first)});
+    }
+    std::ranges::stable_sort(all, {}, &edit::erased);
+    all.erase(std::unique(all.begin(), all.end()), all.end());
+    std::string out;
+    std::size_t reached = 0;
+    const edit* last = nullptr;
+    for (const edit& one : all) {
+        const auto& [erased, inserted] = one;
+        const auto [first, end] = erased;
+        if (last != nullptr && last->erased == erased && first == end &&
+            need_space_between(last->inserted, inserted))
+            out += ' ';
+        last = &one;
+        if (first >= reached) {
+            out += base.substr(reached, first - reached);
+        } else if (first + 1 < reached || base[first] != ' ') { // two neighbours may share a space
+            return std::nullopt;
+        }
+        out += inserted;
+        reached = std::max(reached, end);
+    }
+    out += base.substr(reached);
+    // Edits that meet without a space would make a word that nobody wrote.
+    std::set<std::string_view> written{" "};
+    for (std::string_view side : {theirs, ours}) {
+        for (std::string_view token : text_tokens(side)) written.insert(token);
+    }
+    for (std::string_view token : text_tokens(out)) {
+        if (!written.contains(token)) return std::nullopt;
+    }
+    return out;
+}
+
 } // namespace
 
 bool is_same_content(const member_tree& one, const member_tree& other) {
@@ -149,43 +205,11 @@ std::vector<std::optional<element_origin>> match_elements(const std::vector<memb
     return out;
 }
 
+// Whole sentences come first, so that words which one side wrote together stay together where they can.
 std::optional<std::string> merge_texts(std::string_view base, std::string_view ours,
                                        std::string_view theirs) {
-    struct edit {
-        std::pair<std::size_t, std::size_t> erased;
-        std::string_view inserted;
-        bool operator==(const edit&) const = default;
-    };
-    std::vector<edit> all;
-    for (std::string_view side : {theirs, ours}) {
-        for (const replacement& one : text_difference(base, side))
-            all.push_back(
-                {{one.first, one.end}, side.substr(one.new_first, one.new_end - one.new_first)});
-    }
-    std::ranges::stable_sort(all, {}, &edit::erased);
-    all.erase(std::unique(all.begin(), all.end()), all.end());
-    std::string out;
-    std::size_t reached = 0;
-    for (const auto& [erased, inserted] : all) {
-        const auto [first, end] = erased;
-        if (first >= reached) {
-            out += base.substr(reached, first - reached);
-        } else if (first + 1 < reached || base[first] != ' ') { // two neighbours may share a space
-            return std::nullopt;
-        }
-        out += inserted;
-        reached = std::max(reached, end);
-    }
-    out += base.substr(reached);
-    // Edits that meet without a space would make a word that nobody wrote.
-    std::set<std::string_view> written;
-    for (std::string_view side : {theirs, ours}) {
-        for (std::string_view token : text_tokens(side)) written.insert(token);
-    }
-    for (std::string_view token : text_tokens(out)) {
-        if (!written.contains(token)) return std::nullopt;
-    }
-    return out;
+    auto out = merge_edits(base, ours, theirs, text_grain::sentences);
+    return out ? out : merge_edits(base, ours, theirs, text_grain::words);
 }
 
 std::vector<value> merge_elements(const value& base, const member_tree& ours, const value& stored) {

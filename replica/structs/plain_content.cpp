@@ -2,6 +2,7 @@
 
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
+#include "crdt/sequence/text_difference.hpp"
 #include "replica/api/sequence_handles.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -66,7 +67,7 @@ member_tree tree_of_element(const value& content, std::string_view key_field) {
 }
 
 // Without a key, a changed string may be the element's name: then this is another element, however alike the
-// rest is. So some string has to stay that no other element has.
+// rest is. So unless the string is only corrected, some string has to stay that no other element has.
 void unpair_renamed(std::span<const stored_part> old, const std::vector<member_tree>& after,
                     std::vector<std::optional<element_origin>>& origins) {
     std::map<std::pair<std::string_view, std::string_view>, std::size_t> uses;
@@ -89,7 +90,8 @@ void unpair_renamed(std::span<const stored_part> old, const std::vector<member_t
             if (text.empty() || same == wanted.end()) continue;
             const bool stays = same->content == field.content;
             is_recognized = is_recognized || (stays && uses[{field.name, text}] == 1);
-            is_renamed = is_renamed || (!stays && field.type != type_id{type_kind::text});
+            is_renamed = is_renamed || (!stays && field.type != type_id{type_kind::text} &&
+                                        !is_correction(text, same->content.as_text().value_or("")));
         }
         if (is_renamed && !is_recognized) from.reset();
     }

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "crdt/sequence/sequence_target.hpp"
 #include "json/exported_object.hpp"
 #include "json/values.hpp"
 
@@ -9,6 +10,14 @@
 
 namespace weft {
 namespace json = boost::json;
+
+void describe_items(json::object& out, const object& there, type_id type) {
+    const sequence& all = there.as<sequence_store>().items();
+    out["items"] = shown_items(all);
+    if (type.kind != type_kind::text) return;
+    if (const auto starts = text_part_starts(all); !starts.empty())
+        out["part_starts"] = json::array(starts.begin(), starts.end());
+}
 
 void describe_bound(json::object& out, const object& there, const own_rights& rights) {
     const auto& chosen = *there.as<bounded_store>().chosen();

@@ -21,6 +21,8 @@ enum class listed_as : std::uint8_t { read, exported };
 
 // Adds what a bounded counter has beside its value.
 void describe_bound(boost::json::object& out, const object& there, const own_rights& rights);
+// Adds what a client needs to edit a text or list.
+void describe_items(boost::json::object& out, const object& there, type_id type);
 
 struct object_page {
     boost::json::array objects; // in the order of keys; {"key", "type", "value"} or as exported

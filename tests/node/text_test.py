@@ -139,6 +139,14 @@ class Texts(Case):
         self.assertEqual(self.edit("#!/bin/sh\necho new > \"$1\"\n", "fresh").returncode, DONE)
         self.assertEqual(self.node.value("fresh"), "new\n")
 
+    def test_an_editor_keeps_the_format_of_unchanged_words(self):
+        def line(first, last):
+            parts = [{"text": first}, {"text": "manual", "attributes": {"link": "/pump"}}, {"text": last}]
+            return json.dumps({"weft": 1, "key": "note", "type": "text", "parts": parts}, separators=(",", ":"))
+        self.node.weft("import", "-", stdin=line("See the ", " today.").encode())
+        self.assertEqual(self.edit("#!/bin/sh\necho 'Read the manual first.' > \"$1\"\n", "note").returncode, DONE)
+        self.assertEqual(self.node.do("export", "note"), line("Read the ", " first."))
+
     def test_what_an_editor_saved_is_kept_where_it_cannot_be_merged(self):
         self.node.do("set", "note", "x", "--type", "text")
         for script, why in (("#!/bin/sh\necho mine > \"$1\"; exit 3\n", "failed"),
