@@ -41,7 +41,9 @@ public:
             return fail(errc::over_limit,
                         "the document has too many concurrent items at one place");
         for (const type_rows& rows : types_) out_.nodes.push_back(shown(rows));
-        out_.hides_content = unplaced_units_ > 0;
+        out_.hides_content = std::ranges::any_of(columns_, [](const auto& e) {
+            return e.second.placed < e.second.cells.size() && e.second.unplaced_units > 0;
+        });
         return std::move(out_);
     }
 
@@ -49,6 +51,7 @@ private:
     struct client_column {
         std::vector<cell> cells; // up to the first gap
         std::size_t placed = 0;
+        std::uint64_t unplaced_units = 0; // that are not deleted, also behind a gap
     };
     struct type_rows {
         cell* list = nullptr;
@@ -69,7 +72,7 @@ private:
             std::vector<cell>& cells = columns_[client].cells;
             cells.reserve(row.size());
             for (std::uint64_t at = 0; const auto& [clock, whole] : row) {
-                if (!whole.is_gone()) unplaced_units_ += whole.length;
+                if (!whole.is_gone()) columns_[client].unplaced_units += whole.length;
                 if (clock != at) continue;
                 for (item_cutter cutter(client, whole); at < whole.end();
                      at = cells.back().what.end()) {
@@ -106,7 +109,7 @@ private:
         const cell* parent = needed(home.parent);
         if (!can) return false;
         fresh.is_placed = true;
-        if (!fresh.what.is_gone()) unplaced_units_ -= fresh.what.length;
+        if (!fresh.what.is_gone()) columns_.at(fresh.client).unplaced_units -= fresh.what.length;
         fresh.origin = left;
         if (fresh.what.kind == content::type) fresh.inner = new_type();
         if (left != nullptr || right != nullptr) {
@@ -174,7 +177,6 @@ private:
     std::vector<std::uint64_t> ready_; // clients whose next cell may be placed
     std::deque<type_rows> types_;
     std::uint64_t comparisons_ = 0;
-    std::uint64_t unplaced_units_ = 0; // that are not deleted
     tree out_;
 };
 

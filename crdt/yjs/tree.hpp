@@ -22,7 +22,9 @@ struct tree {
     };
     std::vector<node> nodes;
     std::map<std::string, std::size_t> roots; // places in `nodes`
-    bool hides_content = false;               // an item that is not deleted builds on a missing one
+    // An item that is not deleted builds on a missing one. Items that only wait for earlier ones of their own
+    // client do not count: y-websocket sends new keystrokes before the offline ones.
+    bool hides_content = false;
 
     // over_limit if so many items are concurrent at one place that ordering them would take long.
     [[nodiscard]] static result<tree> of(store document);

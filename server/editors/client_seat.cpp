@@ -17,6 +17,15 @@ shared_bytes login_message(login_step step, std::string_view text) {
     return shared_bytes(out.take());
 }
 
+shared_bytes token_request() {
+    return shared_bytes(bytes{static_cast<std::byte>(editor_message::login),
+                              static_cast<std::byte>(login_step::token)});
+}
+
+bool may_pass(const error& why) {
+    return why.code == errc::over_budget || why.code == errc::disk_full;
+}
+
 shared_bytes leave_message(std::string_view reason) {
     byte_writer out;
     out.u8(static_cast<std::uint8_t>(editor_message::leave));
@@ -43,7 +52,9 @@ std::optional<std::uint16_t> lasting_close_code(errc why) {
     }
 }
 
-client_seat::client_seat(const editor_output& to, std::optional<std::string_view> name) : to_(to) {
+client_seat::client_seat(const editor_output& to, std::optional<std::string_view> name,
+                         hocuspocus_client client)
+    : to_(to), age_(client.age), may_repeat_refusal_(client.has_reconnected) {
     if (!name) return;
     byte_writer head;
     head.text(*name);
@@ -59,6 +70,11 @@ void client_seat::admit(editor_admission given) {
     is_stalled_ = is_stalled_ || (!admission_.why_read_only.empty() && given.why_read_only.empty());
     admission_ = std::move(given);
     send_scope();
+    if (const auto why =
+            std::exchange(untold_, std::nullopt)) { // this is the token that was asked for
+        age_ = hocuspocus_age::current;
+        return tell(*why);
+    }
     wants_retry_ = is_stalled_;
     if (!joins) return;
     admission_.room->join(*this);
@@ -77,22 +93,44 @@ void client_seat::lock_out(const error& why) {
     if (!admission_.room) return;
     leave();
     is_stalled_ = true;
-    send(leave_message(why.detail));
+    if (age_ != hocuspocus_age::version_2) send(leave_message(why.detail));
 }
 
 void client_seat::leave() {
     if (admission_.room) admission_.room->leave(*this);
     admission_ = {};
+    untold_.reset();
 }
 
 void client_seat::refuse(const error& why) {
-    const bool may_pass = why.code == errc::over_budget || why.code == errc::disk_full;
-    if (!may_pass && !(is_hocuspocus() && lasting_close_code(why.code))) return to_.close(why);
-    wants_retry_ = wants_retry_ || may_pass;
+    if (!may_pass(why) && !(is_hocuspocus() && lasting_close_code(why.code))) return to_.close(why);
+    if (!may_pass(why) && close_once(why)) return;
+    wants_retry_ = wants_retry_ || may_pass(why);
     is_stalled_ = true;
     to_.report(why);
-    send(is_hocuspocus() ? leave_message(why.detail)
-                         : login_message(login_step::token, why.detail));
+    is_hocuspocus() ? tell(why) : send(login_message(login_step::token, why.detail));
+}
+
+bool client_seat::close_once(const error& why) {
+    return !may_repeat_refusal_ && to_.close_if_alone(why);
+}
+
+// Brings a refusal to the application of Hocuspocus.
+void client_seat::tell(const error& why) {
+    constexpr std::int64_t token_wait_s_max = 5;
+    if (age_ == hocuspocus_age::current) return send(leave_message(why.detail));
+    if (age_ == hocuspocus_age::unknown) {
+        if (std::exchange(untold_, why)) return;
+        token_wait_s_ = token_wait_s_max;
+        return send(token_request());
+    }
+    if (may_pass(why)) { // a refused login would end the retries
+        close_once(why);
+        return;
+    }
+    // With the first message version 2 gives the document up, so only version 3 reads the second.
+    send(login_message(login_step::refused, why.detail));
+    if (age_ == hocuspocus_age::before_3_4) send(leave_message(why.detail));
 }
 
 void client_seat::close(const error& why) {
@@ -104,6 +142,11 @@ void client_seat::ask(const shared_bytes& question) {
 }
 
 void client_seat::tick() {
+    if (untold_ && --token_wait_s_ == 0) {
+        age_ = hocuspocus_age::before_3_4;
+        const error why = *std::exchange(untold_, std::nullopt);
+        if (is_stalled_) tell(why);
+    }
     if (--retry_in_s_ > 0 || !is_stalled_ || !wants_retry_ || !admission_.room) return;
     wants_retry_ = false;
     constexpr std::size_t retried_bytes_per_s = 32U << 10U;
@@ -118,6 +161,7 @@ void client_seat::confirm(std::size_t number) {
     if (!is_stalled_) {
         pause_s_ = 1;
         largest_bytes_ = 0;
+        may_repeat_refusal_ = false;
     }
     for (const shared_bytes saved = saved_message(true); confirmed_ < number; ++confirmed_)
         send(saved);

@@ -47,7 +47,18 @@ void editor_hub::flush_soon(editor_room& which) {
     });
 }
 
+void editor_hub::note_close(const std::string& area, const std::string& key) {
+    constexpr std::int64_t reconnect_s_max = 60; // a provider pauses for at most 30 s by default
+    closed_[{area, key}] = reconnect_s_max;
+}
+
+bool editor_hub::was_closed_lately(const std::string& area, const std::string& key) const {
+    return closed_.contains({area, key});
+}
+
 void editor_hub::tick() {
+    for (auto& [name, left_s] : closed_) --left_s;
+    std::erase_if(closed_, [](const auto& one) { return one.second <= 0; });
     std::erase_if(rooms_, [](const auto& one) { return one.second.expired(); });
     for (const auto& [name, weak] : rooms_) weak.lock()->tick();
 }

@@ -31,6 +31,10 @@ public:
     [[nodiscard]] result<std::shared_ptr<editor_room>> room(const std::string& area,
                                                             const std::string& key);
 
+    // A refusal has closed a socket with that document. Its provider will connect again.
+    void note_close(const std::string& area, const std::string& key);
+    [[nodiscard]] bool was_closed_lately(const std::string& area, const std::string& key) const;
+
     void flush_soon(editor_room& which);
     void tick(); // once a second
 
@@ -41,6 +45,8 @@ private:
     std::map<std::pair<std::string, std::string>, std::weak_ptr<editor_room>>
         rooms_; // by area and key
     std::map<editor_room*, std::weak_ptr<editor_room>> unflushed_;
+    std::map<std::pair<std::string, std::string>, std::int64_t>
+        closed_; // by area and key: for how many more seconds that is remembered
     bool had_common_state_ = false;
 };
 

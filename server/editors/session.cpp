@@ -8,9 +8,16 @@
 #include <utility>
 
 namespace weft {
+namespace {
+
+// Version 4 of Hocuspocus may append a zero byte and a session to the name.
+std::string key_in(const std::string& name) { return name.substr(0, name.find('\0')); }
+
+} // namespace
 
 editor_session::editor_session(editor_hub& hub, editor_request asked, editor_output to)
     : hub_(hub), asked_(std::move(asked)), to_(std::move(to)) {
+    to_.close_if_alone = [this](const error& why) { return close_if_alone(why); };
     if (!asked_.key) return;
     if (auto given = admit(*asked_.key, asked_.token)) {
         (seats_[""] = std::make_shared<client_seat>(to_, std::nullopt))->admit(std::move(*given));
@@ -62,18 +69,25 @@ void editor_session::check_access_tokens() {
     for (const auto& [seat, why] : revoked) has_others ? seat->lock_out(why) : to_.close(why);
 }
 
-// Version 4 of Hocuspocus may append a zero byte and a session to the name. A refused document keeps its
-// seat, so that a later login can go on with it.
-void editor_session::log_in(const std::string& name, std::string_view token) {
+bool editor_session::close_if_alone(const error& why) {
+    if (seats_.size() != 1) return false;
+    hub_.note_close(asked_.area, key_in(seats_.begin()->first));
+    to_.close(why);
+    return true;
+}
+
+// A refused document keeps its seat, so that a later login can go on with it.
+void editor_session::log_in(const std::string& name, std::string_view token, hocuspocus_age age) {
     constexpr std::size_t seats_of_stranger_max = 16;
     const auto known = seats_.find(name);
     const bool is_new = known == seats_.end();
-    const auto seat = is_new ? std::make_shared<client_seat>(to_, name) : known->second;
+    const hocuspocus_client client{age, hub_.was_closed_lately(asked_.area, key_in(name))};
+    const auto seat = is_new ? std::make_shared<client_seat>(to_, name, client) : known->second;
     if (is_new && seats_.size() >= limits::editor_documents_max)
         return seat->lock_out({errc::over_limit, "one connection can have " +
                                                      std::to_string(limits::editor_documents_max) +
                                                      " documents"});
-    auto given = admit(name.substr(0, name.find('\0')), token.empty() ? asked_.token : token);
+    auto given = admit(key_in(name), token.empty() ? asked_.token : token);
     // Hocuspocus soon connects again after a close, but not after a refused login.
     if (!given && (given.error().code == errc::not_here_yet ||
                    given.error().code == errc::not_held || given.error().code == errc::over_budget))
@@ -99,7 +113,8 @@ void editor_session::take(byte_view message, const std::optional<error>& oversiz
         std::string_view token = yjs::read_text(in);
         if (!in.good())
             return to_.close({errc::invalid_argument, "invalid login: " + in.problem()});
-        return log_in(name, token);
+        return log_in(name, token,
+                      in.left() > 0 ? hocuspocus_age::current : hocuspocus_age::unknown);
     }
     // Without a token, version 2 of Hocuspocus sends no login. Where one is needed, it may yet follow.
     if (!asked_.key && kind == editor_message::sync &&
@@ -107,7 +122,7 @@ void editor_session::take(byte_view message, const std::optional<error>& oversiz
         if (!asked_.needs_token.empty() && asked_.token.empty())
             return to_.report(
                 {errc::unauthenticated, "a client has not logged in: " + asked_.needs_token});
-        log_in(name, "");
+        log_in(name, "", hocuspocus_age::version_2);
     }
     auto at = seats_.find(name);
     if (at == seats_.end()) return;

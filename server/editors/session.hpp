@@ -26,7 +26,8 @@ public:
 
 private:
     [[nodiscard]] result<editor_admission> admit(const std::string& key, std::string_view token);
-    void log_in(const std::string& name, std::string_view token);
+    void log_in(const std::string& name, std::string_view token, hocuspocus_age age);
+    [[nodiscard]] bool close_if_alone(const error& why);
     void check_access_tokens();
 
     editor_hub& hub_;

@@ -100,7 +100,7 @@ class Client {
         this.provider = new HocuspocusProvider({...more, websocketProvider: this.socket, name: this.key, token,
             document: this.doc, onClose: ({event}) => closed(event),
             onAuthenticationFailed: ({reason}) => this.refusals.push(reason)});
-        this.provider.attach();
+        this.provider.attach?.(); // version 2 attaches by itself
     }
     leave() {
         this.provider?.awareness.destroy();

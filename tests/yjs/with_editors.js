@@ -10,6 +10,7 @@ const {chance, contentAt, contentOf, edit, filled, rootsOf} = require("./edits.j
 const {Client, Node, eventually} = require("./nodes.js");
 
 const [plain, hocuspocus, hocuspocus4] = ["y-websocket", "@hocuspocus/provider", "hocuspocus-4"];
+const hocuspocus2 = "hocuspocus-2";
 const stored = (node, key) => filled(JSON.parse(node.run("get", key, "--yjs", "delta").stdout || "{}"));
 const tokenOf = (node, ...words) => node.do("token", "create", ...words).match(/weft_\w+/)[0];
 const isSaved = client => client.kind === plain || client.provider.unsyncedChanges === 0;
@@ -112,7 +113,8 @@ stories.a_bad_or_large_update_closes_the_connection_and_stores_nothing = async (
     for (const [kind, size] of [[plain, 9e6], [hocuspocus, 7.5e6]]) {
         const writer = await new Client(kind, a, "doc").synced();
         writer.text.insert(0, "x".repeat(size));
-        await writer.refused(kind === plain ? /^4413 .* MiB/ : /^1000 .* MiB/);
+        await writer.refused(/^4413 .* MiB/);
+        if (kind !== plain) await writer.refused(/^1000 .* MiB/);
         writer.leave();
     }
     assert.equal(a.do("keys"), "");
@@ -453,6 +455,77 @@ stories.a_refused_document_leaves_its_socket_open_and_heals = async () => {
         await saved(page);
         assert.deepEqual([a.text(page.key), page.line.dials, page.line.sentBytes < 1.1 * size], ["typed", 1, true]);
     }
+};
+
+stories.a_socket_with_one_document_is_closed_once_for_each_refusal = async () => {
+    const a = await Node.start("a");
+    const codesAt = client => client.refusals.map(one => one.slice(0, 4));
+    for (const [number, kind] of [hocuspocus, hocuspocus4].entries()) {
+        const page = new Client(kind, a, `page${number}`);
+        for (const dials of [2, 3]) {
+            await saved(page);
+            page.refusals = [];
+            page.doc.getMap("m").set("photo", "x".repeat(7.6e6));
+            await page.refused(/^1000 .* MiB/);
+            assert.deepEqual([...new Set(codesAt(page))], ["4413", "1000"]);
+            page.doc.getMap("m").delete("photo");
+            page.text.insert(0, "x");
+            await eventually("it is stored", () => a.text(page.key).length === dials - 1 && isSaved(page));
+            assert.equal(page.line.dials, dials);
+        }
+    }
+};
+
+// It would throw, and so end this program, if it got a message that it lacks.
+stories.hocuspocus_2_hears_of_a_refusal = async () => {
+    const a = await Node.start("a");
+    for (const token of [undefined, tokenOf(a, "w", "--role", "write")]) {
+        const alone = await new Client(hocuspocus2, a, `alone${!token}`, {token}).synced();
+        alone.doc.getMap("m").set("photo", "x".repeat(7.6e6));
+        await alone.refused(/^4413 .* MiB/);
+        await alone.refused(/^\D.* MiB/);
+        assert.equal(alone.line.dials, 2);
+
+        const page = await new Client(hocuspocus2, a, `page${!token}`, {token}).synced();
+        const notes = await new Client(hocuspocus2, a, `notes${!token}`, {token, beside: page}).synced();
+        page.doc.getMap("m").set("photo", "x".repeat(7.6e6));
+        await page.refused(/^\D.* MiB/);
+        notes.text.insert(0, "typed");
+        await eventually("it is stored", () => a.text(notes.key) === "typed");
+        assert.deepEqual([page.line.dials, notes.refusals], [1, []]);
+    }
+};
+
+stories.hocuspocus_2_goes_on_when_the_state_has_room_again = async () => {
+    const a = await Node.start("a", "--state-bytes-max", "1000000");
+    fs.writeFileSync("large", "x".repeat(600_000));
+    for (const field of "abc") a.run("put", "large", field, "--file", "large");
+    const client = await new Client(hocuspocus2, a, "doc").synced();
+    client.text.insert(0, "x".repeat(500_000));
+    await client.refused(/^1013 /);
+    await eventually("it is refused again", () => client.line.sentBytes > 1_000_000);
+    a.do("delete", "large");
+    await eventually("it is stored", () => a.text("doc").length === 500_000);
+    assert.equal(client.line.dials, 2);
+};
+
+stories.a_keystroke_before_the_offline_ones_leaves_the_document_readable = async () => {
+    const a = await Node.start("a");
+    new Client(plain, a, "doc").text.insert(0, "Pump");
+    await eventually("it is stored", () => a.text("doc") === "Pump");
+    const away = await new Client(plain, a, "doc").synced();
+    away.leave();
+    away.text.insert(4, " leak");
+    let keystroke;
+    away.doc.once("update", one => keystroke = one);
+    away.text.insert(9, "s");
+    const [before, socket] = [a.do("export"), new WebSocket(`ws://${a.editors}/yjs/doc`)];
+    await once(socket, "open");
+    socket.send(Uint8Array.from([0, 2, keystroke.length, ...keystroke]));
+    await eventually("the keystroke is stored", () => a.do("export") !== before);
+    assert.equal(a.do("get", "doc", "--yjs", "text"), "Pump");
+    away.connect(a);
+    await eventually("all is there", () => a.text("doc") === "Pump leaks");
 };
 
 stories.a_renewed_token_goes_on_where_the_last_one_ended = async () => {
