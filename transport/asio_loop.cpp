@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/descriptors.hpp"
+#include "base/system/machine.hpp"
 #include "base/unreadable_block.hpp"
 #include "clock/boot_clock.hpp"
 #include "clock/system_time.hpp"
@@ -57,6 +58,10 @@ public:
             return;
         }
         instant_clock::time_point at{std::chrono::nanoseconds(when.ns)};
+        if (is_windows && at - instant_clock::now() <= polled_wait_max) {
+            cancel();
+            return poll(alarm_, alarm_->round, at);
+        }
         alarm_->clock.expires_at(at);
         alarm_->clock.async_wait(
             [alarm = alarm_, round = ++alarm_->round](boost::system::error_code failure) {
@@ -79,6 +84,21 @@ private:
         std::function<void()> task;
         std::uint64_t round = 0;
     };
+
+    // Windows ends a wait only at a tick of its clock, which by default comes every 15.6 ms. Long jobs pause
+    // for a millisecond between their slices, and would get that much slower. So the loop does not sleep in
+    // such a pause. Its other tasks and its sockets have their turns meanwhile.
+    static constexpr std::chrono::milliseconds polled_wait_max{1};
+    static void poll(const std::shared_ptr<alarm>& which, std::uint64_t round,
+                     instant_clock::time_point at) {
+        net::post(which->clock.get_executor(), [which, round, at] {
+            if (round != which->round) return;
+            if (instant_clock::now() >= at) return which->task();
+            std::this_thread::yield();
+            poll(which, round, at);
+        });
+    }
+
     std::shared_ptr<alarm> alarm_;
 };
 

@@ -77,7 +77,10 @@ accept_socket(Acceptor& from, boost::asio::generic::stream_protocol::socket& clo
         if (failure) co_return failure;
         int family = from.local_endpoint(ignored).protocol().family();
         failure = hand_over(closed, {family, 0}, accepted_socket(descriptor_of(from)));
-        if (!would_block(failure)) co_return failure;
+        // Windows reports a peer that has left before it was accepted as a reset.
+        const bool has_left = failure == boost::asio::error::connection_reset ||
+                              failure == boost::asio::error::connection_aborted;
+        if (!would_block(failure) && !has_left) co_return failure;
     }
 }
 

@@ -99,8 +99,15 @@ public:
     [[nodiscard]] std::size_t queued_bytes() const { return queue_.bytes(); }
     [[nodiscard]] std::uint64_t taken_bytes() {
         std::uint64_t waiting = queue_.bytes() + unsent_bytes(descriptor_of(socket_));
+        std::uint64_t taken = sent_bytes_ - std::min(waiting, sent_bytes_);
+        if (const auto acknowledged = acknowledged_bytes(descriptor_of(socket_))) {
+            // The peer cannot have more frames than were written, so the rest is overhead.
+            overhead_bytes_ =
+                std::max(overhead_bytes_, *acknowledged - std::min(taken, *acknowledged));
+            taken = *acknowledged - std::min(overhead_bytes_, *acknowledged);
+        }
         // For a Unix socket the system counts more than the bytes, so the difference may shrink.
-        taken_bytes_ = std::max(taken_bytes_, sent_bytes_ - std::min(waiting, sent_bytes_));
+        taken_bytes_ = std::max(taken_bytes_, taken);
         return taken_bytes_;
     }
     [[nodiscard]] const std::string& peer() const { return peer_; }
@@ -300,9 +307,10 @@ private:
     std::uint64_t frames_read_ = 0;
     bytes first_; // the first bytes that came
     send_queue queue_{shared_->checksums};
-    std::uint64_t sent_bytes_ = 0;  // all that was queued, or dropped from the queue
-    std::uint64_t taken_bytes_ = 0; // how many of them the peer took, when that was last asked
-    std::size_t peak_bytes_ = 0;    // since on_drained was last due
+    std::uint64_t sent_bytes_ = 0;     // all that was queued, or dropped from the queue
+    std::uint64_t taken_bytes_ = 0;    // how many of them the peer took, when that was last asked
+    std::uint64_t overhead_bytes_ = 0; // of TLS, WebSocket and resending, among those acknowledged
+    std::size_t peak_bytes_ = 0;       // since on_drained was last due
     std::optional<error_code> write_failure_;
     std::optional<error> lost_;
     bool started_ = false;

@@ -43,6 +43,9 @@ void limit_send_time(int descriptor, std::chrono::seconds most);
 [[nodiscard]] std::uint32_t ms_since_arrival(int descriptor);
 // How many bytes were written to the socket and not sent yet; 0 if the system does not tell.
 [[nodiscard]] std::uint64_t unsent_bytes(int descriptor);
+// How many bytes of a TCP connection the peer has acknowledged, where the system tells that instead. Bytes
+// that were sent twice may count twice.
+[[nodiscard]] std::optional<std::uint64_t> acknowledged_bytes(int descriptor);
 
 // ---- Listening
 

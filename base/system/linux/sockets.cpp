@@ -39,6 +39,8 @@ std::uint64_t unsent_bytes(int descriptor) {
     return known ? static_cast<std::uint64_t>(count) : 0;
 }
 
+std::optional<std::uint64_t> acknowledged_bytes(int /*descriptor*/) { return std::nullopt; }
+
 void await_socket(int descriptor, bool to_write) {
     pollfd one{descriptor, static_cast<short>(to_write ? POLLOUT : POLLIN), 0};
     while (::poll(&one, 1, -1) < 0 && errno == EINTR) continue;

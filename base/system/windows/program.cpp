@@ -11,7 +11,9 @@
 #include <cstdlib>
 #include <fcntl.h>
 #include <io.h>
+#include <mutex>
 #include <shellapi.h>
+#include <thread>
 
 namespace weft {
 namespace {
@@ -30,6 +32,28 @@ BOOL WINAPI on_console_event(DWORD which) {
     // After these two, Windows ends the process when the handler returns, or else some seconds later.
     if (which == CTRL_CLOSE_EVENT || which == CTRL_SHUTDOWN_EVENT) ::Sleep(INFINITE);
     return TRUE;
+}
+
+LRESULT CALLBACK on_window_message(HWND window, UINT message, WPARAM is_ending, LPARAM more) {
+    if (message != WM_ENDSESSION || is_ending == FALSE || !holds_stops)
+        return ::DefWindowProcW(window, message, is_ending, more);
+    signal_own_stop();
+    ::Sleep(INFINITE); // Windows ends the process when this returns, or else some seconds later
+    return 0;
+}
+
+// A program that has loaded user32.dll gets no console event for a shutdown or a logoff, says Microsoft's
+// page on SetConsoleCtrlHandler. A hidden window is told instead.
+void await_end_of_session() {
+    WNDCLASSW kind{};
+    kind.lpfnWndProc = on_window_message;
+    kind.hInstance = ::GetModuleHandleW(nullptr);
+    kind.lpszClassName = L"weft";
+    if (::RegisterClassW(&kind) == 0 ||
+        ::CreateWindowExW(0, kind.lpszClassName, L"weft", 0, 0, 0, 0, 0, nullptr, nullptr,
+                          kind.hInstance, nullptr) == nullptr)
+        return; // there is no desktop
+    for (MSG next{}; ::GetMessageW(&next, nullptr, 0, 0) > 0;) ::DispatchMessageW(&next);
 }
 
 // The console outlives the program, so it gets its code page back.
@@ -122,6 +146,8 @@ std::optional<std::string> read_input_line() {
 void hold_signals() {
     holds_stops = true;
     ::SetConsoleCtrlHandler(on_console_event, TRUE);
+    static std::once_flag has_window;
+    std::call_once(has_window, [] { std::thread(await_end_of_session).detach(); });
 }
 
 process_signal await_signal(std::chrono::nanoseconds most) {

@@ -10,8 +10,9 @@
 #include <wincrypt.h>
 #include <winsock2.h>
 #include <ws2tcpip.h>
-// It needs Winsock before it.
+// These need Winsock before them.
 #include <iphlpapi.h>
+#include <mstcpip.h>
 
 namespace weft {
 namespace {
@@ -97,6 +98,17 @@ bool vouches_for_servers(const CERT_CONTEXT* root) {
         [](std::string_view use) { return use == szOID_PKIX_KP_SERVER_AUTH; });
 }
 
+// Nothing before Windows 10 1703.
+std::optional<TCP_INFO_v0> tcp_info_of(int descriptor) {
+    DWORD version = 0;
+    DWORD size = 0;
+    TCP_INFO_v0 out{};
+    if (::WSAIoctl(socket_of(descriptor), SIO_TCP_INFO, &version, sizeof version, &out, sizeof out,
+                   &size, nullptr, nullptr) != 0)
+        return std::nullopt;
+    return out;
+}
+
 error no_multicast() {
     return needs_linux("lan:", "name a member's address, as in tls://HOST:PORT");
 }
@@ -154,10 +166,20 @@ bool is_closed_by_peer(int descriptor) {
     return (poll_one(descriptor, POLLRDNORM, 0) & (POLLHUP | POLLERR)) != 0;
 }
 
-// Winsock tells neither of these.
-std::uint32_t ms_since_arrival(int /*descriptor*/) { return 0; }
+// Winsock tells only the connection's age. That is the same for a dial that waits for its first answer.
+std::uint32_t ms_since_arrival(int descriptor) {
+    const auto info = tcp_info_of(descriptor);
+    return info ? static_cast<std::uint32_t>(std::min<ULONG64>(info->ConnectionTimeMs, UINT32_MAX))
+                : 0;
+}
 
 std::uint64_t unsent_bytes(int /*descriptor*/) { return 0; }
+
+std::optional<std::uint64_t> acknowledged_bytes(int descriptor) {
+    const auto info = tcp_info_of(descriptor);
+    if (!info) return std::nullopt;
+    return info->BytesOut - std::min<ULONG64>(info->BytesInFlight, info->BytesOut);
+}
 
 // SO_REUSEADDR would let a second process take the port.
 bool allow_rebinding(int descriptor) {
