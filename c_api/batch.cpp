@@ -194,6 +194,7 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
                                const value& content, std::optional<type_id> type, transaction& to) {
     const transaction::blind_reads of_types(to);
     place_below place = place_of(to, path);
+    must(place.untag());
     if (type && !must(place.at.types()).empty()) type.reset();
     if (type) place = place_of(to, path, type);
     if (one.what == kind::erase) return must(place.remove());

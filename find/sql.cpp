@@ -69,16 +69,44 @@ result<sql_answer> ask_areas(const replica& member, std::string_view query, sql_
     return out;
 }
 
+result<sql_answer> ask_now(const replica& area, std::string_view query, const sql_options& how) {
+    if (!how.areas.empty()) return ask_areas(area, query, how);
+    auto state = area.freeze();
+    if (!state) return fail(state.error());
+    sql_sources of{{{area.area_name(), *state}}};
+    if (!area.area_name().empty()) of.common = [&area] { return freeze_common(area); };
+    return sql(of, query, how);
+}
+
 } // namespace
 
 std::shared_ptr<void> sql_limiter::take(const std::stop_token& stop) {
     std::unique_lock hold(mutex_);
-    if (!freed_.wait(hold, stop, [this] { return free_ > 0; })) return nullptr;
+    if (!freed_.wait(hold, stop, [this] { return free_ > 0 && waiting_for_all_ == 0; }))
+        return nullptr;
     --free_;
     hold.unlock();
-    return {this, [](sql_limiter* all) {
+    return holding(1);
+}
+
+std::shared_ptr<void> sql_limiter::take_all(const std::stop_token& stop) {
+    std::unique_lock hold(mutex_);
+    ++waiting_for_all_;
+    const bool are_free = freed_.wait(hold, stop, [this] { return free_ == at_once_; });
+    --waiting_for_all_;
+    if (!are_free) {
+        freed_.notify_all();
+        return nullptr;
+    }
+    free_ = 0;
+    hold.unlock();
+    return holding(at_once_);
+}
+
+std::shared_ptr<void> sql_limiter::holding(std::size_t slots) {
+    return {this, [slots](sql_limiter* all) {
                 std::lock_guard again(all->mutex_);
-                ++all->free_;
+                all->free_ += slots;
                 all->freed_.notify_all();
             }};
 }
@@ -88,14 +116,18 @@ result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql
 }
 
 result<sql_answer> replica::sql(std::string_view query, const sql_options& how) const {
-    std::shared_ptr<void> slot = how.turns ? how.turns->take(how.stop) : nullptr;
-    if (how.turns && !slot) return fail(errc::aborted, "the query was stopped");
-    if (!how.areas.empty()) return ask_areas(*this, query, how);
-    auto state = freeze();
-    if (!state) return fail(state.error());
-    sql_sources of{{{area_name(), *state}}};
-    if (!area_name().empty()) of.common = [this] { return freeze_common(*this); };
-    return weft::sql(of, query, how);
+    if (!how.turns) return ask_now(*this, query, how);
+    auto ask_in = [&](const std::shared_ptr<void>& slots, std::size_t bytes) -> result<sql_answer> {
+        if (!slots) return fail(errc::aborted, "the query was stopped");
+        sql_options bounded = how;
+        bounded.memory_bytes_max = std::min(how.memory_bytes_max, bytes);
+        return ask_now(*this, query, bounded);
+    };
+    sql_limiter& all = *how.turns;
+    auto out = ask_in(all.take(how.stop), all.slot_bytes());
+    if (out || out.error().code != errc::over_limit || all.slot_bytes() >= how.memory_bytes_max)
+        return out;
+    return ask_in(all.take_all(how.stop), all.memory_bytes());
 }
 
 result<sql_answer> replica::sql(std::string_view query) const { return sql(query, {}); }

@@ -26,11 +26,23 @@ namespace weft {
 // Lets only so many queries run at once, so that their memory has a bound. The others wait.
 class sql_limiter {
 public:
-    explicit sql_limiter(std::size_t at_once) : free_(at_once) {}
+    // The queries share `memory_bytes` in equal parts. A query that needs more than its part runs again
+    // alone.
+    explicit sql_limiter(std::size_t at_once, std::size_t memory_bytes = SIZE_MAX)
+        : at_once_(at_once), memory_bytes_(memory_bytes), free_(at_once) {}
     // Waits for a free slot, and holds it as long as the result lives. Null if `stop` came first.
     [[nodiscard]] std::shared_ptr<void> take(const std::stop_token& stop);
+    // The same for all slots. Later callers of `take` wait for it.
+    [[nodiscard]] std::shared_ptr<void> take_all(const std::stop_token& stop);
+    [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
+    [[nodiscard]] std::size_t slot_bytes() const { return memory_bytes_ / at_once_; }
 
 private:
+    [[nodiscard]] std::shared_ptr<void> holding(std::size_t slots);
+
+    std::size_t at_once_;
+    std::size_t memory_bytes_;
+    std::size_t waiting_for_all_ = 0;
     std::mutex mutex_;
     std::condition_variable_any freed_;
     std::size_t free_;

@@ -1,6 +1,7 @@
 #include "json/places.hpp"
 
 #include "base/limits.hpp"
+#include "crdt/json_array.hpp"
 #include "json/text.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/structs/stored_part.hpp"
@@ -47,6 +48,21 @@ result<std::optional<std::uint64_t>> position_in(const untyped_handle& at,
     return std::optional(out);
 }
 
+std::optional<tagged_value> tagged_at(const untyped_handle& at) {
+    std::optional<tagged_value> out;
+    (void)at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
+        if (now.objects.find(path, type_id{}) == nullptr ||
+            now.objects.creations_of(path.front()) == nullptr ||
+            shown_types(now, path) != std::vector{type_id{}})
+            return;
+        const value content = stored_json(now, path, type_id{});
+        auto fields = content.as_json() ? std::nullopt : fields_of_json(as_json_object(content));
+        if (fields && fields->size() == 1)
+            out = tagged_value{at, fields->front().first, fields->front().second};
+    });
+    return out;
+}
+
 result<place_below> walk_below(const object_scope& in, std::string_view key,
                                const json::value* input, bool is_sorted_set) {
     place_below out{in.untyped(key), in.untyped(key)};
@@ -91,6 +107,8 @@ result<place_below> walk_below(const object_scope& in, std::string_view key,
         }
         auto name = string_in(part);
         if (!name) return no_name();
+        if (&part != parts.data() && !out.tagged && (out.tagged = tagged_at(out.at)))
+            out.tagged->is_named = &part == &parts.back() && *name == out.tagged->field;
         out.at = out.at.field(*name);
     }
     return out;
@@ -112,6 +130,12 @@ result<place_below> find_below(const object_scope& in, std::string_view key,
             allowed = check_place(asked->kind, path);
         });
     return allowed ? out : fail(allowed.error());
+}
+
+result<void> place_below::untag() const {
+    if (!tagged) return {};
+    auto gone = tagged->at.remove();
+    return gone ? tagged->at.field(tagged->field).set(tagged->content) : gone;
 }
 
 result<void> place_below::set(value content, json_as how, std::string_view key_field) const {

@@ -5,9 +5,19 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace weft {
+
+// A time, bytes or a number such as NaN in a document. JSON shows it as an object with one field, such as
+// {"time":95}. Whoever has put that may have meant a map, so the value also acts as one.
+struct tagged_value {
+    untyped_handle at;
+    std::string field;
+    value content;         // of that field
+    bool is_named = false; // the place is that field
+};
 
 // What lies below a key: an object, or a value that stands in a list.
 struct place_below {
@@ -15,7 +25,10 @@ struct place_below {
     untyped_handle list;
     std::optional<std::uint64_t> position = {}; // in `list`, where it stands in one
     bool is_value = false;
+    std::optional<tagged_value> tagged = {}; // that the path passes through
 
+    // Before a write: turns `tagged` into the map that it looks like.
+    [[nodiscard]] result<void> untag() const;
     // As in untyped_handle, also for an element of a list.
     [[nodiscard]] result<void> set(value content, json_as how = json_as::neighbours,
                                    std::string_view key_field = {}) const;

@@ -495,7 +495,8 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         return bad("element " + std::to_string(*to->position) + " of " + target.place() +
                    " is a value: \"set\" replaces it, and \"delete\" deletes it");
 
-    result<void> done;
+    result<void> done = what == "expect" ? result<void>() : to->untag();
+    if (!done) return fail(done.error());
     if (what == "incr") {
         auto counted = increment(target, operation);
         if (!counted) return fail(counted.error());

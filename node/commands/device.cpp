@@ -143,6 +143,15 @@ int add_device(client& node, const device_command& args) {
     return done;
 }
 
+// People raise the quota of an area to make room for photos.
+void note_quota_of_attachments(const json::value& device) {
+    const json::value* files = device.as_object().if_contains("max_attachment_bytes");
+    if (files == nullptr || *files == 0) return;
+    print_error("weft: attachments have a quota of their own, which stays at " +
+                bytes_text(files->to_number<double>()) +
+                " in each area; --max-attachment-bytes changes it");
+}
+
 int set_device(client& node, const device_command& args) {
     json::object wanted = body_of(args);
     if (wanted.empty()) {
@@ -154,6 +163,7 @@ int set_device(client& node, const device_command& args) {
     if (!before) return complain(before.error());
     auto answer = node.ask("POST", target_of({"devices", args.name}), json::serialize(wanted));
     if (!answer) return complain(answer.error());
+    if (args.max_area_bytes && !args.max_attachment_bytes) note_quota_of_attachments(*answer);
     if (args.json) {
         print_content(to_text(*answer));
         return done;

@@ -54,13 +54,13 @@ public:
     template <has_fields Struct>
     [[nodiscard]] std::optional<unreadable_object>
     read_into(Struct& out, std::optional<element_fragment>* left_out = nullptr) const {
-        // Unlike with_fields it stores nothing in this object, which other threads may be reading.
+        // Unlike with_fields it keeps no decoded copy in this object.
         auto read = [&](const stored_fields& all) { struct_codec::read_map(all, out); };
         std::optional<object> made;
         return visit_fields(object_.with([](std::string_view) { return true; }, made), read,
                             left_out);
     }
-    // Calls `visit` with the fields of a map, and gives what it could not read. One thread at a time.
+    // Calls `visit` with the fields of a map, and gives what it could not read.
     template <class Visit>
     std::optional<unreadable_object>
     with_fields(Visit visit, std::optional<element_fragment>* left_out = nullptr) const {

@@ -270,6 +270,7 @@ void attachment_keeper::follow_table(const std::string& area, attachment_news ne
             want_no_more(area, sha256);
             if (cache_) cache_->forget({area, sha256});
         }
+        unnamed_.named.erase(area);
         return;
     }
     auto engine = areas_.open_engine(area);

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/ids.hpp"
 #include "replica/attachments/attachment_cache.hpp"
+#include "replica/attachments/named_files.hpp"
 #include "replica/attachments/part_fetcher.hpp"
 #include "replica/attachments/part_giver.hpp"
 #include "replica/attachments/part_roll_call.hpp"
@@ -51,6 +52,7 @@ struct unnamed_files {
     std::map<std::string, std::set<std::string>> hashes; // by area
     std::set<std::string> changed_areas;                 // since their missing files were looked at
     instant next_look;
+    std::map<std::string, named_files> named; // by area: for references that have left their keys
 };
 
 // Makes a member's parts follow the tables of its areas: it wants what a table lists and the disk lacks, and

@@ -8,8 +8,8 @@
 
 namespace weft {
 
-// A deleted photo must not spread to devices. Only the keys that an entry lists are searched, and not before
-// the device has caught up, because the deletion may be yet to come.
+// A deleted photo must not spread to devices. The keys that an entry lists are searched first, and then the
+// whole area. That waits until the device has caught up, because the deletion may be yet to come.
 void attachment_keeper::want_missing(core& locked, const std::vector<attachment_entry>& missing) {
     const replica_options& options = locked.basics.options;
     const std::string& area = options.area;
@@ -18,6 +18,14 @@ void attachment_keeper::want_missing(core& locked, const std::vector<attachment_
                !locked.applied().covers(e.second.greeting.their_start);
     });
     std::map<std::string, std::set<std::string>> named; // by key
+    bool is_search_owed = false;
+    auto is_named_elsewhere = [&](const attachment_entry& one) {
+        named_files& all = unnamed_.named[area];
+        if (!is_behind && !all.refresh(locked.state(), locked.data.history.seen(), member_.now()))
+            is_search_owed = true;
+        if (all.is_searching()) tick_soon();
+        return all.has(one.sha256);
+    };
     auto is_named = [&](const attachment_entry& one) {
         if (is_behind && (is_unnamed(area, one.sha256) || !fetcher_.wants(area, one.sha256)))
             return false;
@@ -27,7 +35,8 @@ void attachment_keeper::want_missing(core& locked, const std::vector<attachment_
                                        if (is_new && !locked.state().is_hidden(key))
                                            add_referenced_hashes(locked.state(), key, at->second);
                                        return at->second.contains(one.sha256);
-                                   });
+                                   }) ||
+               is_named_elsewhere(one);
     };
     for (const attachment_entry& one : missing) {
         auto reads_it = [&](const reading& waiting) { return waiting.entry->sha256 == one.sha256; };
@@ -42,7 +51,8 @@ void attachment_keeper::want_missing(core& locked, const std::vector<attachment_
             fetcher_.want(area, one, 0, 0); // only what readers have asked for
         }
     }
-    if (is_behind && options.is_device() && !missing.empty()) on_area_changed(area);
+    if (is_search_owed || (is_behind && options.is_device() && !missing.empty()))
+        on_area_changed(area);
 }
 
 void attachment_keeper::want_no_more(const std::string& area, const std::string& sha256) {
@@ -81,6 +91,10 @@ void attachment_keeper::on_area_changed(const std::string& area) {
 // Gives when it has to be called again. The more files are missing, the rarer the look.
 instant attachment_keeper::look_at_changed_areas(instant now) {
     constexpr std::int64_t look_ms_min = 50;
+    for (auto& [area, all] : unnamed_.named) {
+        all.step(now);
+        if (all.is_searching()) tick_soon();
+    }
     if (unnamed_.changed_areas.empty()) return instant::never();
     if (now < unnamed_.next_look) return unnamed_.next_look;
     unnamed_.next_look = now.after_ms(look_ms_min);

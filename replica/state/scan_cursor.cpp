@@ -2,6 +2,8 @@
 
 #include "replica/state/paging/cold_keys.hpp"
 
+#include <thread>
+
 namespace weft {
 
 scanned_object scanned_object::record_at(const keyspace& state, std::string_view key) {
@@ -13,12 +15,22 @@ scanned_object scanned_object::record_at(const keyspace& state, std::string_view
     return out;
 }
 
-void scanned_object::unpack() const {
+const map_store& unpacked_record::get(const packed_key& record) const {
+    if (const map_store* there = find()) return *there;
     auto root = std::make_shared<map_store>();
-    (void)record_->decode(*root);
-    unpacked_ = std::move(root);
-    around_ = unpacked_.get();
-    entry_ = &*unpacked_->children().begin();
+    (void)record.decode(*root);
+    if (!is_claimed_.exchange(true)) {
+        root_ = std::move(root);
+        ready_.store(root_.get(), std::memory_order_release);
+    }
+    while (find() == nullptr) std::this_thread::yield(); // another thread is storing its own
+    return *find();
+}
+
+void unpacked_record::assign(const unpacked_record& other) noexcept {
+    root_ = other.find() != nullptr ? other.root_ : nullptr;
+    is_claimed_.store(root_ != nullptr, std::memory_order_relaxed);
+    ready_.store(root_.get(), std::memory_order_relaxed);
 }
 
 void scan_cursor::enter(std::string_view first) {
@@ -42,7 +54,7 @@ void scan_cursor::enter(std::string_view first) {
     if (!records_.empty()) {
         now_.record_ = records_.data();
         now_.entry_ = nullptr;
-        now_.unpacked_.reset();
+        now_.unpacked_ = {};
     } else {
         now_.entry_ = &*window_.at;
     }

@@ -2,6 +2,7 @@
 #include "replica/state/keyspace.hpp"
 #include "replica/state/paging/packed_key.hpp"
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <span>
@@ -9,8 +10,32 @@
 
 namespace weft {
 
+// A packed record, decoded when it is first needed. Several threads may read or copy it at once.
+class unpacked_record {
+public:
+    unpacked_record() = default;
+    unpacked_record(const unpacked_record& other) { *this = other; }
+    unpacked_record& operator=(const unpacked_record& other) noexcept {
+        if (this != &other && (find() != nullptr || other.find() != nullptr)) [[unlikely]]
+            assign(other);
+        return *this;
+    }
+    ~unpacked_record() = default;
+
+    // A map with the record as its only child; null before `get`.
+    [[nodiscard]] const map_store* find() const { return ready_.load(std::memory_order_acquire); }
+    [[nodiscard]] const map_store& get(const packed_key& record) const;
+
+private:
+    void assign(const unpacked_record& other) noexcept;
+
+    mutable std::atomic<bool> is_claimed_ = false; // by the one thread that may set `root_`
+    mutable std::atomic<const map_store*> ready_ = nullptr; // `root_` is read only once this is set
+    mutable std::shared_ptr<const map_store> root_;
+};
+
 // A top-level object of a keyspace that does not change meanwhile. A packed record is decoded only as far as
-// it is read. What it gives is valid while it lives. One thread at a time.
+// it is read. What it gives is valid while it lives. Several threads may read it at once.
 class scanned_object {
 public:
     scanned_object() = default;
@@ -40,29 +65,28 @@ public:
     [[nodiscard]] const object& with(const Filter& wanted, std::optional<object>& made) const {
         if (entry_ != nullptr) [[likely]]
             return entry_->value;
+        if (unpacked_.find() != nullptr) return entry().value;
         return made.emplace(record_->decode_fields(std::cref(wanted)));
     }
     // The whole object.
     [[nodiscard]] const child_entry& entry() const {
         if (entry_ == nullptr) [[unlikely]]
-            unpack();
+            return *around().children().begin();
         return *entry_;
     }
     // A map with all objects of its key.
     [[nodiscard]] const map_store& around() const {
-        (void)entry();
-        return *around_;
+        return entry_ != nullptr ? *around_ : unpacked_.get(*record_);
     }
 
 private:
     friend class scan_cursor;
-    void unpack() const;
 
-    mutable const child_entry* entry_ = nullptr;
-    mutable const map_store* around_ = nullptr;
+    const child_entry* entry_ = nullptr; // null for a packed record
+    const map_store* around_ = nullptr;
     const packed_key* record_ = nullptr;
     std::shared_ptr<const void> kept_;
-    mutable std::shared_ptr<const map_store> unpacked_; // of the record
+    unpacked_record unpacked_;
 };
 
 // Walks the top-level objects with keys from `first` up to, and without, `end`. That includes those that

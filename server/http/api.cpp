@@ -439,6 +439,11 @@ http_response api::object_at(const http_request& request) const {
     }
     auto to = find_below(area_of(request), key, below.is_null() ? nullptr : &below);
     if (!to) return refusal(to.error());
+    if (to->tagged && to->tagged->is_named && asked->value_or(type_id{}) == type_id{})
+        return ok(json::object{{"key", key},
+                               {"type", "register"},
+                               {"types", json::array{"register"}},
+                               {"value", json_of(to->tagged->content)}});
     std::optional<json::object> out;
     std::optional<http_response> refused;
     auto read = to->at.look([&](const state_view& now, std::span<const std::string_view> path) {
@@ -481,8 +486,7 @@ http_response api::object_at(const http_request& request) const {
         }
         if (there.front().kind == type_kind::bounded_counter)
             describe_bound(*out, chosen, now.rights);
-        if (*items && is_sequence(there.front().kind))
-            (*out)["items"] = shown_items(chosen.as<sequence_store>().items());
+        if (*items && is_sequence(there.front().kind)) describe_items(*out, chosen, there.front());
         bool map = there.front().kind == type_kind::map;
         if (*siblings && (map || is_register(there.front().kind))) {
             auto all = siblings_of(chosen, there.front(), now.conflicts);

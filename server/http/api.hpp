@@ -1,6 +1,7 @@
 #pragma once
 #include "find/sql.hpp"
 #include "health/health.hpp"
+#include "recovery/working_memory.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "server/http/change_feed.hpp"
@@ -231,7 +232,8 @@ private:
     dr_settings dr_;
     std::stop_source queries_;
     presence_expiries presence_expiries_;
-    std::shared_ptr<sql_limiter> sql_turns_ = std::make_shared<sql_limiter>(limits::http_readers);
+    std::shared_ptr<sql_limiter> sql_turns_ = std::make_shared<sql_limiter>(
+        limits::http_readers, addresses_for_requests().value_or(SIZE_MAX));
     // Each SQL watch holds a copy, so the use count gives their number.
     std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
     std::shared_ptr<job_processes> job_processes_ = std::make_shared<job_processes>();

@@ -306,12 +306,15 @@ void answer_download(const replica& area, const http_request& request,
     rest->bytes_here = status->bytes_here;
     rest->wait_ms = *wait_ms;
     head.more = [rest](const api::reply_function& then) { rest->next(then); };
-    if (request.content.only_header) return reply(std::move(head));
+    // HEAD fetches nothing, unless it asks for a wait.
+    const bool only_header = request.content.only_header;
+    if (only_header && (*wait_ms == 0 || !request.query.contains("wait_ms")))
+        return reply(std::move(head));
     // The first piece comes before the header, so that missing bytes get a status of their own.
-    rest->next([head = std::move(head), reply](http_response first) {
+    rest->next([head = std::move(head), reply, only_header](http_response first) {
         if (first.status != 200) return reply(std::move(first));
         http_response out = head;
-        out.body = std::move(first.body);
+        if (!only_header) out.body = std::move(first.body);
         reply(std::move(out));
     });
 }

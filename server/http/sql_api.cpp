@@ -4,7 +4,6 @@
 #include "find/yjs.hpp"
 #include "json/fields.hpp"
 #include "json/values.hpp"
-#include "recovery/working_memory.hpp"
 #include "server/http/api.hpp"
 
 #include <set>
@@ -12,12 +11,6 @@
 namespace weft {
 namespace json = boost::json;
 namespace {
-
-std::size_t query_bytes_max() {
-    return std::min<std::size_t>(limits::sql_memory_bytes_max,
-                                 addresses_for_requests().value_or(SIZE_MAX) /
-                                     limits::http_readers);
-}
 
 result<void> read_parameters(const json::value& input, std::vector<value>& into) {
     if (!input.is_array()) return fail(wrong_field("parameters", "an array of values"));
@@ -88,7 +81,6 @@ http_response answer_sql(const replica& area, const http_request& request,
     std::stop_callback with_node(stop, [&ends] { ends.request_stop(); });
     std::stop_callback with_client(request.left, [&ends] { ends.request_stop(); });
     sql_options how{.prefix = request.by.prefix,
-                    .memory_bytes_max = query_bytes_max(),
                     .stop = ends.get_token(),
                     .areas = std::string(area_pattern_of(request)),
                     .turns = std::move(turns)};
@@ -146,7 +138,6 @@ result<std::function<void()>> watch_sql(replica& area, const http_request& reque
                         std::string(name) + " is not supported for a watch of sql");
     }
     sql_options how{.prefix = std::string(request.parameter("prefix")),
-                    .memory_bytes_max = query_bytes_max(),
                     .areas = std::string(area_pattern_of(request)),
                     .turns = std::move(turns)};
     if (auto input = request.find_parameter("parameters")) {

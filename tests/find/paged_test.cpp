@@ -10,6 +10,7 @@
 
 #include <cmath>
 #include <deque>
+#include <future>
 #include <set>
 
 namespace weft::paged_find_tests {
@@ -384,6 +385,23 @@ BOOST_FIXTURE_TEST_CASE(a_scan_decodes_only_the_fields_that_it_reads, many_jobs)
         BOOST_TEST((all.names() == std::vector<std::string_view>{"due"}));
     });
     one.with_fields([](const stored_fields& all) { BOOST_TEST(all.names().size() > 3U); });
+}
+
+BOOST_FIXTURE_TEST_CASE(two_threads_read_the_fields_of_one_packed_object, many_jobs) {
+    std::vector<frozen_object> all;
+    for (frozen_object one : a->freeze().value().objects("j:")) all.push_back(std::move(one));
+    auto read_all = [&all] {
+        std::vector<const value*> out;
+        for (const frozen_object& one : all) {
+            one.with_fields([&](const stored_fields& fields) {
+                value unused;
+                out.push_back(fields.value_of("due", {}, unused));
+            });
+        }
+        return out;
+    };
+    auto beside = std::async(std::launch::async, read_all);
+    BOOST_TEST((read_all() == beside.get()));
 }
 
 BOOST_FIXTURE_TEST_CASE(the_status_shows_how_the_cache_is_used, many_jobs) {

@@ -196,6 +196,14 @@ class Guards(AttachmentCase):
         self.assertTrue(link.is_symlink())
         self.assertEqual(self.ask(self.node, "HEAD", "/v1/attachments/k?wait_ms=0").headers["Content-Length"], "100")
 
+    def test_head_waits_for_the_file_only_if_it_is_asked_to(self):
+        self.node.do("attach", "k", self.file("photo", 100))
+        there = self.ask(self.node, "HEAD", "/v1/attachments/k?wait_ms=60000")
+        self.assertEqual((there.status, there.headers["Content-Length"], there.body), (200, "100", b""))
+        next((self.node.dir / "attachments").iterdir()).unlink()
+        self.assertEqual([self.ask(self.node, "HEAD", f"/v1/attachments/k{query}").status
+                          for query in ("?wait_ms=50", "")], [503, 200])
+
     def test_plain_parts_beside_a_key_are_reported(self):
         self.node.do("attach", "k", self.file("photo", 100))
         shutil.copytree(self.node.dir / "attachments", self.place / "b" / "attachments")

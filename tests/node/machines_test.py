@@ -101,7 +101,7 @@ class OtherMachine(Case):
             return node.weft("import", records)
         node = Door(self, "a", "--cache-bytes", "unlimited", under=("prlimit", f"--as={512 * MIB}"))
         large = "with recursive c(x) as (select 1 union all select x + 1 from c) select zeroblob(400) from c order by x"
-        self.assertIn("more than 28 MiB", node.weft("sql", large).err)
+        self.assertIn("more than 85 MiB", node.weft("sql", large).err)
         self.assertIn("over_budget", next(one.err for one in map(import_from, range(0, 900_000, 100_000))
                                           if one.returncode != 0))
         jobs = [("sql", "select sum(visits) from r")] * 2 + [("snapshot",), ("backup", self.place / "backups")]
@@ -109,6 +109,23 @@ class OtherMachine(Case):
             list(pool.map(lambda job: node.weft(*job), jobs))
         self.assertEqual(node("keys", "x*"), [])
         self.assertGreater(node.status()["objects"], 265_000)
+
+    def test_under_ulimit_v_each_large_query_gets_the_whole_sixth_in_its_turn(self):
+        node = Node(self, "a", under=("prlimit", f"--as={1536 * MIB}"))
+        sorts_100_mb = ("with recursive n(i) as (select 1 union all select i + 1 from n where i < 1000) "
+                        "select count(*) as n, max(length(t)) from "
+                        "(select hex(zeroblob(50000)) || i as t from n order by -i limit 1000)")
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            for answer in pool.map(lambda query: node.do("sql", query, "--csv"), [sorts_100_mb] * 3):
+                self.assertIn("1000,100004", answer)
+
+    def test_under_ulimit_started_programs_keep_the_environment(self):
+        seen, config = self.place / "seen", self.place / "node.toml"
+        config.write_text(f'[[health]]\nname = "own"\nrun = ["sh", "-c", "env > {seen}.new; mv {seen}.new {seen}"]\n')
+        Node(self, "a", "--config", config, under=("env", "MALLOC_ARENA_MAX=2", "prlimit", f"--as={4096 * MIB}"))
+        eventually("the check has run", seen.exists)
+        self.assertIn("MALLOC_ARENA_MAX=2", seen.read_text().splitlines())
+        self.assertNotIn("WEFT_OUTER", seen.read_text())
 
     def test_keys_that_expired_in_a_sleep_are_removed(self):
         node = Door(self, "a", under=self.under)

@@ -42,6 +42,17 @@ class Elements(Case):
             self.assertIn("no element has the key field", str(answer))
 
 
+class Documents(Case):
+    def test_a_value_that_looks_like_a_map_answers_to_its_field(self):
+        node = Node(self, "a")
+        node.ops({"op": "put", "key": "run", "type": "remove_wins_map", "value": {"best": {"time": 95}}})
+        self.assertEqual(node.do("get", "run", "--field", "best", "--field", "time"), "95")
+        self.assertIn("no object", node.weft("get", "run", "--field", "best", "--field", "lap").err)
+        node.ops({"op": "incr", "key": "run", "field": ["best", "time"], "by": 2})
+        node.do("put", "run", "--field", "best", "lap", 3)
+        self.assertEqual(node.value("run"), {"best": {"time": 97, "lap": 3}})
+
+
 class Reverts(Case):
     def last_change(self, node):
         (origin, counter), = node.status()["version_vector"].items()

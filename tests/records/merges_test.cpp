@@ -139,7 +139,9 @@ BOOST_AUTO_TEST_CASE(the_edits_of_any_two_texts_lead_from_one_to_the_other) {
         }
         std::string made;
         std::size_t at = 0;
-        for (const replacement& one : text_edits(before, after)) {
+        const std::vector<std::size_t> part_starts{0, random.below(before.size() + 1)};
+        for (const replacement& one :
+             text_edits(before, after, std::span(part_starts).first(round % 2 == 0 ? 0 : 2))) {
             BOOST_REQUIRE(
                 (at <= one.first && is_utf8(before.substr(one.first, one.end - one.first))));
             made += before.substr(at, one.first - at) +
@@ -261,6 +263,14 @@ BOOST_AUTO_TEST_CASE(what_http_gives_can_be_put_back) {
     BOOST_TEST((must(a->freeze()).applied() == written));
     put_json(R"({"lap":{"time":8},"whole":{"b":2}})");
     BOOST_TEST((type_at("lap") == "map" && type_at("whole") == type_at("due")));
+}
+
+BOOST_AUTO_TEST_CASE(a_value_that_looks_like_a_map_becomes_one_when_a_field_is_written) {
+    put_json(R"({"best":{"time":95},"seal":{"bytes":"00ff"}})");
+    apply_json(*a, {{"op", "put"}, {"key", "s"}, {"field", {"best", "lap"}}, {"value", 3}});
+    apply_json(*a, {{"op", "put"}, {"key", "s"}, {"field", {"seal", "bytes"}}, {"value", "many"}});
+    sync();
+    BOOST_TEST(shown_at(b, "s") == R"({"best":{"lap":3,"time":95},"seal":{"bytes":"many"}})");
 }
 
 BOOST_AUTO_TEST_CASE(the_put_of_a_document_obeys_as) {

@@ -181,6 +181,28 @@ BOOST_FIXTURE_TEST_CASE(a_device_fetches_only_what_its_keys_name, device_story) 
     BOOST_TEST(read_in(*this, guest, "a", deleted, 5'000).has_value());
 }
 
+BOOST_FIXTURE_TEST_CASE(a_device_fetches_the_file_of_a_renamed_record, device_story) {
+    replica area = hub->area("a");
+    for (int number = 0; number < 1'000; ++number)
+        must_be(area.lww_register("filler:" + std::to_string(number)).set(number));
+    auto rename = [&](std::uint64_t seed, const std::string& to) {
+        const attachment made = attach_in(*this, hub, "a", "draft", noise_of(100, seed));
+        must_be(area.map(to).put("photo", made.text()));
+        must_be(area.lww_register("draft").remove());
+        return made;
+    };
+    const attachment before = rename(1, "job:1");
+    (void)rename(2, "job:deleted");
+    must_be(area.map("job:deleted").remove());
+    host& guest = open_device("guest", {.read = {"a"}});
+    run_ms(10'000);
+    BOOST_TEST(status_at(guest, "a", before).is_here);
+    const attachment later = rename(4, "job:2");
+    run_ms(10'000);
+    BOOST_TEST(status_at(guest, "a", later).is_here);
+    BOOST_TEST(part_files_of(guest).size() == 2U);
+}
+
 BOOST_FIXTURE_TEST_CASE(a_copied_reference_counts_after_a_move_until_it_is_deleted, device_story) {
     replica from = hub->area("a");
     for (const std::string key : {"job:1", "job:22"})
