@@ -141,7 +141,7 @@ private:
     }
     std::optional<weft_value> read_any(value_tree& tree, bool with_items) {
         place_below found = place();
-        if (found.tagged && found.tagged->is_named) return tree.scalar(found.tagged->content);
+        if (const value* inner = found.inner_value()) return tree.scalar(*inner);
         std::optional<weft_value> out;
         visit_known(found.at, [&](const found_object& one) {
             if (!found.is_value) {

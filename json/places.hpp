@@ -27,6 +27,12 @@ struct place_below {
     bool is_value = false;
     std::optional<tagged_value> tagged = {}; // that the path passes through
 
+    // The field of `tagged`, if that is this place and a register may be meant. Else null.
+    [[nodiscard]] const value* inner_value(std::optional<type_id> asked = {}) const {
+        return tagged && tagged->is_named && asked.value_or(type_id{}) == type_id{}
+                   ? &tagged->content
+                   : nullptr;
+    }
     // Before a write: turns `tagged` into the map that it looks like.
     [[nodiscard]] result<void> untag() const;
     // As in untyped_handle, also for an element of a list.

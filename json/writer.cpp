@@ -401,10 +401,12 @@ result<json::value> json_writer::convert(const untyped_handle& target, type_kind
     return json::value(*count);
 }
 
-result<void> json_writer::expect(const untyped_handle& target, std::optional<type_id> type,
+result<void> json_writer::expect(const place_below& place, std::optional<type_id> type,
                                  const json::value* wanted) {
     const transaction::blind_reads decides(change_, false);
+    const untyped_handle& target = place.at;
     std::optional<json::value> found;
+    if (const value* inner = place.inner_value(type)) found = json_of(*inner);
     auto was_read = target.look([&](const state_view& now, std::span<const std::string_view> path) {
         std::vector<type_id> there = shown_types(now, path);
         if (type) std::erase_if(there, [&](type_id t) { return t != stored_type(*type); });
@@ -536,7 +538,7 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         if (!members) return fail(members.error());
         done = what == "add" ? target.add(*members) : target.remove_members(*members);
     } else if (what == "expect") {
-        done = expect(target, asked, operation.if_contains("value"));
+        done = expect(*to, asked, operation.if_contains("value"));
     } else if (what == "delete") {
         done = to->remove();
     } else {

@@ -37,8 +37,8 @@ private:
                                      const boost::json::object& operation);
     result<void> put_document(std::string_view key, const boost::json::object& operation);
     result<void> transfer(const boost::json::object& operation);
-    // Fails unless the target reads as `wanted`. If `wanted` is null, fails unless the target is absent.
-    result<void> expect(const untyped_handle& target, std::optional<type_id> type,
+    // Fails unless the place reads as `wanted`. If `wanted` is null, fails unless the place is absent.
+    result<void> expect(const place_below& place, std::optional<type_id> type,
                         const boost::json::value* wanted);
     // Converts the target. That scans a whole map, so one request may do it only a few times for one place.
     result<boost::json::value> convert(const untyped_handle& target, type_kind to);

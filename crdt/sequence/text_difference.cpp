@@ -222,23 +222,23 @@ std::vector<std::string_view> characters_of(std::string_view text) {
 }
 
 // The deletions that turn the word `was` into `is`, as replacements of its bytes. None unless they are
-// enough, and most letters stay.
+// enough, and look like the correction of a typo: apart from doubled letters, only one goes, and most stay.
 std::vector<replacement> surplus_letters(std::string_view was, std::string_view is) {
     if (is.size() >= was.size() || 2 * is.size() <= was.size() || has_digit(was)) return {};
     std::vector<replacement> out;
     std::size_t at = 0;
     std::size_t kept = 0;
+    std::size_t singles = 0;
     for (std::string_view one : characters_of(was)) {
         if (is.substr(kept).starts_with(one)) {
             kept += one.size();
-        } else if (!out.empty() && out.back().end == at) {
-            out.back().end += one.size();
         } else {
+            singles += was.substr(0, at).ends_with(one) ? 0 : 1;
             out.push_back({at, at + one.size(), kept, kept});
         }
         at += one.size();
     }
-    if (kept < is.size()) out.clear();
+    if (kept < is.size() || singles > 1) out.clear();
     return out;
 }
 
@@ -453,14 +453,15 @@ std::vector<replacement> compare_texts(std::string_view before, std::string_view
     return std::move(both.edits);
 }
 
-// Whether two thirds of the characters of each are in the other, too, and in the same order.
+// Whether they differ in at most one of four characters, or in one of three.
 bool is_spelled_alike(std::string_view one, std::string_view other) {
     std::vector<std::string_view> a = characters_of(one);
     std::vector<std::string_view> b = characters_of(other);
     std::size_t steps_left = steps_max;
     std::size_t shared = 0;
     for (const common& part : equal_parts<std::string_view>(a, b, steps_left)) shared += part.size;
-    return 3 * shared >= 2 * std::max(a.size(), b.size());
+    const std::size_t size = std::max(a.size(), b.size());
+    return size >= 3 && size - shared <= std::max<std::size_t>(size / 4, 1);
 }
 
 std::string in_small_letters(std::string_view text) {
@@ -489,9 +490,11 @@ bool is_correction(std::string_view before, std::string_view after) {
         const auto fresh = std::string_view(is).substr(one.new_first, one.new_end - one.new_first);
         if (has_digit(gone) || has_digit(fresh)) return false;
         if (is_spelled_alike(gone, fresh)) continue;
-        if (has_word(gone) && has_word(fresh)) return false;
-        removed += gone.size();
-        added += fresh.size();
+        // In a script without spaces, a replaced character may be a typo or a word. It counts twice.
+        const bool replaces = has_word(gone) && has_word(fresh);
+        if (replaces && !(is_unspaced(gone) && is_unspaced(fresh))) return false;
+        removed += gone.size() * (replaces ? 2 : 1);
+        added += fresh.size() * (replaces ? 2 : 1);
     }
     return 3 * removed <= was.size() && 3 * added <= is.size();
 }

@@ -105,9 +105,19 @@ bool is_word_token(std::string_view token) {
 
 bool has_digit(std::string_view text) {
     for (std::size_t at = 0; at < text.size(); at += character_bytes(text[at])) {
-        if (class_at(text, at) == character_class::digit) return true;
+        const char32_t code = code_point_at(text, at);
+        auto counts_from = [code](char32_t zero) { return code >= zero && code <= zero + 9; };
+        // Arabic, Persian, Thai and Lao. Each Indian script has its digits at the same place in its block.
+        if (class_of_character(code) == character_class::digit || counts_from(0x660) ||
+            counts_from(0x6F0) || counts_from(0xE50) || counts_from(0xED0) ||
+            (code >= 0x900 && code < 0xE00 && counts_from((code & ~0x7FU) + 0x66)))
+            return true;
     }
     return false;
+}
+
+bool is_unspaced(std::string_view text) {
+    return class_at(text, 0) == character_class::word && end_of_character(text, 0) == text.size();
 }
 
 bool is_sentence_break(std::string_view token, std::string_view next) {

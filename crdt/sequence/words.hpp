@@ -12,6 +12,8 @@ namespace weft {
 // False for white space and punctuation.
 [[nodiscard]] bool is_word_token(std::string_view token);
 [[nodiscard]] bool has_digit(std::string_view text);
+// Whether the text is one character of a script without spaces, such as Chinese.
+[[nodiscard]] bool is_unspaced(std::string_view text);
 // Whether a sentence ends between these two tokens.
 [[nodiscard]] bool is_sentence_break(std::string_view token, std::string_view next);
 

@@ -102,7 +102,8 @@ void warn_of_doubts(const json::object& done) {
     }
     if (!unread.empty()) {
         print_error("weft: warning: changes of " + first_names(unread) +
-                    " came here only as a state or a difference, so they count as later than the "
+                    " are missing from the log or archive, as after a state transfer, so they "
+                    "count as later than the "
                     "undone change. If they were concurrent and wrote its keys, the result can be "
                     "wrong. Check those keys, or revert at a member that was linked");
     }

@@ -115,6 +115,23 @@ caught_up_part caught_up_since(engine_port& area, std::uint64_t wall_ms) {
     return out;
 }
 
+// This member cannot see whether the link between those two was down. Without a list of members, it knows
+// some only by their links or their changes.
+bool knows_two_others(engine_port& area) {
+    const std::vector<std::string> full = area.member()->other_full_members();
+    std::set<std::string> all(full.begin(), full.end());
+    for (const peer_session& s : area.member()->sessions()) {
+        if (!s.is_partial) all.insert(s.name);
+    }
+    for (engine_port* one : {&area, area.member().get()}) {
+        for (const auto& [id, writer] : one->origins()) {
+            if (!writer.is_partial && !is_device_name(writer.name)) all.insert(writer.name);
+        }
+    }
+    all.erase(area.options().name);
+    return all.size() > 1;
+}
+
 error cannot_date(dot change, std::uint64_t wall_ms) {
     return {errc::not_found,
             "this member has not been linked with the others ever since " + time_text(wall_ms) +
@@ -209,8 +226,7 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
     const caught_up_part came_with_link = caught_up_since(engine, wall_ms);
     const bool was_away = may_have_been_away(*engine.member(), wall_ms);
     const bool has_peers = !engine.member()->sessions().empty();
-    // This member cannot see whether the link between two others was down.
-    const bool has_distant_links = engine.member()->other_full_members().size() > 1;
+    const bool has_distant_links = knows_two_others(engine);
     auto doubted = std::make_shared<std::map<replica_id, std::uint64_t>>();
     if (was_away || !came_with_link.upto.empty()) {
         done_ = [done = std::move(done_), doubted, wall_ms](result<moment> found) {
@@ -226,8 +242,9 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
             const run_header& header, const shared_bytes& run) mutable -> result<bool> {
             if (header.who && is_device_name(header.who->member)) of_devices.insert(header.origin);
             if (of_devices.contains(header.origin)) {
-                if ((has_peers && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
-                    (has_distant_links && !came_when_stamped(header)))
+                if (((has_peers && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
+                     (has_distant_links && !came_when_stamped(header))) &&
+                    writes_keys(run))
                     misdated_.advance(header.origin, header.first);
                 if ((was_away && header.oldest.ms() + contact_slack_ms < found_.wall_ms) ||
                     came_with_link.has({header.origin, header.first}))
@@ -241,6 +258,13 @@ void local_moment::find_time(engine_port& engine, std::uint64_t wall_ms) {
             return false;
         },
         false);
+}
+
+bool local_moment::writes_keys(const shared_bytes& run) const {
+    const auto decoded = decode_run(run.view);
+    return !decoded || std::ranges::any_of((*decoded)->operations, [this](const operation& op) {
+        return keys_(op.path.front());
+    });
 }
 
 // Of the run at `at_`. If not, it was delayed or its clock is wrong, and a delay can hide behind a fast

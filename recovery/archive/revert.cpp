@@ -64,7 +64,7 @@ public:
         // The log has concurrent changes that an archive may lack.
         if (!request_.archive.empty() && request_.change.empty())
             return build_from_archive({errc::not_found, ""});
-        search_ = std::make_shared<local_moment>(engine, request_.to);
+        search_ = std::make_shared<local_moment>(engine, request_.to, filter());
         search_->find([this](result<moment> there) {
             if (there) report_.late_devices = search_->misdated().above(there->upto).size();
             if (there) return build_locally(std::move(*there));

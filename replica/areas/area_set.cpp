@@ -315,7 +315,12 @@ result<void> area_set::hold(const std::string& name) {
     if (view_.is_stale()) links_.follow_member();
     auto area = add(name);
     if (!area) return fail(area.error());
-    if (auto opened = open_area(**area); !opened) return opened;
+    if (auto opened = open_area(**area); !opened) {
+        // Or it would be offered to peers, and a second call would succeed without holding it. A device keeps
+        // it as stopped, because its grants name it.
+        if (member_ != nullptr && !hooks_->is_device()) erase(name);
+        return opened;
+    }
     for (const auto& [id, peer] : links_.peers()) links_.offer(id, {*area}, false);
     store_->sync_later([](const result<void>&) {}); // so that it is still held after a power cut
     return {};

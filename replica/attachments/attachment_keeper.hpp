@@ -53,6 +53,8 @@ struct unnamed_files {
     std::set<std::string> changed_areas;                 // since their missing files were looked at
     instant next_look;
     std::map<std::string, named_files> named; // by area: for references that have left their keys
+    // Of `hashes`, those for which no search has been made yet, with the number of the one that will do.
+    std::map<std::pair<std::string, std::string>, std::uint64_t> unsearched;
 };
 
 // Makes a member's parts follow the tables of its areas: it wants what a table lists and the disk lacks, and
@@ -144,6 +146,8 @@ public:
     // Empty unless that call has last found an own file of the area whose bytes are nowhere.
     [[nodiscard]] std::string why_lost(const std::string& area) const;
     [[nodiscard]] bool is_asked_by_full_member() const;
+    // On a device: whether it does not know yet if it needs some file that it lacks.
+    [[nodiscard]] bool has_undecided_files() const { return !unnamed_.unsearched.empty(); }
     // The unnoted files of that area, or with "" of all areas. None unless the peer is a linked full member.
     [[nodiscard]] std::vector<unnoted_files::name> unnoted_for(const std::string& peer,
                                                                const std::string& area);
@@ -187,6 +191,7 @@ private:
     [[nodiscard]] bool erase_collected(core& locked, const std::vector<attachment_entry>& collected,
                                        bool are_new, std::vector<catalogue_write>& revivals);
     void want_missing(core& locked, const std::vector<attachment_entry>& missing);
+    void note_unnamed(const std::string& area, const std::string& sha256, bool is_searched);
     void want_no_more(const std::string& area, const std::string& sha256);
     void want_for(const reading& what);
     [[nodiscard]] bool is_unnamed(const std::string& area, const std::string& sha256) const;

@@ -40,7 +40,12 @@ void attachment_keeper::want_missing(core& locked, const std::vector<attachment_
     };
     for (const attachment_entry& one : missing) {
         auto reads_it = [&](const reading& waiting) { return waiting.entry->sha256 == one.sha256; };
-        if (!options.attachments_on_demand && (!options.is_device() || is_named(one))) {
+        const bool is_wanted =
+            !options.attachments_on_demand && (!options.is_device() || is_named(one));
+        if (!is_wanted && !options.attachments_on_demand)
+            note_unnamed(area, one.sha256, !is_behind && !is_search_owed);
+        if (is_wanted) {
+            unnamed_.unsearched.erase({area, one.sha256});
             if (is_unnamed(area, one.sha256)) unnamed_.hashes[area].erase(one.sha256);
             fetcher_.want(area, one);
         } else if (!options.attachments_on_demand &&
@@ -55,7 +60,20 @@ void attachment_keeper::want_missing(core& locked, const std::vector<attachment_
         on_area_changed(area);
 }
 
+// One search is enough, or a device whose area keeps changing would never be idle.
+void attachment_keeper::note_unnamed(const std::string& area, const std::string& sha256,
+                                     bool is_searched) {
+    const named_files& all = unnamed_.named[area];
+    const auto known = unnamed_.unsearched.find({area, sha256});
+    if (known != unnamed_.unsearched.end()) {
+        if (is_searched || all.has_finished(known->second)) unnamed_.unsearched.erase(known);
+    } else if (!is_searched && !is_unnamed(area, sha256)) {
+        unnamed_.unsearched[{area, sha256}] = all.next_search();
+    }
+}
+
 void attachment_keeper::want_no_more(const std::string& area, const std::string& sha256) {
+    unnamed_.unsearched.erase({area, sha256});
     fetcher_.drop(area, sha256);
     if (is_unnamed(area, sha256)) unnamed_.hashes[area].erase(sha256);
 }

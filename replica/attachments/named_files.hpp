@@ -27,11 +27,17 @@ public:
     [[nodiscard]] bool refresh(const keyspace& state, const version_vector& seen, instant now) {
         if (!search_ && seen != searched_ && now >= not_before_) {
             search_ = search{state, seen};
+            ++begun_;
             step(now);
         }
         return seen == searched_;
     }
 
+    // Searches are numbered from 1.
+    [[nodiscard]] std::uint64_t next_search() const { return begun_ + 1; }
+    [[nodiscard]] bool has_finished(std::uint64_t number) const {
+        return number + (search_ ? 1 : 0) <= begun_;
+    }
     [[nodiscard]] bool is_searching() const { return search_.has_value(); }
     void step(instant now) {
         constexpr std::int64_t keys_per_pause_ms = 20;
@@ -77,6 +83,7 @@ private:
     std::optional<version_vector> searched_;
     std::vector<std::uint64_t> found_; // sorted
     instant not_before_;
+    std::uint64_t begun_ = 0;
 };
 
 } // namespace weft

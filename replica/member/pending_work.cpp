@@ -180,7 +180,7 @@ void pending_work::add_links(tally& all) {
     if (full.linked.empty())
         return all.obstacles.push_back(
             {sync_state::offline, full.are_all_removed ? unfinished : unaffected, full.why_none});
-    if (all.sum.incoming_attachments > 0 ||
+    if (all.sum.incoming_attachments > 0 || attachments_.has_undecided_files() ||
         !std::ranges::all_of(
             full.linked, [this](const std::string& name) { return progress_of(name).gave_all; }))
         all.obstacles.push_back({sync_state::syncing, unaffected, ""});

@@ -75,6 +75,8 @@ void client_seat::admit(editor_admission given) {
         age_ = hocuspocus_age::current;
         return tell(*why);
     }
+    if (!joins && age_ == hocuspocus_age::before_3_4)
+        age_ = hocuspocus_age::current; // it was only slow
     wants_retry_ = is_stalled_;
     if (!joins) return;
     admission_.room->join(*this);
@@ -124,10 +126,9 @@ void client_seat::tell(const error& why) {
         token_wait_s_ = token_wait_s_max;
         return send(token_request());
     }
-    if (may_pass(why)) { // a refused login would end the retries
-        close_once(why);
-        return;
-    }
+    // A refused login would end the retries. After a close the application knows the reason already.
+    if (may_pass(why)) close_once(why);
+    if (may_pass(why) || may_repeat_refusal_) return;
     // With the first message version 2 gives the document up, so only version 3 reads the second.
     send(login_message(login_step::refused, why.detail));
     if (age_ == hocuspocus_age::before_3_4) send(leave_message(why.detail));

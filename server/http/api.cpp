@@ -439,11 +439,11 @@ http_response api::object_at(const http_request& request) const {
     }
     auto to = find_below(area_of(request), key, below.is_null() ? nullptr : &below);
     if (!to) return refusal(to.error());
-    if (to->tagged && to->tagged->is_named && asked->value_or(type_id{}) == type_id{})
+    if (const value* inner = to->inner_value(*asked))
         return ok(json::object{{"key", key},
                                {"type", "register"},
                                {"types", json::array{"register"}},
-                               {"value", json_of(to->tagged->content)}});
+                               {"value", json_of(*inner)}});
     std::optional<json::object> out;
     std::optional<http_response> refused;
     auto read = to->at.look([&](const state_view& now, std::span<const std::string_view> path) {

@@ -48,6 +48,9 @@ class Documents(Case):
         node.ops({"op": "put", "key": "run", "type": "remove_wins_map", "value": {"best": {"time": 95}}})
         self.assertEqual(node.do("get", "run", "--field", "best", "--field", "time"), "95")
         self.assertIn("no object", node.weft("get", "run", "--field", "best", "--field", "lap").err)
+        expect = {"op": "expect", "key": "run", "field": ["best", "time"]}
+        for more, status in (({"value": 95}, 200), ({"value": 9}, 409), ({}, 409)):
+            self.assertEqual(node.ops({**expect, **more})[0], status)
         node.ops({"op": "incr", "key": "run", "field": ["best", "time"], "by": 2})
         node.do("put", "run", "--field", "best", "lap", 3)
         self.assertEqual(node.value("run"), {"best": {"time": 97, "lap": 3}})

@@ -114,6 +114,9 @@ TABLE = [
     (note, "Vallve.", "Valve.", "Valve.", "Valve."),
     (note, "Die Tüür klemmmt", "Die Tür klemmt", "Die Tür klemmt oft", "Die Tür klemmt oft"),
     (note, "Close the vallve now.", "Close the valve now.", "Close the tap now.", "Close the tap now."),
+    (note, "the valvbe", "the valve", "the valve", "the valve"),
+    (note, "the seventeen carts", "the seven carts", "the seventy carts",
+     Either(("the seven seventy carts", "the seventy seven carts"))),
     (note, "on Monday", "on May", "on Friday", Either(("on May Friday", "on Friday May"))),
 
     (form, "Order 12 bolts", "Order 15 bolts", "Buy 12 screws", "Buy 15 screws"),
@@ -145,6 +148,10 @@ TABLE = [
     (checklist, "Check pump A, tea", "Check pump B, tea", "Check pump A!, tea", "Check pump B, tea"),
     (checklist, "Sweep the north hall, tea", "Sweep the south hall, tea", "Sweep the north hall!, tea",
      "Sweep the south hall, tea"),
+    (checklist, "unlock door, tea", "lock door, tea", "unlock door!, tea", "lock door, tea"),
+    (checklist, "Room ٢٠١, tea", "Room ٢٠٢, tea", "Room ٢٠١!, tea", "Room ٢٠٢, tea"),
+    (checklist, "买牛乃和面包, tea", "买牛奶和面包, tea", "买牛乃和面包!, tea", "买牛奶和面包!, tea"),
+    (checklist, "买牛奶, tea", "买牛肉, tea", "买牛奶!, tea", "买牛肉, tea"),
     (checklist, "a, b, c", "b, c, a", "a!, b, c", "b, c, a!"),
 
     (photos, [], ["one"], ["two"], Either((["one", "two"], ["two", "one"]))),

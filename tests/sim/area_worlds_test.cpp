@@ -174,6 +174,21 @@ BOOST_AUTO_TEST_CASE(an_area_packs_no_key_into_a_closed_folder) {
     BOOST_TEST(gateway->area("site").keys("").value().size() == 200U);
 }
 
+BOOST_AUTO_TEST_CASE(an_area_whose_hold_has_failed_is_not_held) {
+    sites s;
+    host& office = s.open("office", {});
+    s.add_in(office, "site");
+    host& gateway = s.open_gateway("gw", {""});
+    s.run_ms(3'000);
+    gateway.directory().fail(sim_fault{});
+    BOOST_TEST((gateway->hold("site").error().code == errc::io_failed));
+    gateway.directory().fail(std::nullopt);
+    s.run_ms(3'000);
+    BOOST_TEST(gateway->areas().value().empty());
+    BOOST_REQUIRE(gateway->hold("site"));
+    s.expect_count(gateway, "site", 1);
+}
+
 BOOST_AUTO_TEST_CASE(a_device_heals_after_a_failed_reset_and_offers_the_last_copy_of_a_file) {
     for (std::uint64_t seed : {41000315U, 41000635U}) {
         world_options options = world_of_members(seed);

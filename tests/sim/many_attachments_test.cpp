@@ -183,7 +183,7 @@ BOOST_FIXTURE_TEST_CASE(a_device_fetches_only_what_its_keys_name, device_story) 
 
 BOOST_FIXTURE_TEST_CASE(a_device_fetches_the_file_of_a_renamed_record, device_story) {
     replica area = hub->area("a");
-    for (int number = 0; number < 1'000; ++number)
+    for (int number = 0; number < 10'000; ++number)
         must_be(area.lww_register("filler:" + std::to_string(number)).set(number));
     auto rename = [&](std::uint64_t seed, const std::string& to) {
         const attachment made = attach_in(*this, hub, "a", "draft", noise_of(100, seed));
@@ -195,11 +195,19 @@ BOOST_FIXTURE_TEST_CASE(a_device_fetches_the_file_of_a_renamed_record, device_st
     (void)rename(2, "job:deleted");
     must_be(area.map("job:deleted").remove());
     host& guest = open_device("guest", {.read = {"a"}});
+    auto is_here_once_idle = [&](const attachment& file, const char* key) {
+        wait_until([&] {
+            return guest->area("a").map(key).get("photo").value_or(std::nullopt).has_value();
+        });
+        while (must_be(outcome_in<pending_status>(*this, [&](auto done) {
+                   guest->pending(done);
+               })).state != sync_state::idle)
+            run_ms(5);
+        return status_at(guest, "a", file).is_here;
+    };
+    BOOST_TEST(is_here_once_idle(before, "job:1"));
+    BOOST_TEST(is_here_once_idle(rename(3, "job:2"), "job:2"));
     run_ms(10'000);
-    BOOST_TEST(status_at(guest, "a", before).is_here);
-    const attachment later = rename(4, "job:2");
-    run_ms(10'000);
-    BOOST_TEST(status_at(guest, "a", later).is_here);
     BOOST_TEST(part_files_of(guest).size() == 2U);
 }
 

@@ -462,6 +462,11 @@ BOOST_AUTO_TEST_CASE(a_revert_names_a_device_whose_fast_clock_may_hide_a_distant
                [&](result<revert_report> done) { answer = std::move(done); });
         s.wait_until([&] { return answer.has_value(); });
         BOOST_TEST(answer->value().late_devices == (skew_ms == 0 ? 0U : 1U));
+        answer.reset();
+        revert(*far->open_area("a").value(), {.keys = {"other"}, .to = request.to, .dry_run = true},
+               [&](result<revert_report> done) { answer = std::move(done); });
+        s.wait_until([&] { return answer.has_value(); });
+        BOOST_TEST(answer->value().late_devices == 0U);
     }
 }
 

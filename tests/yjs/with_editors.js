@@ -483,8 +483,12 @@ stories.hocuspocus_2_hears_of_a_refusal = async () => {
         const alone = await new Client(hocuspocus2, a, `alone${!token}`, {token}).synced();
         alone.doc.getMap("m").set("photo", "x".repeat(7.6e6));
         await alone.refused(/^4413 .* MiB/);
-        await alone.refused(/^\D.* MiB/);
-        assert.equal(alone.line.dials, 2);
+        await eventually("it is refused again", () => alone.line.sentBytes > 2 * 7.6e6 && alone.provider.synced);
+        await sleep(token ? 7_000 : 0); // until the node no longer waits for the token
+        alone.doc.getMap("m").delete("photo");
+        alone.text.insert(0, "typed");
+        await eventually("it is stored", () => a.text(alone.key) === "typed");
+        assert.deepEqual([alone.line.dials, alone.refusals.filter(one => !one.startsWith("4413"))], [2, []]);
 
         const page = await new Client(hocuspocus2, a, `page${!token}`, {token}).synced();
         const notes = await new Client(hocuspocus2, a, `notes${!token}`, {token, beside: page}).synced();
