@@ -441,6 +441,7 @@ BOOST_AUTO_TEST_CASE(a_revert_names_a_device_whose_fast_clock_may_hide_a_distant
         BOOST_TEST_INFO_SCOPE(skew_ms);
         writer_story s;
         host& far = s.open("far", {"other"});
+        BOOST_REQUIRE(s.hub->area("a").counter("other").increment());
         s.add_in(s.hub, "a");
         s.expect_count(far, "a", 1);
         s.tab.kill(true);
