@@ -146,8 +146,8 @@ public:
     // Empty unless that call has last found an own file of the area whose bytes are nowhere.
     [[nodiscard]] std::string why_lost(const std::string& area) const;
     [[nodiscard]] bool is_asked_by_full_member() const;
-    // On a device: whether it does not know yet if it needs some file that it lacks.
-    [[nodiscard]] bool has_undecided_files() const { return !unnamed_.unsearched.empty(); }
+    // On a device: of how many missing files it does not know yet whether it needs them.
+    [[nodiscard]] std::size_t undecided_files() const { return unnamed_.unsearched.size(); }
     // The unnoted files of that area, or with "" of all areas. None unless the peer is a linked full member.
     [[nodiscard]] std::vector<unnoted_files::name> unnoted_for(const std::string& peer,
                                                                const std::string& area);

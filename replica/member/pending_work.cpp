@@ -173,6 +173,7 @@ void pending_work::add_doubts(std::vector<obstacle>& to) {
 void pending_work::add_links(tally& all) {
     using enum obstacle::upload;
     const full_links full = areas_.member().with_core([](core& c) { return full_links_of(c); });
+    all.sum.incoming_attachments += attachments_.undecided_files();
     if (full.heard) {
         const auto ago_ms = static_cast<std::uint64_t>(areas_.now().ms_since(*full.heard));
         all.sum.last_contact_ms = std::max(areas_.member().wall_ms(), ago_ms) - ago_ms;
@@ -180,7 +181,7 @@ void pending_work::add_links(tally& all) {
     if (full.linked.empty())
         return all.obstacles.push_back(
             {sync_state::offline, full.are_all_removed ? unfinished : unaffected, full.why_none});
-    if (all.sum.incoming_attachments > 0 || attachments_.has_undecided_files() ||
+    if (all.sum.incoming_attachments > 0 ||
         !std::ranges::all_of(
             full.linked, [this](const std::string& name) { return progress_of(name).gave_all; }))
         all.obstacles.push_back({sync_state::syncing, unaffected, ""});
