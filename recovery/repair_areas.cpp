@@ -7,6 +7,7 @@
 #include "recovery/open_area.hpp"
 #include "recovery/replay.hpp"
 #include "replica/areas/area_summary.hpp"
+#include "replica/storage/small_file.hpp"
 #include "replica/types/area_status.hpp"
 
 #include <algorithm>

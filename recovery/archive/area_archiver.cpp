@@ -10,6 +10,7 @@
 #include "replica/areas/area_summary.hpp"
 #include "replica/runtime/engine_port.hpp"
 #include "replica/state/vector_codec.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 

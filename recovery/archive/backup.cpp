@@ -5,7 +5,6 @@
 #include "recovery/archive/full_members.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/plain_store_warning.hpp"
-#include "recovery/archive/waited_answer.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/runtime/engine_port.hpp"
 
@@ -117,16 +116,14 @@ void replace_archive(replica& node, const std::string& url, const backup_options
 
 result<backup_status> replace_archive(replica& node, const std::string& url,
                                       const backup_options& options) {
-    return waited_answer<backup_status>(engine_port::of(node), [&](auto answer) {
-        replace_archive(node, url, options, std::move(answer));
-    });
+    return engine_port::of(node).wait_for<backup_status>(
+        [&](auto answer) { replace_archive(node, url, options, std::move(answer)); });
 }
 
 result<backup_status> back_up(replica& node, const std::string& url,
                               const backup_options& options) {
-    return waited_answer<backup_status>(engine_port::of(node), [&](auto answer) {
-        back_up(node, url, options, std::move(answer));
-    });
+    return engine_port::of(node).wait_for<backup_status>(
+        [&](auto answer) { back_up(node, url, options, std::move(answer)); });
 }
 
 } // namespace weft

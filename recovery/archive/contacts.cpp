@@ -5,6 +5,7 @@
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/areas/area_summary.hpp"
 #include "replica/runtime/engine_port.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 

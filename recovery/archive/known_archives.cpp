@@ -6,6 +6,7 @@
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/runtime/engine_port.hpp"
 #include "replica/state/attachment_marks.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <xxhash.h>
 
@@ -68,14 +69,8 @@ result<void> keep_known_archive(disk& files, const std::string& place, std::uint
         body.text(one.place);
         body.u64(one.id);
     }
-    (void)files.remove(unfinished_archives_file); // left by a crash
-    auto fresh = files.create(unfinished_archives_file);
-    if (!fresh) return fail(fresh.error());
-    if (auto done = (*fresh)->append(wrap(archives_magic, archives_version, body.view())); !done)
-        return done;
-    if (auto done = (*fresh)->sync(); !done) return done;
-    if (auto done = files.rename(unfinished_archives_file, known_archives_file); !done) return done;
-    return files.sync_directory();
+    return replace_file(files, known_archives_file, unfinished_archives_file,
+                        wrap(archives_magic, archives_version, body.view()), file_sync::durable);
 }
 
 std::uint64_t cluster_archive(const keyspace& common, const std::string& place) {

@@ -16,7 +16,6 @@
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revert_request.hpp"
 #include "recovery/archive/running_revert.hpp"
-#include "recovery/archive/waited_answer.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/runtime/engine_port.hpp"
@@ -667,8 +666,8 @@ void revert(replica& node, const revert_request& request,
 }
 
 result<revert_report> revert(replica& node, const revert_request& request) {
-    return waited_answer<revert_report>(
-        engine_port::of(node), [&](auto answer) { revert(node, request, std::move(answer)); });
+    return engine_port::of(node).wait_for<revert_report>(
+        [&](auto answer) { revert(node, request, std::move(answer)); });
 }
 
 void resume_revert(const std::shared_ptr<engine_port>& engine) {

@@ -1,6 +1,7 @@
 #include "recovery/disk/volume_checkpointer.hpp"
 
 #include "replica/areas/area_summary.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 #include <utility>

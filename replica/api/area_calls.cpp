@@ -10,6 +10,7 @@
 #include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/own_device.hpp"
+#include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
 
 #include <algorithm>

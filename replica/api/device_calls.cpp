@@ -6,6 +6,7 @@
 #include "replica/areas/area_release.hpp"
 #include "replica/links/own_address.hpp"
 #include "replica/member/member_features.hpp"
+#include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
 #include "replica/state/device_list.hpp"
 #include "replica/state/device_pause.hpp"

@@ -302,9 +302,9 @@ result<subscription_id> replica::on_primary_change(primary_callback callback) {
     if (!driver_->is_common()) return fail(refusal_at_area());
     return subscribe(
         std::move(callback), [&](core&, primary_callback pass) -> result<subscription_id> {
-            return subscription_id{driver_->election().subscribe(newest_only<primary_status>(
+            return driver_->election().subscribers().add(newest_only<primary_status>(
                 *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
-                [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }))};
+                [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }));
         });
 }
 

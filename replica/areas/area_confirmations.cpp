@@ -5,6 +5,7 @@
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/vector_codec.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 

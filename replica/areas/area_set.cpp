@@ -335,7 +335,7 @@ void area_set::announce(const held_area& area, area_state state) {
     member_->run().post([self = shared_from_this(), what = area_event{area.name, state}] {
         for (const auto& one : self->subscribers_.all()) {
             if (self->member_ == nullptr) return;
-            self->member_->calls().add([callback = one.second, what] { callback(what); });
+            self->member_->calls().add([callback = one, what] { callback(what); });
         }
     });
 }

@@ -2,11 +2,11 @@
 #include "replica/areas/area_confirmations.hpp"
 #include "replica/areas/area_hooks.hpp"
 #include "replica/areas/area_links.hpp"
-#include "replica/areas/area_subscribers.hpp"
 #include "replica/areas/held_area.hpp"
 #include "replica/areas/joint_changes.hpp"
 #include "replica/areas/member_view.hpp"
 #include "replica/cluster/area_holders.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/area_status.hpp"
 
 #include <atomic>
@@ -82,7 +82,7 @@ public:
 
     // ---- its parts; each says on which threads it may be used
 
-    [[nodiscard]] area_subscribers& subscribers() { return subscribers_; }
+    [[nodiscard]] subscription_table<area_callback>& subscribers() { return subscribers_; }
     [[nodiscard]] area_store& store() { return *store_; }
     [[nodiscard]] member_view& view() { return view_; }
     [[nodiscard]] area_links& links() { return links_; }
@@ -178,7 +178,7 @@ private:
     std::atomic<bool> in_use_{false};
     std::atomic<bool> finishing_{false};
     std::string member_name_;
-    area_subscribers subscribers_;
+    subscription_table<area_callback> subscribers_{first_subscription::of_areas};
 
     // The loop holds the mutex while it changes the next two, and reads them without it. Other threads hold
     // it while they read.

@@ -2,6 +2,7 @@
 
 #include "base/codec.hpp"
 #include "base/limits.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 #include <array>
@@ -31,13 +32,6 @@ auto attachment_numbers_of(Totals& what) {
 }
 
 } // namespace
-
-result<void> write_whole(disk& files, std::string_view name, byte_view content) {
-    (void)files.remove(name); // if it is there
-    auto made = files.create(name);
-    if (!made) return fail(made.error());
-    return (*made)->append(content);
-}
 
 std::optional<area_summary> read_summary(disk& files) {
     auto content = read_file(files, summary_name);

@@ -53,8 +53,4 @@ inline constexpr std::string_view promoted_name = "promoted.weft";
 [[nodiscard]] std::optional<area_summary> read_summary(disk& files);
 [[nodiscard]] result<void> write_summary(disk& files, const area_summary& what);
 
-// Replaces a small file of an area_store. Removing and writing lie in one record there, so a crash leaves the
-// old content or the new one.
-[[nodiscard]] result<void> write_whole(disk& files, std::string_view name, byte_view content);
-
 } // namespace weft

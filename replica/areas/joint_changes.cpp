@@ -5,6 +5,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 

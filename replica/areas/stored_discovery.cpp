@@ -4,6 +4,7 @@
 #include "replica/areas/area_summary.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <utility>
 

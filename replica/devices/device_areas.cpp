@@ -8,6 +8,7 @@
 #include "replica/devices/device_refusal.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/mender.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 

@@ -8,6 +8,7 @@
 #include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/device_pause.hpp"
+#include "replica/storage/small_file.hpp"
 
 namespace weft {
 namespace {

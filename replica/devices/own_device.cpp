@@ -2,6 +2,7 @@
 
 #include "base/shell_word.hpp"
 #include "replica/areas/area_summary.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 
@@ -111,16 +112,8 @@ result<void> own_device::store(disk& files) const {
     invitation now = invitation_;
     hold.unlock();
     if (auto there = stored_invitation(files); there && *there == now) return {};
-    if (auto made =
-            write_whole(files, fresh_invitation_file, as_bytes(text_of_invitation(now) + "\n"));
-        !made)
-        return made;
-    auto fresh = files.open(fresh_invitation_file);
-    if (!fresh) return fail(fresh.error());
-    if (auto synced = (*fresh)->sync(); !synced) return synced;
-    if (auto renamed = files.rename(fresh_invitation_file, invitation_file); !renamed)
-        return renamed;
-    return files.sync_directory();
+    return replace_file(files, invitation_file, fresh_invitation_file,
+                        as_bytes(text_of_invitation(now) + "\n"), file_sync::durable);
 }
 
 result<std::optional<invitation>> stored_invitation(disk& files) {

@@ -1,12 +1,11 @@
 #pragma once
 #include "base/env.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/devices.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <functional>
-#include <map>
 #include <memory>
-#include <mutex>
 #include <vector>
 
 namespace weft {
@@ -23,7 +22,7 @@ public:
 
     // From any thread.
     [[nodiscard]] subscription_id subscribe(waiting_callback callback);
-    void unsubscribe(subscription_id id);
+    void unsubscribe(subscription_id id) { all_.remove(id); }
     void look_soon();
 
     // Loop thread only.
@@ -40,10 +39,7 @@ private:
     std::function<std::vector<device_wait>()> waits_now_;
     std::unique_ptr<timer> timer_;
     bool is_stopped_ = false;
-
-    std::mutex mutex_; // for the next two
-    std::map<subscription_id, subscriber> all_;
-    std::uint64_t next_id_ = std::uint64_t{3} << 59U; // apart from those of other subscriptions
+    subscription_table<subscriber> all_{first_subscription::of_waits};
 };
 
 } // namespace weft

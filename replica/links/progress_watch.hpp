@@ -3,6 +3,7 @@
 #include "replica/links/peer_table.hpp"
 #include "replica/links/session.hpp"
 #include "replica/step/step_context.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/peer_progress.hpp"
 #include "replica/types/subscription.hpp"
 
@@ -67,7 +68,7 @@ private:
     std::map<subscription_id, progress_callback> subscribers_;
     std::map<std::string, peer_progress> notified_;
     // Starts high, so that the ids differ from those of other subscriptions.
-    std::uint64_t next_subscriber_ = std::uint64_t{1} << 62U;
+    std::uint64_t next_subscriber_ = first_subscription::of_progress;
 };
 
 } // namespace weft

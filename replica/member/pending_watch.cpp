@@ -24,9 +24,7 @@ error not_uploaded(const pending_status& now) {
 } // namespace
 
 subscription_id pending_watch::subscribe(pending_callback callback) {
-    std::lock_guard hold(mutex_);
-    const subscription_id id{next_id_++};
-    subscribers_[id] = {std::move(callback)};
+    const subscription_id id = subscribers_.add({std::move(callback)});
     common_.run().post([weak = weak_from_this()] {
         if (auto self = weak.lock()) self->look();
     });
@@ -41,16 +39,14 @@ subscription_id pending_watch::subscribe_progress(core& common, progress_callbac
             if (!self || self->is_stopped_) return;
             self->work_.has_areas_or_files() ? self->on_news(true) : callback(now);
         });
-    std::lock_guard hold(mutex_);
-    of_progress_[id] = {std::move(callback)};
+    of_progress_.add_as(id, {std::move(callback)});
     is_watched_ = true;
     return id;
 }
 
 void pending_watch::unsubscribe(subscription_id id) {
-    std::lock_guard hold(mutex_);
-    subscribers_.erase(id);
-    of_progress_.erase(id);
+    subscribers_.remove(id);
+    of_progress_.remove(id);
 }
 
 void pending_watch::ask(std::optional<instant> until, answer done) {
@@ -66,7 +62,6 @@ void pending_watch::stop() {
     timer_.reset();
     for (const question& one : std::exchange(questions_, {}))
         one.done(fail(errc::closed, "the replica is closed"));
-    std::lock_guard hold(mutex_);
     subscribers_.clear();
     of_progress_.clear();
 }
@@ -82,12 +77,12 @@ void pending_watch::look() {
     auto keep = shared_from_this();
     if (is_stopped_ || common_.closed()) return;
     due_ = instant::never();
-    std::unique_lock hold(mutex_);
+    is_watched_ =
+        false; // before the tables are read, so that a new subscriber's mark is not overwritten
     const bool wants_pending = !subscribers_.empty() || !questions_.empty();
     const bool wants_progress = !of_progress_.empty();
-    is_watched_ = wants_pending || wants_progress;
-    hold.unlock();
-    if (!is_watched_) return;
+    if (!wants_pending && !wants_progress) return;
+    is_watched_ = true;
 
     const instant began = common_.now();
     std::vector<std::function<void()>> calls;
@@ -112,28 +107,26 @@ void pending_watch::tell(const pending_status& now, std::vector<std::function<vo
             [done = one.done, now, is_met] { is_met ? done(now) : done(fail(not_uploaded(now))); });
         return true;
     });
-    std::lock_guard hold(mutex_);
-    for (auto& [id, one] : subscribers_) {
+    subscribers_.update([&](subscriber& one) {
         if (one.told) one.told->last_contact_ms = now.last_contact_ms; // that alone is no news
-        if (std::exchange(one.told, now) == now) continue;
+        if (std::exchange(one.told, now) == now) return;
         calls.emplace_back([this, callback = one.callback, now] {
             if (!is_stopped_) callback(now);
         });
-    }
+    });
 }
 
 // A peer may have lacked a change, and got it, between two looks.
 void pending_watch::tell(const peer_progress& now, std::vector<std::function<void()>>& calls) {
-    std::lock_guard hold(mutex_);
-    for (auto& [id, one] : of_progress_) {
+    of_progress_.update([&](progress_subscriber& one) {
         const auto [before, changes] = std::exchange(one.seen[now.peer], {now, changes_});
         const bool is_news = (now.has_all && (!before.has_all || changes != changes_)) ||
                              (now.gave_all && !before.gave_all);
-        if (!is_news) continue;
+        if (!is_news) return;
         calls.emplace_back([this, callback = one.callback, now] {
             if (!is_stopped_) callback(now);
         });
-    }
+    });
 }
 
 } // namespace weft

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/peer_progress.hpp"
 #include "replica/types/pending.hpp"
 #include "replica/types/subscription.hpp"
@@ -8,7 +9,6 @@
 #include <list>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 
 namespace weft {
@@ -69,11 +69,8 @@ private:
     std::uint64_t changes_ = 0;
     bool is_stopped_ = false;
     std::atomic<bool> is_watched_ = false;
-
-    std::mutex mutex_; // for the rest
-    std::map<subscription_id, subscriber> subscribers_;
-    std::map<subscription_id, progress_subscriber> of_progress_;
-    std::uint64_t next_id_ = std::uint64_t{1} << 58U; // apart from those of other subscriptions
+    subscription_table<subscriber> subscribers_{first_subscription::of_pending};
+    subscription_table<progress_subscriber> of_progress_{first_subscription::of_progress};
 };
 
 } // namespace weft

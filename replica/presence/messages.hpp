@@ -3,6 +3,7 @@
 #include "replica/presence/onward_links.hpp"
 #include "replica/presence/presence_records.hpp"
 #include "replica/step/step_context.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/options.hpp"
 
 #include <deque>
@@ -116,7 +117,7 @@ private:
 
     std::vector<arrival> untold_;
     std::map<subscription_id, std::shared_ptr<const listener>> subscribers_;
-    std::uint64_t next_subscriber_ = std::uint64_t{1} << 59U; // apart from other subscriptions
+    std::uint64_t next_subscriber_ = first_subscription::of_messages;
 };
 
 // What a message counts for in a queue.

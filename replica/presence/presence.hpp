@@ -3,6 +3,7 @@
 #include "replica/presence/onward_links.hpp"
 #include "replica/presence/presence_records.hpp"
 #include "replica/step/step_context.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/options.hpp"
 
 #include <map>
@@ -115,7 +116,7 @@ private:
     std::map<std::string, std::shared_ptr<const presence_step>> shown_;
     std::vector<presence_event> untold_;
     std::map<subscription_id, std::shared_ptr<const presence_callback>> subscribers_;
-    std::uint64_t next_subscriber_ = std::uint64_t{1} << 60U; // apart from other subscriptions
+    std::uint64_t next_subscriber_ = first_subscription::of_presence;
 };
 
 } // namespace weft

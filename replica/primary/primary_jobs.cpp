@@ -55,6 +55,4 @@ std::size_t primary_jobs::running() const {
         std::count_if(jobs_.begin(), jobs_.end(), [](const auto& e) { return e.second.runs; }));
 }
 
-bool primary_jobs::all_ended() const { return running() == 0; }
-
 } // namespace weft

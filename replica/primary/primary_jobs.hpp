@@ -21,7 +21,6 @@ public:
     void forbid(std::int64_t within_ms);
     void renew(std::int64_t ms);
     [[nodiscard]] bool allowed() const { return token_ != 0; }
-    [[nodiscard]] bool all_ended() const;
     [[nodiscard]] std::size_t running() const;
 
 private:

@@ -3,10 +3,10 @@
 #include "base/codec.hpp"
 #include "base/frame.hpp"
 #include "base/limits.hpp"
-#include "replica/areas/area_summary.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/vector_codec.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -115,7 +115,7 @@ last_contacts contact_file::contacts_now() const {
 void contact_file::write(last_contacts all) {
     disk& files = member_.environment().files;
     bytes content = encode_contacts(all, member_.environment().time);
-    if (write_whole(files, fresh_heard_file, content) && files.rename(fresh_heard_file, heard_file))
+    if (replace_file(files, heard_file, fresh_heard_file, content, file_sync::none))
         saved_ = std::move(all);
 }
 

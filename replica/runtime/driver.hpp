@@ -12,6 +12,7 @@
 #include "replica/runtime/shutdown_state.hpp"
 #include "replica/runtime/step_pacer.hpp"
 #include "replica/runtime/storage_effects.hpp"
+#include "replica/runtime/waited_for.hpp"
 #include "replica/runtime/write_order.hpp"
 
 #include <atomic>
@@ -213,12 +214,6 @@ public:
             auto boxed = std::make_shared<std::decay_t<Outcome>>(std::forward<Outcome>(what));
             self->calls_->add([callback, boxed] { callback(std::move(*boxed)); });
         };
-    }
-    // True while a blocking call begins the work that it then waits for. The answer must not go through the
-    // application's own loop, because that loop may be the one that waits.
-    [[nodiscard]] static bool& caller_waits() {
-        thread_local bool waits = false;
-        return waits;
     }
 
     void happened(decltype(event::what) what);                                     // on the loop

@@ -197,10 +197,4 @@ void elector::perform(submit_request& what) {
 
 primary_status elector::now() const { return published_.read(of_.environment().time); }
 
-std::uint64_t elector::subscribe(primary_callback callback) {
-    return published_.subscribe(std::move(callback));
-}
-
-void elector::unsubscribe(std::uint64_t id) { published_.unsubscribe(id); }
-
 } // namespace weft

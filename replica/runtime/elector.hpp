@@ -49,11 +49,11 @@ public:
     // Called before and after a job is added or ends, so that the jobs learn whether they may run.
     void jobs_changed();
 
-    // These three may be called from any thread.
+    // These two may be called from any thread.
     [[nodiscard]] primary_status now() const;
-    // Returns an id that no other subscription has.
-    [[nodiscard]] std::uint64_t subscribe(primary_callback callback);
-    void unsubscribe(std::uint64_t id);
+    [[nodiscard]] subscription_table<primary_callback>& subscribers() {
+        return published_.subscribers();
+    }
 
 private:
     // Steps the election with the event, and performs the effects.

@@ -96,12 +96,6 @@ std::function<void(std::function<void()>)> engine_port::delivery() {
 
 result<loop*> engine_port::may_wait() { return driver_.may_wait(); }
 
-void engine_port::begin_awaited(const std::function<void()>& begin) {
-    driver::caller_waits() = true;
-    begin();
-    driver::caller_waits() = false;
-}
-
 void engine_port::end_events() { driver_.calls().end_events(); }
 
 // ---- the history

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/thread_safety.hpp"
+#include "replica/runtime/waited_for.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/keyspace.hpp"
 #include "replica/storage/log.hpp"
@@ -172,9 +173,11 @@ public:
     // An error if this thread must not wait for the loop: it is the loop's, or it is inside a transaction.
     // Otherwise as driver::may_wait.
     [[nodiscard]] result<loop*> may_wait();
-    // Runs `begin`, which begins work that this thread then waits for. Callbacks that `outward` wraps
-    // meanwhile are called directly, because the application's own loop may be the thread that waits.
-    static void begin_awaited(const std::function<void()>& begin);
+    // As blocking_call. If the replica closes before it answers, the error says why.
+    template <class Outcome, class Start>
+    [[nodiscard]] result<Outcome> wait_for(Start start) {
+        return blocking_call<Outcome>(*this, std::move(start), [this] { return why_closed(); });
+    }
     // Subscribers get no more events.
     void end_events();
 

@@ -4,6 +4,7 @@
 #include "replica/core.hpp"
 #include "replica/member/member_features.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <algorithm>
 

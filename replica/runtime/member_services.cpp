@@ -58,7 +58,7 @@ void member_services::notify_elector() {
 }
 
 void member_services::unsubscribe(subscription_id id) {
-    elector_->unsubscribe(static_cast<std::uint64_t>(id));
+    elector_->subscribers().remove(id);
     areas().subscribers().remove(id);
     features_of(driver_).unsubscribe(id);
 }

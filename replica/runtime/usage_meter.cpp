@@ -3,7 +3,7 @@
 #include "base/codec.hpp"
 #include "base/frame.hpp"
 #include "base/limits.hpp"
-#include "replica/areas/area_summary.hpp"
+#include "replica/storage/small_file.hpp"
 
 #include <chrono>
 #include <utility>
@@ -78,8 +78,7 @@ void usage_meter::save() {
     byte_writer out;
     out.u32(crc32c(body.view()));
     out.raw(body.view());
-    if (write_whole(files_, fresh_usage_file, out.view()))
-        (void)files_.rename(fresh_usage_file, usage_file);
+    (void)replace_file(files_, usage_file, fresh_usage_file, out.view(), file_sync::none);
 }
 
 std::vector<link_usage> usage_meter::read() const {

@@ -223,12 +223,6 @@ std::vector<void_span> void_spans_of(const keyspace& state, replica_id origin,
     return out;
 }
 
-std::optional<void_span> void_span_in(const operation& op) {
-    if (op.path.size() != 4 || op.path[0] != forks_key || op.path[1] != spans_field)
-        return std::nullopt;
-    return read_void_span(op.path[2], op.argument);
-}
-
 bool was_used_twice(const keyspace& state, dot operation) {
     return std::ranges::any_of(void_spans_of(state, operation.replica), [&](const void_span& one) {
         return one.first <= operation.counter && operation.counter <= one.last;

@@ -97,8 +97,6 @@ struct void_span {
 // The copies of changes that devices wrote again because `here` lacks them, and whose originals are `there`.
 [[nodiscard]] std::vector<new_span> doubled_spans(const keyspace& state, const version_vector& here,
                                                   const version_vector& there);
-// Nothing unless the operation is a write_of_span.
-[[nodiscard]] std::optional<void_span> void_span_in(const operation& op);
 // Whether a void change, too, may have had that dot.
 [[nodiscard]] bool was_used_twice(const keyspace& state, dot operation);
 

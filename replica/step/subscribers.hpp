@@ -3,6 +3,7 @@
 #include "replica/state/conflicts.hpp"
 #include "replica/step/followers.hpp"
 #include "replica/step/step_context.hpp"
+#include "replica/step/subscription_table.hpp"
 #include "replica/types/subscription.hpp"
 
 #include <deque>
@@ -92,7 +93,7 @@ private:
     std::map<subscription_id, std::shared_ptr<const subscriber>> of_changes_;
     std::map<subscription_id, std::shared_ptr<const conflict_callback>> of_conflicts_;
     followers following_;
-    std::uint64_t next_id_ = 1;
+    std::uint64_t next_id_ = first_subscription::of_changes;
     std::vector<object_changes> events_without_now_; // events that are told with this step
     std::deque<changed_state> changed_states_;
     std::deque<beginning> beginnings_;
