@@ -1,7 +1,7 @@
 #include "health/health.hpp"
 
 #include "base/system/paths.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -21,7 +21,7 @@
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "replica/devices/own_device.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/limits.hpp"
 #include "transport/adapter/adapter.hpp"
 #include "transport/asio_loop.hpp"

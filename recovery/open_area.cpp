@@ -6,7 +6,7 @@
 #include "recovery/disk/volume.hpp"
 #include "recovery/replay.hpp"
 #include "replica/areas/area_set.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
 

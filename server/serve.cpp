@@ -2,7 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "recovery/accept_stream.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "server/editors/server.hpp"
 #include "server/http/control_port.hpp"
 #include "server/http/origin.hpp"

@@ -8,7 +8,7 @@
 #include "recovery/open_replica.hpp"
 #include "recovery/stores/store_url.hpp"
 #include "replica/api/replica_probe.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/change_codec.hpp"
 #include "simulator/store.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "base/check.hpp"
 #include "replica/api/touch_feed.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/device_text.hpp"
 
 #include <algorithm>

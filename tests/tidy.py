@@ -56,16 +56,18 @@ for folder in ("include/weft", "tests", "bench", "examples"):
 
 # The folders of replica/, lowest first; "." is the core itself. A folder includes only those before it.
 ENGINE_FOLDERS = ["types", "state", "difference", "storage", "step", "history", "presence", "links", "cluster",
-                  "primary", "afresh", ".", "runtime", "areas", "attachments", "devices", "member", "structs", "api"]
+                  "primary", "afresh", ".", "runtime", "areas", "attachments", "devices", "resets", "member",
+                  "structs", "api"]
 # The exceptions: the headers of higher folders that a folder may include.
 UPWARDS = {
     # The common area's driver owns the other areas, and each of them has a driver.
-    "runtime": ["areas/area_report", "areas/area_set", "areas/area_summary", "areas/area_ties",
-                "member/member_features"],
+    "runtime": ["areas/area_set", "areas/area_ties", "member/elector", "member/engine_port", "member/local_member",
+                "member/member_services", "resets/log_search", "resets/mender"],
+    "resets": ["member/local_member"],
     # An open area is a replica. The glance at a device's core says why members refuse it.
-    "areas": ["api/replica", "api/replica_probe", "devices/device_refusal"],
+    "areas": ["api/replica", "api/replica_probe", "devices/device_refusal", "resets/mender"],
     # A member shuts a device out by the call that an operator would use.
-    "devices": ["api/replica"],
+    "devices": ["api/replica", "resets/mender"],
     # Handles take structs, whose members are written through handles.
     "structs": ["api/fields", "api/sequence_handles", "api/store_access"],
 }
@@ -97,7 +99,7 @@ CORE_USERS = {
 # These include the engine's headers to build a core or a driver, and call none that runs.
 CORE_BUILDERS = ["recovery/open_area.cpp", "recovery/replay.hpp"]
 CORE_HEADERS = ["replica/core.hpp", "replica/parts.hpp", "replica/runtime/driver.hpp"]
-PORT_HEADER = "replica/runtime/engine_port.hpp"
+PORT_HEADER = "replica/member/engine_port.hpp"
 CORE_REACH = re.compile(r"\b(with_core|with_core_behind|with_open_core|unlocked_core)\b|(\.|->)engine\(\)|\bcore ?&")
 
 # Both calls unpack all keys of a state. They are for released programs, and for tests.

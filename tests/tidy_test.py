@@ -57,7 +57,7 @@ class TidyTest(unittest.TestCase):
             self.finds("health/watch.cpp", 1, "reaches the core", tree("health", "watch.cpp", call + "\n"))
         self.assertEqual(self.check(tree("recovery", "open_replica.cpp", "core& c;\n")), [])
         for folder, header, rule in [("health", "replica/runtime/driver.hpp", "the engine's own"),
-                                     ("node", "replica/runtime/engine_port.hpp", "not for applications")]:
+                                     ("node", "replica/member/engine_port.hpp", "not for applications")]:
             planted = {header: "#pragma once\n", **tree(folder, "watch.cpp", f'#include "{header}"\n')}
             self.finds(f"{folder}/watch.cpp", 1, rule, planted)
 

@@ -4,7 +4,7 @@
 #include "recovery/archive/backup.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/held_area.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 #include "recovery/archive/archive_merger.hpp"
 
 #include "recovery/archive/area_objects.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 namespace weft {
 namespace {

@@ -2,7 +2,7 @@
 #include "recovery/archive/archiver.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <memory>
 #include <string>

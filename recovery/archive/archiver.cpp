@@ -13,7 +13,7 @@
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/start_doubt.hpp"
 #include "recovery/stores/store_url.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/attachment_marks.hpp"
 #include "replica/state/catalogue.hpp"
 

@@ -8,7 +8,7 @@
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 #include "replica/areas/area_summary.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/vector_codec.hpp"
 #include "replica/storage/small_file.hpp"
 

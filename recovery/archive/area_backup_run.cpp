@@ -2,7 +2,7 @@
 
 #include "replica/api/replica.hpp"
 #include "replica/areas/held_area.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/repository.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 

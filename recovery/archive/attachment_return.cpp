@@ -2,7 +2,7 @@
 
 #include "base/limits.hpp"
 #include "recovery/archive/area_objects.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 namespace weft {
 

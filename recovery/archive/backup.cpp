@@ -6,7 +6,7 @@
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/plain_store_warning.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 namespace weft {
 namespace {

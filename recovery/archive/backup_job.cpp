@@ -12,7 +12,7 @@
 #include "recovery/archive/timeline_claim.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "recovery/disk/snapshot.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 
 #include "recovery/archive/archiver.hpp"
 #include "recovery/disk/numbered_file.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 namespace weft {
 namespace {

@@ -4,7 +4,7 @@
 #include "recovery/archive/backup.hpp"
 #include "recovery/archive/backup_lease.hpp"
 #include "recovery/archive/expiry.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 #include "recovery/archive/gap_backup.hpp"
 
 #include "recovery/archive/backup.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 #include <utility>

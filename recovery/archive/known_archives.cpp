@@ -4,7 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/attachment_marks.hpp"
 #include "replica/storage/small_file.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "clock/time_text.hpp"
 #include "recovery/archive/contacts.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <set>
 

@@ -1,7 +1,7 @@
 #pragma once
 #include "recovery/archive/rebuild.hpp"
 #include "recovery/archive/revert_deeds.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <functional>
 #include <memory>

@@ -1,6 +1,6 @@
 #include "recovery/archive/local_past.hpp"
 
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/storage/block_store.hpp"
 
 namespace weft {

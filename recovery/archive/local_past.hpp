@@ -2,7 +2,7 @@
 #include "recovery/archive/past.hpp"
 #include "recovery/archive/worker.hpp"
 #include "recovery/disk/snapshot.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <functional>
 #include <memory>

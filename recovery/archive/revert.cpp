@@ -18,7 +18,7 @@
 #include "recovery/archive/running_revert.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/state_release.hpp"
 #include "replica/storage/block_store.hpp"

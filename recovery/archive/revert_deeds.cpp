@@ -1,7 +1,7 @@
 #include "recovery/archive/revert_deeds.hpp"
 
 #include "recovery/archive/revert_history.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "recovery/archive/revert.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/history/undo_plan.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/vector_codec.hpp"
 
 #include <array>

@@ -1,6 +1,6 @@
 #pragma once
 #include "clock/version_vector.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <array>
 #include <optional>

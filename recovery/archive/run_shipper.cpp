@@ -1,6 +1,6 @@
 #include "recovery/archive/run_shipper.hpp"
 
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
 
 #include <algorithm>

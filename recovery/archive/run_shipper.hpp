@@ -3,7 +3,7 @@
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/repository.hpp"
 #include "recovery/archive/worker.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <deque>
 #include <functional>

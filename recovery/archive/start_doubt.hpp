@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 namespace weft {
 

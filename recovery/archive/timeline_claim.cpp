@@ -4,7 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/timeline.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/state/fork_notes.hpp"
 
 #include <algorithm>

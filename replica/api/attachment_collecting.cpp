@@ -2,7 +2,7 @@
 #include "replica/api/attachments.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
 #include "replica/attachments/area_attachments.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 

@@ -5,8 +5,8 @@
 #include "base/limits.hpp"
 #include "replica/bundle_facts.hpp"
 #include "replica/core.hpp"
+#include "replica/resets/log_search.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/log_search.hpp"
 #include "replica/state/change_codec.hpp"
 #include "replica/state/vector_codec.hpp"
 

@@ -5,7 +5,7 @@
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_release.hpp"
 #include "replica/links/own_address.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
 #include "replica/state/device_list.hpp"

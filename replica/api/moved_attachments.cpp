@@ -3,7 +3,7 @@
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/state/attachment_marks.hpp"
 
 #include <algorithm>

@@ -4,7 +4,7 @@
 #include "replica/api/subscribing.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/pending_changes.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 
 namespace weft {
 namespace {

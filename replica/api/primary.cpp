@@ -2,8 +2,8 @@
 #include "base/thread_safety.hpp"
 #include "replica/api/named_job.hpp"
 #include "replica/core.hpp"
+#include "replica/member/elector.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/elector.hpp"
 #include "replica/state/object_content.hpp"
 
 #include <algorithm>

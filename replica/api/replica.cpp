@@ -7,9 +7,9 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/elector.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/elector.hpp"
 #include "replica/runtime/waited_for.hpp"
 #include "replica/state/device_list.hpp"
 

@@ -1,7 +1,7 @@
 // The calls of `replica` about forks.
 #include "replica/api/replica.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 #include "replica/runtime/waited_for.hpp"
 
 namespace weft {

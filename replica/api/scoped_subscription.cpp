@@ -2,8 +2,8 @@
 
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/member/elector.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/elector.hpp"
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 #include "replica/api/member_loop.hpp"
 #include "replica/devices/device_serving.hpp"
 #include "replica/links/device_sessions.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -10,8 +10,8 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/deferred_directory.hpp"
 #include "replica/core.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 #include "replica/state/paging/limits.hpp"
 #include "replica/storage/block_store.hpp"
 

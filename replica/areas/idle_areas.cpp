@@ -3,8 +3,8 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 #include "replica/state/paging/key_cache.hpp"
 
 #include <algorithm>

@@ -6,8 +6,8 @@
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_refusal.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 #include "replica/storage/small_file.hpp"
 
 #include <algorithm>

@@ -16,7 +16,7 @@ namespace weft {
 
 // Owns `session::fork`. Compares what peers have of each origin with what is here, to find a lost tail or two
 // histories under one id. Decides when this replica takes a new id, and which peers get what it wrote under
-// which id. afresh/mender.hpp acts on what is found.
+// which id. resets/mender.hpp acts on what is found.
 //
 // A replica may lose the end of its log without noticing. It then goes on under its id, and reuses the dots
 // of the lost operations. Changes name their causes by dots, and at a peer with the other history the dots

@@ -3,7 +3,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/attachments/area_attachments.hpp"
 #include "replica/core.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

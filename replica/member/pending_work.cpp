@@ -7,8 +7,8 @@
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_areas.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 
 #include <algorithm>
 #include <array>

@@ -50,7 +50,7 @@ struct votes_stored {
 // A job is about to be added, or was added or removed, or has ended.
 struct jobs_updated {};
 
-// These four are the calls of the same names in replica/runtime/elector.hpp.
+// These four are the calls of the same names in replica/member/elector.hpp.
 struct enable_called {
     primary_settings settings;
     bool again = false;

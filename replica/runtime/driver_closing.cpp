@@ -1,11 +1,11 @@
 // How a driver ends: cleanly, as if killed, or because its disk failed.
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/member/elector.hpp"
+#include "replica/member/member_services.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/checkpointer.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/elector.hpp"
-#include "replica/runtime/member_services.hpp"
-#include "replica/runtime/mender.hpp"
 
 #include <utility>
 

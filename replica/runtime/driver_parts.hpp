@@ -16,7 +16,7 @@
 namespace weft {
 
 struct archive_environment; // recovery/archive/archiver.hpp
-class mender;               // replica/runtime/mender.hpp
+class mender;               // replica/resets/mender.hpp
 
 // Everything outside the core that a running replica uses. The references are borrowed for the driver's
 // lifetime.

@@ -3,7 +3,7 @@
 #include "base/limits.hpp"
 #include "replica/core.hpp"
 #include "replica/difference/sliced_work.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>

@@ -145,7 +145,7 @@ struct compare_log {
     kind of = kind::hello;
     std::uint32_t number = 0; // of a question
 };
-// Something is known of a fork that was not known before: afresh/mender.hpp.
+// Something is known of a fork that was not known before: resets/mender.hpp.
 struct mend {
     session_id session{};
     std::optional<fork_message> answer = {}; // of that peer

@@ -1,7 +1,7 @@
 #include "server/editors/stored_document.hpp"
 
 #include "base/limits.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 #include "server/editors/limits.hpp"
 
 #include <algorithm>

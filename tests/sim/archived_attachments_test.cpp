@@ -1,7 +1,7 @@
 #include "base/limits.hpp"
 #include "find/collection.hpp"
 #include "recovery/archive/attachment_objects.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "tests/sim/archiving_office.hpp"
 #include "tests/sim/attaching.hpp"
 

@@ -1,7 +1,7 @@
 #include "tests/sim/attachment_workload.hpp"
 
 #include "base/sha256.hpp"
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #pragma once
+#include "replica/member/elector.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/elector.hpp"
 #include "tests/sim/member_story.hpp"
 
 #include <map>

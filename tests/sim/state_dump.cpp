@@ -2,7 +2,7 @@
 
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <fmt/format.h>

@@ -15,8 +15,3 @@
 #include "replica/devices/device_serving.cpp"
 #include "replica/devices/own_device.cpp"
 #include "replica/devices/wait_watch.cpp"
-#include "replica/member/attachment_port.cpp"
-#include "replica/member/member_features.cpp"
-#include "replica/member/pending_watch.cpp"
-#include "replica/member/pending_work.cpp"
-#include "replica/member/background_check.cpp"

@@ -498,7 +498,7 @@ FEATURE_BUGS = [
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
      "    if (moment_ms != never_ms && carries_moments()) op.moment",
      "    if (!PLANTED && moment_ms != never_ms && carries_moments()) op.moment"),
-    ("fork_loses_its_changes", "replica/runtime/mender.cpp",
+    ("fork_loses_its_changes", "replica/resets/mender.cpp",
      "done = c.links.rejoin_replay.write_own(all, wall_ms);",
      "done = PLANTED ? rejoin_replay::outcome{} : c.links.rejoin_replay.write_own(all, wall_ms);"),
     ("backup_has_each_area_at_its_turn", "recovery/archive/area_backup_run.cpp",

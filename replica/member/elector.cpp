@@ -1,4 +1,4 @@
-#include "replica/runtime/elector.hpp"
+#include "replica/member/elector.hpp"
 
 #include "replica/core.hpp"
 #include "replica/primary/election_core.hpp"

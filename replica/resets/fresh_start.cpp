@@ -1,4 +1,4 @@
-#include "replica/runtime/fresh_start.hpp"
+#include "replica/resets/fresh_start.hpp"
 
 #include "base/reserved_key.hpp"
 #include "base/shell_word.hpp"

@@ -1,4 +1,4 @@
-#include "replica/runtime/mender.hpp"
+#include "replica/resets/mender.hpp"
 
 #include "base/reserved_key.hpp"
 #include "base/shell_word.hpp"

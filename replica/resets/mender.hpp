@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/runtime/heal_schedule.hpp"
+#include "replica/resets/heal_schedule.hpp"
 #include "replica/step/effect.hpp"
 
 #include <deque>

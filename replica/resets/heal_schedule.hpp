@@ -1,5 +1,5 @@
 #pragma once
-#include "replica/runtime/fresh_start.hpp"
+#include "replica/resets/fresh_start.hpp"
 
 namespace weft {
 

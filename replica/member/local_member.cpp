@@ -1,11 +1,11 @@
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 
 #include "replica/areas/area_set.hpp"
 #include "replica/attachments/area_attachments.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_serving.hpp"
+#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/mender.hpp"
 
 namespace weft {
 

@@ -1,4 +1,4 @@
-#include "replica/runtime/heal_check.hpp"
+#include "replica/resets/heal_check.hpp"
 
 #include "replica/core.hpp"
 #include "replica/state/fork_notes.hpp"

@@ -1,4 +1,4 @@
-#include "replica/runtime/contact_file.hpp"
+#include "replica/member/contact_file.hpp"
 
 #include "base/codec.hpp"
 #include "base/frame.hpp"

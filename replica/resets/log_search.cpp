@@ -1,4 +1,4 @@
-#include "replica/runtime/log_search.hpp"
+#include "replica/resets/log_search.hpp"
 
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"

@@ -2,7 +2,7 @@
 #include "base/env.hpp"
 #include "replica/afresh/comparison.hpp"
 #include "replica/history/retention.hpp"
-#include "replica/runtime/heal_check.hpp"
+#include "replica/resets/heal_check.hpp"
 #include "replica/storage/afresh_store.hpp"
 #include "replica/types/reset.hpp"
 

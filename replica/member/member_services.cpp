@@ -1,9 +1,9 @@
-#include "replica/runtime/member_services.hpp"
+#include "replica/member/member_services.hpp"
 
 #include "replica/core.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/elector.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/runtime/elector.hpp"
 
 #include <utility>
 

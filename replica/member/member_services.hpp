@@ -1,6 +1,6 @@
 #pragma once
 #include "base/result.hpp"
-#include "replica/runtime/contact_file.hpp"
+#include "replica/member/contact_file.hpp"
 #include "replica/step/event.hpp"
 #include "replica/storage/vote_store.hpp"
 #include "replica/types/subscription.hpp"

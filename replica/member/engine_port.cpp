@@ -1,4 +1,4 @@
-#include "replica/runtime/engine_port.hpp"
+#include "replica/member/engine_port.hpp"
 
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"

@@ -1,8 +1,8 @@
-#include "replica/runtime/heal_schedule.hpp"
+#include "replica/resets/heal_schedule.hpp"
 
 #include "base/check.hpp"
 #include "replica/core.hpp"
-#include "replica/member/member_features.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
 
