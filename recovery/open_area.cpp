@@ -6,6 +6,7 @@
 #include "recovery/disk/volume.hpp"
 #include "recovery/replay.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
@@ -74,8 +75,7 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
     options.area = how.name;
     options.cluster = cluster_of_area(options.cluster, how.name);
     auto environment = std::make_shared<area_environment>(member.doors, how);
-    how.ties->environment = environment;
-    auto stop_member = [weak = how.ties->member](const error& why) {
+    auto stop_member = [weak = how.all->member().weak_from_this()](const error& why) {
         if (auto common = weak.lock()) common->fatal(why);
     };
     replica_home home{
@@ -83,10 +83,11 @@ result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_op
         member.transports,
         stop_member,
         member.archive};
-    auto engine = open_engine(std::move(home), std::move(options),
-                              {std::move(how.ties), how.expects_state, how.copied, how.cut});
+    auto engine =
+        open_engine(std::move(home), std::move(options),
+                    {environment, std::move(how.all), how.expects_state, how.copied, how.cut});
     if (!engine) return engine;
-    std::shared_ptr<engine_port> port = (*engine)->port().shared();
+    std::shared_ptr<engine_port> port = host_of(**engine).port().shared();
     resume_revert(port);
     if (member.archive.areas) member.archive.areas->add(port);
     return engine;
@@ -139,8 +140,9 @@ result<void> check_hold(const replica_options& options) {
     return {};
 }
 
-result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_options& options,
-                                             const version_vector& common, bool copied) {
+result<std::shared_ptr<local_member>> open_member(const replica_home& home,
+                                                  replica_options& options,
+                                                  const version_vector& common, bool copied) {
     env environment = home.doors;
     auto store = open_volume(environment, {.cluster = options.cluster,
                                            .common = common,
@@ -164,12 +166,13 @@ result<std::shared_ptr<area_set>> open_areas(const replica_home& home, replica_o
             "--attachments-on-demand is for partial members and devices: a full member keeps "
             "all attachments, and others rely on that");
     }
-    return make_area_set(
+    return std::make_shared<local_member>(
         std::move(*store),
         [home, of_areas = options_of_areas(options)](area_opening how) {
             return open_area(home, of_areas, std::move(how));
         },
-        {home.device_transports, home.device_pin}, home.archive.make_worker);
+        home.transports, device_entrance{home.device_transports, home.device_pin},
+        home.archive.make_worker);
 }
 
 } // namespace weft

@@ -1,6 +1,5 @@
 #pragma once
 #include "recovery/open_replica.hpp"
-#include "replica/areas/area_ties.hpp"
 
 #include <memory>
 
@@ -13,11 +12,13 @@ inline constexpr std::uint64_t area_segment_bytes = 128U << 10U;
 
 class area_set;
 class driver;
+class local_member;
 
 // What an engine gets beside its options.
 struct engine_place {
-    std::unique_ptr<area_ties> ties = std::make_unique<area_ties>();
-    // Of another area than the common one, as in area_opening.
+    // Of another area than the common one, as in driver_parts and area_opening.
+    std::shared_ptr<void> environment_owner = {};
+    std::shared_ptr<area_set> all = {};
     bool expects_state = false;
     bool copied = false;
     bool cut = false;
@@ -30,14 +31,14 @@ open_engine(replica_home home, replica_options options, engine_place place);
 // invalid_argument if `hold` names no areas, or does not fit the other options.
 [[nodiscard]] result<void> check_hold(const replica_options& options);
 
-// Opens the volume of a member. The directory remembers that its member is partial, so `options.hold` may
+// Opens the volume of a member, and makes the owner of its parts. The directory remembers that its member is partial, so `options.hold` may
 // change: afterwards it is empty only for a full member. `common` and `copied` are as in volume_options.
 //
 //   invalid_argument   `hold` names areas, and this is a full member that has some
-[[nodiscard]] result<std::shared_ptr<area_set>> open_areas(const replica_home& home,
-                                                           replica_options& options,
-                                                           const version_vector& common,
-                                                           bool copied);
+[[nodiscard]] result<std::shared_ptr<local_member>> open_member(const replica_home& home,
+                                                                replica_options& options,
+                                                                const version_vector& common,
+                                                                bool copied);
 
 // Has the store remember that its member is partial.
 class area_store;

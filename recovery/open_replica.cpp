@@ -26,7 +26,8 @@
 #include "recovery/slow_strategies.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/resets/mender.hpp"
+#include "replica/member/common_host.hpp"
+#include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/catalogue.hpp"
 #include "replica/storage/block_store.hpp"
@@ -445,14 +446,15 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     identity who = identify(environment, options, *known, *facts, (*snapshots)->kept(), *there,
                             place, may_be_copy);
     // The areas learn of a copy before the identity that is stored next forgets it.
+    std::shared_ptr<local_member> opened_member; // only for the common area
     if (options.area.empty()) {
-        auto areas = open_areas(home, options, start.state->applied(), may_be_copy);
-        if (!areas) return fail(areas.error());
-        place.ties->all = std::move(*areas);
+        auto opened = open_member(home, options, start.state->applied(), may_be_copy);
+        if (!opened) return fail(opened.error());
+        opened_member = std::move(*opened);
+        place.all = opened_member->areas().shared_from_this();
         if (options.blocks) // 0.4.0 leaves the blocks of an area that it releases
-            warn_of_kept_blocks(
-                options.blocks->folder()->keep_only(place.ties->all->store().names()),
-                environment.events);
+            warn_of_kept_blocks(options.blocks->folder()->keep_only(place.all->store().names()),
+                                environment.events);
         start.state->basics.options.hold = options.hold;
     }
     // Without `formats`, the core assumes that a release without format levels wrote the directory.
@@ -495,18 +497,30 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
         open_votes(environment.files, voter_id{environment.random.draw() | 1U}, same_place);
     if (!votes) return fail(votes.error());
     auto afresh = open_afresh_files(environment, options.cluster, *log, **snapshots, *identities);
+    auto calls = opened_member ? std::make_shared<callbacks>(environment.run, options.callbacks)
+                               : place.all->member().calls().shared_from_this();
+    auto archive = std::make_shared<const archive_environment>(home.archive);
+    std::unique_ptr<area_host> host;
+    if (opened_member) {
+        host = std::make_unique<common_host>(opened_member, home.transports, std::move(archive),
+                                             std::move(votes->store), std::move(votes->on_disk));
+    } else {
+        host = std::make_unique<area_host>(place.all, home.transports, std::move(archive));
+        host->member = place.all->member().weak_from_this();
+        // The elector draws one number. Every area does, so that a simulation's seed keeps its meaning.
+        (void)environment.random.draw();
+    }
     auto engine = std::make_shared<driver>(
         std::move(start.state),
-        driver_parts{environment, home.transports, std::move(place.ties), std::move(*lock),
-                     std::move(log), std::move(*snapshots), std::move(*transfers),
+        driver_parts{environment, std::move(place.environment_owner), std::move(calls),
+                     std::move(*lock), std::move(log), std::move(*snapshots), std::move(*transfers),
                      std::move(*audits), std::move(identities), std::move(*marks),
-                     std::move(votes->store), std::move(votes->on_disk), !*begun, home.on_fatal,
-                     std::make_shared<const archive_environment>(home.archive)},
-        options);
-    if (options.blocks) engine->start_blocks();
+                     &place.all->store(), !*begun, home.on_fatal},
+        std::move(host), make_paging(options), options);
+    host_of(*engine).attach(*engine);
     result<void> started;
     const bool is_read = run_replica_task([&] {
-        started = mender::begin(*engine, std::move(afresh));
+        started = host_of(*engine).start_mender(std::move(afresh));
         if (started) started = engine->start();
     });
     if (!is_read || (engine->has_failed() && options.is_common()))
@@ -562,8 +576,8 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     std::shared_ptr<driver> engine = std::move(*opened);
     result<void> started;
     run_replica_task([&] {
-        started = engine->ties().all->start(engine);
-        if (started && !options.cache) erase_blocks_of_areas(environment, *engine->ties().all);
+        started = ties_of(*engine).all->start(engine);
+        if (started && !options.cache) erase_blocks_of_areas(environment, *ties_of(*engine).all);
     });
     if (engine->has_failed()) started = fail(engine->why_closed());
     if (!started) {
@@ -571,7 +585,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
         return fail(started.error());
     }
     write_again_later(engine->environment(), engine->options(), engine);
-    std::shared_ptr<engine_port> port = engine->port().shared();
+    std::shared_ptr<engine_port> port = host_of(*engine).port().shared();
     if (home.guards_memory)
         port->keep(
             std::make_shared<memory_left>(environment.run, environment.time, options.memory));

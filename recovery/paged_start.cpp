@@ -4,6 +4,7 @@
 #include "recovery/cache_budget.hpp"
 #include "recovery/disk/snapshot.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/runtime/area_paging.hpp"
 #include "replica/storage/checkpoint.hpp"
 
 namespace weft {
@@ -193,6 +194,11 @@ result<replayed_state> replay_with_blocks(env& environment, std::span<const snap
     if (!out) out = rebuild_blocks(environment, kept, options, known, out.error());
     out ? options.blocks->remove_other_files() : options.blocks->roll_back_start();
     return out;
+}
+
+std::unique_ptr<area_paging> make_paging(const replica_options& options) {
+    return options.blocks ? std::make_unique<area_paging>(options.blocks, options.is_common())
+                          : nullptr;
 }
 
 void erase_blocks_of_areas(env& member, area_set& areas) {

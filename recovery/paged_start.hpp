@@ -3,6 +3,7 @@
 
 namespace weft {
 
+class area_paging;
 class area_set;
 
 // Gives `options` the block store of their area, if they have a budget. The directory must be locked.
@@ -15,6 +16,9 @@ void open_blocks(env& environment, replica_options& options);
                                                         std::span<const snapshot_info> kept,
                                                         const replica_options& options,
                                                         const std::optional<identity>& known);
+
+// For the driver of that area, after the replay. Null without a budget.
+[[nodiscard]] std::unique_ptr<area_paging> make_paging(const replica_options& options);
 
 // After a start without a budget, because nothing keeps blocks current then. An area that does not open keeps
 // its blocks.

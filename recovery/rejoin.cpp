@@ -11,6 +11,7 @@
 #include "recovery/disk/wal.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
@@ -182,7 +183,7 @@ private:
             if (done.covers(old.id())) dropped.insert(old.id());
         });
         all.dropped = std::move(dropped);
-        auto summary = engine.mending()->take_over(number_, std::move(all));
+        auto summary = host_of(engine).resets().take_over(number_, std::move(all));
         if (!summary) return fail(summary.error());
         sums_.changes += summary->written_again;
         sums_.listed += summary->listed;
@@ -238,9 +239,9 @@ private:
         driver& engine = area_ ? area_->engine() : *member;
         if (engine.closed()) return give_up(engine.why_closed());
         bool ready = area_
-                         ? !engine.ties().awaits
+                         ? !ties_of(engine).awaits
                          : engine.with_core([](core& c) { return c.links.membership.is_listed(); });
-        if (!ready || !engine.wait_for_room()) return later(ready_poll_ms);
+        if (!ready || !engine.writers().wait_for_room(engine.run())) return later(ready_poll_ms);
         if (auto done = log_->write_piece(engine); !done) return give_up(done.error());
         if (log_->at_end()) end_log();
         later(0);
@@ -265,7 +266,7 @@ private:
     }
 
     void next_area(driver& member) {
-        if (areas_.empty()) return finish(*member.ties().all);
+        if (areas_.empty()) return finish(*ties_of(member).all);
         // The wait also ends if the link is lost.
         has_areas_ =
             has_areas_ || (std::exchange(giver_gave_all_, false) && giver_of(member) == giver_);
@@ -274,7 +275,7 @@ private:
         area_files_ = open_salvaged(files, environment_.files.place() + " (old area " + name + ")");
         log_.emplace(environment_, *area_files_, cluster_of_area(cluster_, name), sums_);
         if (auto opened = log_->open(); !opened) return give_up(opened.error());
-        auto area = member.ties().all->open(name);
+        auto area = ties_of(member).all->open(name);
         if (!area) return give_up(area.error());
         area_ = std::move(*area);
         later(0);
@@ -283,7 +284,7 @@ private:
     // An area that has not come yet looks empty, and all of its changes would be made a second time. So this
     // waits until a full member has given everything.
     void wait_for_areas(driver& member) {
-        area_set& all = *member.ties().all;
+        area_set& all = *ties_of(member).all;
         for (const auto& [name, files] : areas_) (void)all.hold(name);
         (void)all.open(areas_.begin()->first); // a member without any area waits for none
         // The areas learn of a link a little later than the common one.
@@ -317,8 +318,9 @@ private:
     }
 
     void finish(area_set& all) {
-        features_of(all).work().rejoin = failed_ ? std::optional(rejoin_has_failed) : std::nullopt;
-        features_of(all).watch_of_pending().on_news(false);
+        local_member_of(all).work().rejoin =
+            failed_ ? std::optional(rejoin_has_failed) : std::nullopt;
+        local_member_of(all).watch_of_pending().on_news(false);
         if (failed_) return;
         // If that fails or is lost, the next start looks again, and finds all written.
         (void)environment_.files.rename(aside(identity_file), aside(done_file));
@@ -379,7 +381,7 @@ void write_again_later(env environment, const replica_options& options,
     if (!unfinished) return;
     auto work = std::make_shared<rewriting>(environment, options.cluster, by);
     const result<void> opened = work->begin();
-    features_of(*by).work().rejoin = opened ? "" : rejoin_has_failed;
+    local_member_of(*by).work().rejoin = opened ? "" : rejoin_has_failed;
     if (!opened) {
         environment.events.on(
             {severity::error, "rejoin.failed",

@@ -60,14 +60,10 @@ ENGINE_FOLDERS = ["types", "state", "difference", "storage", "step", "history", 
                   "structs", "api"]
 # The exceptions: the headers of higher folders that a folder may include.
 UPWARDS = {
-    # The common area's driver owns the other areas, and each of them has a driver.
-    "runtime": ["areas/area_set", "areas/area_ties", "member/elector", "member/engine_port", "member/local_member",
-                "member/member_services", "resets/log_search", "resets/mender"],
-    "resets": ["member/local_member"],
     # An open area is a replica. The glance at a device's core says why members refuse it.
-    "areas": ["api/replica", "api/replica_probe", "devices/device_refusal", "resets/mender"],
+    "areas": ["api/replica", "api/replica_probe", "devices/device_refusal"],
     # A member shuts a device out by the call that an operator would use.
-    "devices": ["api/replica", "resets/mender"],
+    "devices": ["api/replica"],
     # Handles take structs, whose members are written through handles.
     "structs": ["api/fields", "api/sequence_handles", "api/store_access"],
 }

@@ -10,6 +10,7 @@
 #include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/own_device.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
 
@@ -20,7 +21,7 @@ namespace {
 
 // A device's common area counts as an area whose state never comes.
 error not_here_yet(const driver& engine) {
-    if (engine.is_common()) return engine.ties().all->hooks().check_read("").error();
+    if (engine.is_common()) return ties_of(engine).all->hooks().check_read("").error();
     return {errc::not_here_yet, "the state of area '" + engine.area() + "' has not come to '" +
                                     engine.options().name +
                                     "' yet. Try again once it is here: 'weft areas' says when"};
@@ -35,7 +36,7 @@ struct change_part {
 
 // This thread is inside a transaction or a read of `outer`. That may belong to another member.
 [[gnu::cold]] result<void> refuse_other_area(driver& outer, const area_set* of_member) {
-    if (outer.ties().all.get() != of_member) return {};
+    if (ties_of(outer).all.get() != of_member) return {};
     return fail(outer.refuse_inside(
         {errc::nested_transaction,
          "another area inside a transaction or a read: name the areas first, as in "
@@ -56,14 +57,14 @@ std::shared_ptr<replica> replica::view_of(std::shared_ptr<driver> engine) {
 }
 
 std::shared_ptr<driver> replica::member() const {
-    auto common = driver_->is_common() ? nullptr : driver_->ties().member.lock();
+    auto common = driver_->is_common() ? nullptr : ties_of(*driver_).member.lock();
     return common ? common : driver_;
 }
 
 const std::string& replica::area_name() const { return driver_->area(); }
 
 result<void> replica::check_known(const object_path& where) const {
-    if (!driver_->ties().awaits || driver_->closed()) return {};
+    if (!ties_of(*driver_).awaits || driver_->closed()) return {};
     if (driver_->is_common()) return check_synced();
     bool is_missing = false;
     auto done = read([&](const state_view& now) {
@@ -73,7 +74,7 @@ result<void> replica::check_known(const object_path& where) const {
 }
 
 result<void> replica::check_member() const {
-    area_set* all = driver_->ties().all.get();
+    area_set* all = ties_of(*driver_).all.get();
     if (all == nullptr || !all->view().is_removed()) return {};
     error why = removal_of_member(name());
     return fail(why.code, "no other member will get this write: " + why.detail);
@@ -93,18 +94,18 @@ result<std::vector<std::string>> replica::holders_without_link() const {
 }
 
 result<void> replica::check_synced() const {
-    if (!driver_->ties().awaits || driver_->closed()) return {};
+    if (!ties_of(*driver_).awaits || driver_->closed()) return {};
     return fail(not_here_yet(*driver_));
 }
 
 // Refuses a call on one area inside a transaction or read of another. Two locks that are taken in any order
 // could deadlock. And a write to the other area would not be part of the transaction.
 result<void> replica::check_alone() const {
-    const area_set* all = driver_->ties().all.get();
+    const area_set* all = ties_of(*driver_).all.get();
     if (all == nullptr || !all->in_use() || driver_->inside()) return {};
     driver* outer = driver::entered_area();
     if (outer != nullptr) return refuse_other_area(*outer, all);
-    std::shared_ptr<driver> common = driver_->ties().member.lock(); // null in the common area
+    std::shared_ptr<driver> common = ties_of(*driver_).member.lock(); // null in the common area
     return common && common->inside() ? refuse_other_area(*common, all) : result<void>();
 }
 
@@ -114,14 +115,14 @@ result<std::shared_ptr<replica>> replica::open_area(std::string_view name) const
     if (name.empty()) return view_of(std::move(common));
     if (auto good = check_area_name(name); !good) return fail(good.error());
     driver* outer = common->inside() ? common.get() : driver::entered_area();
-    if (outer != nullptr && outer->ties().all == common->ties().all && outer->area() != name) {
+    if (outer != nullptr && ties_of(*outer).all == ties_of(*common).all && outer->area() != name) {
         return fail(outer->refuse_inside(
             {errc::nested_transaction, "area '" + std::string(name) +
                                            "' inside a transaction or a read: name it first, as in "
                                            "r.transact({\"" +
                                            std::string(name) + "\"}, ...), and use t.area()"}));
     }
-    if (auto open = common->ties().all->find_open(name)) return open;
+    if (auto open = ties_of(*common).all->find_open(name)) return open;
     return on_loop_of<std::shared_ptr<replica>>(
         *common, [&](area_set& all) { return all.open(std::string(name)); });
 }
@@ -132,7 +133,7 @@ replica replica::area(std::string_view name) const {
         opened.error().detail += ". Handles and live results that were made before `hold` keep "
                                  "failing: call `area` again";
     std::shared_ptr<replica> kept =
-        opened ? std::move(*opened) : view_of(driver::refusing(member(), name, opened.error()));
+        opened ? std::move(*opened) : view_of(area_host::refusing(member(), name, opened.error()));
     // Handles of the common area borrow the replica that was opened, as its own handles do.
     if (opened && name.empty() && driver_->is_common()) return {kept, access_};
     store_access& objects = *kept;
@@ -148,7 +149,7 @@ result<std::vector<area_status>> replica::areas() const {
         return fail(
             errc::nested_transaction,
             "areas cannot be listed inside a transaction: list them outside of the transaction");
-    return statuses_of(*common->ties().all);
+    return statuses_of(*ties_of(*common).all);
 }
 
 // Each area has a task of its own, so that many areas do not stall the loop.
@@ -187,7 +188,7 @@ void replica::when_synced(std::string_view area, std::int64_t timeout_ms,
     member()->post_while_open(std::move(done), [name = std::string(area),
                                                 timeout_ms](const auto& self, const auto& answer) {
         if (auto good = check_area_name(name); !good && !name.empty()) return answer(good);
-        when_area_is_synced(*self->ties().all, name, timeout_ms, answer);
+        when_area_is_synced(*ties_of(*self).all, name, timeout_ms, answer);
     });
 }
 
@@ -201,7 +202,7 @@ void replica::release(std::string_view area, std::int64_t timeout_ms,
     member()->post_while_open(std::move(done), [name = std::string(area),
                                                 timeout_ms](const auto& self, const auto& answer) {
         if (auto good = check_area_name(name); !good) return answer(good);
-        release_area(*self->ties().all, name, timeout_ms, answer);
+        release_area(*ties_of(*self).all, name, timeout_ms, answer);
     });
 }
 
@@ -216,8 +217,9 @@ void replica::once_linked(std::function<void(replica&)> then) {
     if (driver_->is_common() || driver_->closed() || common->closed()) return then(*this);
     common->run().post([view = view_of(driver_), then = std::move(then)] {
         if (view->driver_->closed()) return then(*view);
-        view->driver_->ties().all->links().when_linked(view->area_name(),
-                                                       [view, then] { then(*view); });
+        ties_of(*view->driver_).all->links().when_linked(view->area_name(), [view, then] {
+            then(*view);
+        });
     });
 }
 
@@ -295,7 +297,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
             places.push_back({part->of->area_name(), {made.first.replica, made.end - 1}});
             commits.push_back(part->of->commit_of(made.first, made.end, made.stamp));
         }
-        if (is_joint) driver_->ties().all->joints().made(joint.number, std::move(places));
+        if (is_joint) ties_of(*driver_).all->joints().made(joint.number, std::move(places));
         commit out = commits.front();
         commits.erase(commits.begin());
         if (is_joint) out.others_ = std::make_shared<const std::vector<commit>>(std::move(commits));
@@ -312,7 +314,7 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         return engine.with_core([&](core& c) -> result<commit> {
             if (auto takes = engine.takes_writes(); !takes && !lacks_grant(takes))
                 return fail(takes.error());
-            if (at == 0 && needs_own_record && engine.ties().all->joints().record_is_taken()) {
+            if (at == 0 && needs_own_record && ties_of(engine).all->joints().record_is_taken()) {
                 record_is_taken = true;
                 return fail(errc::outdated,
                             "the log record is in use by an earlier change in several areas");

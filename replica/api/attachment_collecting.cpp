@@ -2,6 +2,7 @@
 #include "replica/api/attachments.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/member/local_member.hpp"
 
 #include <algorithm>
@@ -30,7 +31,8 @@ result<collect_report> collect_on_device(driver& member, driver& engine,
         how.unused_ms == 0 ? UINT64_MAX : now_ms - std::min(now_ms, how.unused_ms);
     using files = std::vector<found_part_file>;
     auto erase = [&](const auto& self, const auto& done) {
-        features_of(*self).attachments().erase_unlisted(engine, how.dry_run ? 0 : before_ms, done);
+        local_member_of(*self).attachments().erase_unlisted(engine, how.dry_run ? 0 : before_ms,
+                                                            done);
     };
     collect_report out;
     if (member.run().in_loop_thread() && !member.run().can_run_for_caller()) {
@@ -111,7 +113,7 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     if (!kept) return fail(kept.error());
     driver& engine = (*kept)->engine();
     if (engine.closed()) return fail(engine.why_closed());
-    std::shared_ptr<driver> member = engine.member();
+    std::shared_ptr<driver> member = common_driver_of(engine);
     if (!member || holds_an_area_lock(*member))
         return fail(errc::nested_transaction,
                     "attachments cannot be collected inside a transaction or a read");
@@ -131,7 +133,7 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
     auto awaits_archive = [&](const attachment_entry& one) {
         return !member->options().archive.url.empty() &&
                on_loop_of<bool>(*member, [&](area_set& all) {
-                   return features_of(all).attachments().awaits_archive(area.area_name(), one);
+                   return local_member_of(all).attachments().awaits_archive(area.area_name(), one);
                }).value_or(true);
     };
     const std::uint64_t now_ms = area.wall_ms();
@@ -151,8 +153,8 @@ result<collect_report> collect_attachments(const replica& area, const collect_op
         if (rest.empty() && out.freed > 0) is_synced = made->wait().has_value();
     }
     auto erased = on_loop_of<void>(*member, [&](area_set& all) {
-        if (is_synced) features_of(all).attachments().resume_erasing();
-        features_of(all).attachments().erase_unlisted(
+        if (is_synced) local_member_of(all).attachments().resume_erasing();
+        local_member_of(all).attachments().erase_unlisted(
             engine, now_ms - std::min(now_ms, std::max(how.unused_ms, unlisted_part_ms_min)),
             [](const auto&) {});
         return result<void>();

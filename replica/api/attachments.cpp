@@ -4,6 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/attachments/area_attachments.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/state/object_content.hpp"
@@ -28,14 +29,14 @@ template <class Outcome, class Use>
 void post_to_keeper(replica& area, std::function<void(result<Outcome>)> done, Use use) {
     area.engine().post_while_open(std::move(done),
                                   [use = std::move(use)](const auto& self, const auto& answer) {
-                                      use(features_of(*self).attachments(), answer);
+                                      use(local_member_of(*self).attachments(), answer);
                                   });
 }
 
 // The same, waited for. `use` returns the outcome.
 template <class Outcome, class Use>
 result<Outcome> ask_area_set(replica& area, Use use) {
-    std::shared_ptr<driver> member = area.engine().member();
+    std::shared_ptr<driver> member = common_driver_of(area.engine());
     if (!member) return fail(errc::closed, "the replica is closed");
     if (holds_an_area_lock(*member))
         return fail(errc::nested_transaction,
@@ -147,22 +148,22 @@ result<void> write_reference(transaction& t, const attachment_place& where,
 // On a device, the notes of members may be among the changes that a restored cluster has lost. On the loop.
 result<void> check_notes_hold(replica& area, const attachment& what,
                               const std::shared_ptr<attachment_keeper::file_proof>& proof) {
-    std::shared_ptr<driver> member = area.engine().member();
+    std::shared_ptr<driver> member = common_driver_of(area.engine());
     if (!member || !member->options().is_device()) return {};
-    area_set& all = *member->ties().all;
+    area_set& all = *ties_of(*member).all;
     auto unknown = [&](const std::string& why) {
         return fail(errc::timed_out, "it is not known whether a member still has attachment " +
                                          what.sha256 + ": " + why);
     };
     const bool may_ask = all.hooks().may_read(area.area_name());
-    for (const device_wait& one : features_of(all).device()->status_of_device(*member).waits) {
+    for (const device_wait& one : local_member_of(all).device()->status_of_device(*member).waits) {
         const errc why = one.why.code;
         bool differs =
             why == errc::not_here_yet || why == errc::outdated || why == errc::dot_reused;
         if (one.area.empty() || (one.area == area.area_name() && (differs || !may_ask)))
             return unknown(one.why.detail);
     }
-    if (!may_ask || features_of(all).attachments().is_shown(area.engine(), what.sha256, proof))
+    if (!may_ask || local_member_of(all).attachments().is_shown(area.engine(), what.sha256, proof))
         return {};
     return unknown("no linked member has shown it");
 }
@@ -187,12 +188,12 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
     ~state() {
         if (spooled > 0) drafts.insert(unfinished_part(area->area_name()));
         if (drafts.empty()) return;
-        auto member = area->engine().member();
+        auto member = common_driver_of(area->engine());
         if (!member) return;
         member->post_while_open<void>(
             [](const result<void>&) {},
             [all = std::move(drafts), of = tag](const auto& self, const auto&) {
-                features_of(*self).attachments().store().discard({all.begin(), all.end()}, of);
+                local_member_of(*self).attachments().store().discard({all.begin(), all.end()}, of);
             });
     }
 
@@ -483,7 +484,7 @@ result<attachment_status> find_attachment(const replica& area, std::string_view 
     auto entry = kept ? listed_entry(**kept, sha256) : fail(kept.error());
     if (!entry) return fail(entry.error());
     return ask_area_set<attachment_status>(**kept, [&](area_set& all) {
-        return features_of(all).attachments().status_of(area.area_name(), std::move(*entry));
+        return local_member_of(all).attachments().status_of(area.area_name(), std::move(*entry));
     });
 }
 
@@ -504,7 +505,7 @@ result<std::vector<attachment_status>> list_attachments(const replica& area, std
         out.reserve(entries.size());
         for (attachment_entry& one : entries)
             out.push_back(
-                features_of(all).attachments().status_of(area.area_name(), std::move(one)));
+                local_member_of(all).attachments().status_of(area.area_name(), std::move(one)));
         return out;
     });
 }
@@ -513,7 +514,7 @@ result<std::vector<attachment_totals>> attachments_by_area(const replica& member
     auto kept = kept_area(member);
     if (!kept) return fail(kept.error());
     return ask_area_set<std::vector<attachment_totals>>(**kept, [](area_set& all) {
-        return attachments_by_area(all, features_of(all).attachments());
+        return attachments_by_area(all, local_member_of(all).attachments());
     });
 }
 
@@ -536,13 +537,13 @@ void when_kept(const replica& area, const attachment& what, std::uint32_t member
     };
     (*kept)->engine().post_while_open(std::move(done), [outcome, timeout_ms](const auto& self,
                                                                              const auto& answer) {
-        self->ties().all->wait(
+        ties_of(*self).all->wait(
             {[outcome] {
                  auto now = outcome();
                  return now || now.error().code != errc::timed_out;
              },
              self->now().after_ms(timeout_ms),
-             [outcome, answer, all = self->ties().all.get()](bool) {
+             [outcome, answer, all = ties_of(*self).all.get()](bool) {
                  answer(all->finishing() ? fail(errc::closed, "the replica is closed") : outcome());
              }});
     });

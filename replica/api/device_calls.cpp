@@ -4,6 +4,7 @@
 #include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_release.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/links/own_address.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
@@ -132,7 +133,7 @@ result<std::vector<device_status>> described_devices(
         out.push_back(
             {std::move(one.name), std::move(one.settings), one.made_ms, std::move(one.made_at)});
     auto described = on_loop_of<void>(common, [&](area_set& all) {
-        if (device_door* door = features_of(all).door()) door->describe(out);
+        if (device_door* door = local_member_of(all).door()) door->describe(out);
         return result<void>();
     });
     if (!described) return fail(described.error());
@@ -146,7 +147,7 @@ result<replica::invited> replica::add_device(std::string_view name, device_setti
     std::shared_ptr<driver> common = member();
     if (common->closed()) return fail(common->why_closed());
     if (auto may = check_not_device(*common); !may) return fail(may.error());
-    const device_door* door = features_of(*common).door();
+    const device_door* door = local_member_of(*common).door();
     if (door == nullptr) {
         return fail(errc::invalid_argument,
                     "'" + common->options().name +
@@ -252,15 +253,16 @@ result<std::vector<device_status>> replica::list_devices(const device_range& ran
 }
 
 void replica::discard(std::string_view area, std::function<void(result<void>)> done) {
-    member()->post_while_open(std::move(done), [name = std::string(area)](const auto& self,
-                                                                          const auto& answer) {
-        if (auto good = check_area_name(name); !good) return answer(good);
-        if (!self->options().is_device())
-            return answer(fail(errc::invalid_argument,
-                               "only a device can erase changes that nobody has confirmed"));
-        constexpr std::int64_t snapshot_ms_max = 30'000; // one that is being written ends first
-        release_area(*self->ties().all, name, snapshot_ms_max, answer, unconfirmed_work::is_erased);
-    });
+    member()->post_while_open(
+        std::move(done), [name = std::string(area)](const auto& self, const auto& answer) {
+            if (auto good = check_area_name(name); !good) return answer(good);
+            if (!self->options().is_device())
+                return answer(fail(errc::invalid_argument,
+                                   "only a device can erase changes that nobody has confirmed"));
+            constexpr std::int64_t snapshot_ms_max = 30'000; // one that is being written ends first
+            release_area(*ties_of(*self).all, name, snapshot_ms_max, answer,
+                         unconfirmed_work::is_erased);
+        });
 }
 
 result<void> replica::discard(std::string_view area) {

@@ -2,6 +2,7 @@
 
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "transport/pieces/paced_line.hpp"
@@ -58,14 +59,15 @@ void add_lags_in_areas(driver& member, replica_status& status) {
         }
         return {};
     };
-    if (peers.empty() || !member.ties().all->in_use()) return;
-    for (const auto& area : open_engines(*member.ties().all)) (void)area->with_open_core(add);
+    if (peers.empty() || !ties_of(member).all->in_use()) return;
+    for (const auto& area : open_engines(*ties_of(member).all)) (void)area->with_open_core(add);
 
     std::map<std::string, instant> absent; // since when
     for (const peer_status& one : peers) {
         if (one.state == peer_state::failed) absent[one.name] = member.now().after_ms(-one.lag_ms);
     }
-    if (!absent.empty()) status.areas.lacked_by_absent = changed_since(*member.ties().all, absent);
+    if (!absent.empty())
+        status.areas.lacked_by_absent = changed_since(*ties_of(member).all, absent);
 }
 
 std::vector<link_progress> progress_of_links(driver& member, const attachment_traffic& files) {
@@ -77,7 +79,7 @@ std::vector<link_progress> progress_of_links(driver& member, const attachment_tr
     auto count = [&](core& c) -> result<void> {
         for (const peer_entry& p : c.links.peers) {
             if (!p.session) continue;
-            if (!c.is_area()) links[p.name].line = member.links().gauge(*p.session);
+            if (!c.is_area()) links[p.name].line = member.links().table().gauge(*p.session);
             auto link = links.find(p.name);
             if (link != links.end())
                 link->second.waiting_bytes +=
@@ -86,7 +88,7 @@ std::vector<link_progress> progress_of_links(driver& member, const attachment_tr
         return {};
     };
     if (!member.with_open_core(count) || links.empty()) return {};
-    area_set& areas = *member.ties().all;
+    area_set& areas = *ties_of(member).all;
     for (const auto& area : open_engines(areas)) (void)area->with_open_core(count);
     std::vector<link_progress> all;
     for (const auto& [name, link] : links) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
@@ -13,10 +14,10 @@ result<Outcome> on_loop_of(driver& member, Work work) {
     auto on_loop =
         member.with_open_core([&](core&) -> result<bool> { return member.run().in_loop_thread(); });
     if (!on_loop) return fail(on_loop.error());
-    if (*on_loop) return work(*member.ties().all);
+    if (*on_loop) return work(*ties_of(member).all);
     return waited_for<result<Outcome>>([&](auto answer) {
         member.post_while_open<Outcome>(std::move(answer), [&](const auto& self, const auto& done) {
-            done(work(*self->ties().all));
+            done(work(*ties_of(*self).all));
         });
     });
 }

@@ -1,5 +1,6 @@
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
 #include "topology/cost.hpp"
 
@@ -66,7 +67,8 @@ result<commit> replica::set_member(const std::string& name, const member_setting
         if (what.url && !what.url->empty()) {
             if (auto good = driver_->options().check_public(*what.url); !good)
                 return fail(good.error());
-            if (auto good = driver_->check_url(*what.url); !good) return fail(good.error());
+            if (auto good = host_of(*driver_).transports().check(*what.url); !good)
+                return fail(good.error());
         }
         return writes_of(name, what, false);
     });

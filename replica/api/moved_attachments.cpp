@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/api/member_loop.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/state/attachment_marks.hpp"
 
@@ -54,13 +55,13 @@ void moved_attachments::copy() {
 }
 
 result<void> moved_attachments::copy(const attachment_entry& file) {
-    std::shared_ptr<driver> member = from_.engine().member();
+    std::shared_ptr<driver> member = common_driver_of(from_.engine());
     if (!member) return fail(errc::closed, "the replica is closed");
     const std::string& area = from_.area_name();
     auto done = on_loop_of<void>(*member, [&](area_set& all) -> result<void> {
-        pin_ = features_of(all).attachments().pin();
-        if (features_of(all).attachments().status_of(area, file).is_here)
-            return features_of(all).attachments().store().check_room(file.size);
+        pin_ = local_member_of(all).attachments().pin();
+        if (local_member_of(all).attachments().status_of(area, file).is_here)
+            return local_member_of(all).attachments().store().check_room(file.size);
         return fail(errc::not_here_yet, shown_attachment(area, file) +
                                             " is not here yet: move the key when it has "
                                             "come. 'weft attachment get' fetches it");
@@ -70,7 +71,7 @@ result<void> moved_attachments::copy(const attachment_entry& file) {
     auto whole = std::make_shared<sha256_hasher>();
     for (std::size_t i = 0; done && i < file.parts.size(); ++i) {
         auto begin = [&](const auto& self, const auto& answer) {
-            attachment_keeper& keeper = features_of(*self).attachments();
+            attachment_keeper& keeper = local_member_of(*self).attachments();
             keeper.store().copy(file.part(area, i), to_.area_name(), keeper.new_draft_tag(), whole,
                                 is_on_loop, answer);
         };

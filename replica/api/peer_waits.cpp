@@ -1,6 +1,7 @@
 // replica::when_peer and replica::wait_for_peer.
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
@@ -46,12 +47,12 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
             std::move(done), [is_ready, name = std::string(peer), what, until](const auto& self,
                                                                                const auto& answer) {
                 auto go_on = [view = view_of(self), name, what, until, answer](bool in_time) {
-                    if (!in_time && view->driver_->ties().all->is_running())
+                    if (!in_time && ties_of(*view->driver_).all->is_running())
                         return answer(fail(errc::timed_out, "there is no link with that peer"));
                     view->when_peer(name, what, in_time ? until.ms_since(view->driver_->now()) : 0,
                                     answer);
                 };
-                self->ties().all->wait({is_ready, until, go_on});
+                ties_of(*self).all->wait({is_ready, until, go_on});
             });
     }
     if (!driver_->is_common() && !driver_->inside() && !driver_->closed()) {
@@ -75,15 +76,15 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
                     [&](peer_id id) { return c.links.peers[id].name; });
             });
             if (!name) return done(fail(name.error()));
-            auto then = [all = engine->ties().all, area = engine->area(), member = *name, what,
+            auto then = [all = ties_of(*engine).all, area = engine->area(), member = *name, what,
                          until, done](const result<void>& changes) {
                 if (!changes) return done(changes);
                 if (what != peer_wait::until_it_has_all)
-                    return done(area.empty() ? features_of(*all).work().check_all_served()
+                    return done(area.empty() ? local_member_of(*all).work().check_all_served()
                                              : changes);
-                features_of(*all).work().when_peer_has_rest(member, area, until, done);
+                local_member_of(*all).work().when_peer_has_rest(member, area, until, done);
             };
-            engine->is_common() ? engine->ties().all->links().when_peer(*name, what, until, then)
+            engine->is_common() ? ties_of(*engine).all->links().when_peer(*name, what, until, then)
                                 : then({});
         };
     }

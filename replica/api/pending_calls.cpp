@@ -3,6 +3,7 @@
 #include "replica/api/replica.hpp"
 #include "replica/api/subscribing.hpp"
 #include "replica/areas/area_report.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/areas/pending_changes.hpp"
 #include "replica/member/local_member.hpp"
 
@@ -28,7 +29,7 @@ result<commit> replica::last_commit() const {
     // With one address, a confirmation is all that any level of acknowledgement can ask for.
     const bool may_need_more = driver_->options().peers.size() > 1;
     std::vector<commit> parts;
-    for (const area_status& one : statuses_of(*driver_->ties().all, false)) {
+    for (const area_status& one : statuses_of(*ties_of(*driver_).all, false)) {
         if (one.only_here == 0 && !(one.open && may_need_more)) continue;
         auto part = area(one.name).last_commit();
         if (!part) return part;
@@ -44,7 +45,7 @@ result<pending_status> replica::pending() const {
     if (auto outside = check_outside_of_areas(*common); !outside) return fail(outside.error());
     for (;;) {
         auto counted = on_loop_of<std::optional<pending_status>>(
-            *common, [](area_set& all) { return features_of(all).work().pending(); });
+            *common, [](area_set& all) { return local_member_of(all).work().pending(); });
         if (!counted) return fail(counted.error());
         if (*counted) return std::move(**counted);
     }
@@ -52,7 +53,7 @@ result<pending_status> replica::pending() const {
 
 void replica::pending(std::function<void(result<pending_status>)> done) const {
     member()->post_while_open(std::move(done), [](const auto& self, const auto& answer) {
-        features_of(*self).watch_of_pending().ask(std::nullopt, answer);
+        local_member_of(*self).watch_of_pending().ask(std::nullopt, answer);
     });
 }
 
@@ -63,9 +64,10 @@ result<scoped_subscription> replica::on_pending(pending_callback callback) {
             "pending work is that of all areas: subscribe at the replica, and not at an area");
     auto made = subscribe(
         std::move(callback), [&](core&, pending_callback pass) -> result<subscription_id> {
-            return features_of(*driver_).watch_of_pending().subscribe(newest_only<pending_status>(
-                *driver_, std::move(pass), [](const pending_status&) { return std::string(); },
-                [](pending_status& waiting, const pending_status& fresh) { waiting = fresh; }));
+            return local_member_of(*driver_).watch_of_pending().subscribe(
+                newest_only<pending_status>(
+                    *driver_, std::move(pass), [](const pending_status&) { return std::string(); },
+                    [](pending_status& waiting, const pending_status& fresh) { waiting = fresh; }));
         });
     if (!made) return fail(made.error());
     return scoped_subscription(*this, *made);
@@ -74,7 +76,7 @@ result<scoped_subscription> replica::on_pending(pending_callback callback) {
 void replica::when_uploaded(std::int64_t timeout_ms,
                             std::function<void(result<pending_status>)> done) const {
     member()->post_while_open(std::move(done), [timeout_ms](const auto& self, const auto& answer) {
-        features_of(*self).watch_of_pending().ask(self->now().after_ms(timeout_ms), answer);
+        local_member_of(*self).watch_of_pending().ask(self->now().after_ms(timeout_ms), answer);
     });
 }
 
@@ -97,7 +99,7 @@ result<pending_page> replica::pending_keys(const pending_range& range) const {
         auto is_over = on_loop_of<bool>(*common, [&](area_set& all) -> result<bool> {
             if (driver_->closed()) return fail(driver_->why_closed());
             if (!search.read_some(*driver_)) return false;
-            features_of(all).attachments().for_each_only_here(
+            local_member_of(all).attachments().for_each_only_here(
                 *driver_, [&](const attachment_entry& one) {
                     for (const std::string& key : one.keys) search.add(key);
                 });

@@ -3,6 +3,7 @@
 #include "replica/api/named_job.hpp"
 #include "replica/core.hpp"
 #include "replica/member/elector.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/object_content.hpp"
 
@@ -26,8 +27,8 @@ void post_to_elector(const std::weak_ptr<driver>& weak, std::function<void(elect
     engine->run().post([weak, then = std::move(then)] {
         auto here = weak.lock();
         if (!here || here->closed()) return;
-        then(here->election());
-        here->election().jobs_changed();
+        then(local_member_of(*here).election());
+        local_member_of(*here).election().jobs_changed();
     });
 }
 
@@ -96,15 +97,15 @@ result<primary_task> replica::while_primary(primary_task::function job) {
     auto kept = std::make_shared<primary_task::state>(member(), std::move(job));
     std::promise<void> added;
     member()->run().post([&] {
-        member()->election().jobs_changed();
-        kept->id =
-            member()->election().jobs().add({[weak = std::weak_ptr(kept)](std::uint64_t token) {
-                                                 if (auto self = weak.lock()) self->start(token);
-                                             },
-                                             [weak = std::weak_ptr(kept)](std::int64_t) {
-                                                 if (auto self = weak.lock()) self->stop();
-                                             }});
-        member()->election().jobs_changed();
+        local_member_of(*member()).election().jobs_changed();
+        kept->id = local_member_of(*member()).election().jobs().add(
+            {[weak = std::weak_ptr(kept)](std::uint64_t token) {
+                 if (auto self = weak.lock()) self->start(token);
+             },
+             [weak = std::weak_ptr(kept)](std::int64_t) {
+                 if (auto self = weak.lock()) self->stop();
+             }});
+        local_member_of(*member()).election().jobs_changed();
         added.set_value();
     });
     added.get_future().wait();
@@ -211,7 +212,7 @@ std::function<void()> replica::add_primary_job(primary_job what) {
 primary_status replica::primary() const {
     std::shared_ptr<driver> common = member();
     if (common->left_by_fork() || !common->is_common()) return {};
-    primary_status out = common->election().now();
+    primary_status out = local_member_of(*common).election().now();
     if (out.here && common->finishing()) {
         out.here = false;
         out.name.clear();
@@ -231,7 +232,7 @@ result<void> replica::check_token(std::uint64_t token) const {
 void replica::ask_primary(const std::function<void(elector&, elector::answer)>& what,
                           std::function<void(result<void>)> done) {
     member()->post_while_open(std::move(done), [what](const auto& here, const auto& answer) {
-        what(here->election(), answer);
+        what(local_member_of(*here).election(), answer);
     });
 }
 

@@ -7,6 +7,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/member/elector.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
@@ -38,7 +39,7 @@ std::int64_t initial_sync_wait_ms(driver& engine, const core& c) {
 void wait_for_initial_sync(driver& engine, std::int64_t most_ms) {
     (void)waited_for<result<void>>([&](std::function<void(result<void>)> done) {
         engine.post_while_open(std::move(done), [most_ms](const auto& self, const auto& answer) {
-            when_no_state_comes(*self->ties().all, most_ms, answer);
+            when_no_state_comes(*ties_of(*self).all, most_ms, answer);
         });
     });
 }
@@ -73,16 +74,16 @@ replica::~replica() {
 result<void> replica::may_write() {
     if (driver_->inside()) return fail(refuse_inside("a transaction"));
     if (auto takes = driver_->takes_writes(); !takes) return takes;
-    if (driver_->ties().all->in_use()) {
+    if (ties_of(*driver_).all->in_use()) {
         if (auto alone = check_alone(); !alone) return alone;
     }
-    if (area_set& all = *driver_->ties().all; all.view().is_removed()) [[unlikely]] {
+    if (area_set& all = *ties_of(*driver_).all; all.view().is_removed()) [[unlikely]] {
         auto member = check_member();
         if (!member && all.view().may_warn_of_removal(driver_->now()))
             driver_->environment().events.on(
                 {severity::warning, "member.removed_writes", member.error().detail});
     }
-    return driver_->wait_for_room();
+    return driver_->writers().wait_for_room(driver_->run());
 }
 
 // `waited_for` is as in transact_erased.
@@ -118,7 +119,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
             }
         } unless_committed{&c};
         transaction t(c, change_life_);
-        t.has_areas_ = driver_->ties().all->in_use();
+        t.has_areas_ = ties_of(*driver_).all->in_use();
         driver_->leave_in(left);
         result<void> done = change(t);
         if (driver_->left_by_fork() || driver_->has_failed())
@@ -177,7 +178,7 @@ result<void> replica::together(const std::function<result<void>(store_access&)>&
     return {};
 }
 
-void replica::prefer_throughput() { driver_->prefer_throughput(); }
+void replica::prefer_throughput() { driver_->pacer().prefer_throughput(); }
 
 result<commit> replica::count_in_registers() {
     return transact_erased([&](transaction&) -> result<void> {
@@ -214,7 +215,7 @@ result<void> replica::read(const std::function<void(const state_view&)>& visitor
 
 result<void> replica::read_object(std::string_view key,
                                   const std::function<void(const state_view&)>& visitor) const try {
-    const area_ties& ties = driver_->ties();
+    const area_ties& ties = ties_of(*driver_);
     if (ties.all && ties.all->in_use()) {
         if (auto alone = check_alone(); !alone) return alone;
     }
@@ -283,7 +284,7 @@ result<subscription_id> replica::on_area(area_callback callback) {
     if (!driver_->is_common()) return fail(refusal_at_area());
     return subscribe(std::move(callback),
                      [&](core&, area_callback pass) -> result<subscription_id> {
-                         return driver_->ties().all->subscribers().add(std::move(pass));
+                         return ties_of(*driver_).all->subscribers().add(std::move(pass));
                      });
 }
 
@@ -292,19 +293,20 @@ result<subscription_id> replica::on_waiting(waiting_callback callback) {
     if (!driver_->options().is_device())
         return fail(errc::invalid_argument,
                     "this is no device, and the changes of a member never wait");
-    return subscribe(std::move(callback),
-                     [&](core&, waiting_callback pass) -> result<subscription_id> {
-                         return features_of(*driver_).device()->waits().subscribe(std::move(pass));
-                     });
+    return subscribe(
+        std::move(callback), [&](core&, waiting_callback pass) -> result<subscription_id> {
+            return local_member_of(*driver_).device()->waits().subscribe(std::move(pass));
+        });
 }
 
 result<subscription_id> replica::on_primary_change(primary_callback callback) {
     if (!driver_->is_common()) return fail(refusal_at_area());
     return subscribe(
         std::move(callback), [&](core&, primary_callback pass) -> result<subscription_id> {
-            return driver_->election().subscribers().add(newest_only<primary_status>(
-                *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
-                [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }));
+            return local_member_of(*driver_).election().subscribers().add(
+                newest_only<primary_status>(
+                    *driver_, std::move(pass), [](const primary_status&) { return std::string(); },
+                    [](primary_status& waiting, const primary_status& fresh) { waiting = fresh; }));
         });
 }
 
@@ -346,7 +348,7 @@ void replica::unsubscribe(subscription_id id) {
         // order the writes of the last call before those of the caller.
         auto found = driver_->gates().find(id);
         auto calls = found == driver_->gates().end() ? nullptr : found->second.lock();
-        driver_->unsubscribe(c, id);
+        end_subscription(*driver_, c, id);
         if (calls) calls->end();
         return calls;
     };
@@ -461,7 +463,9 @@ result<void> replica::add_peer(const std::string& url) {
     return given;
 }
 
-result<void> replica::check_peer(const std::string& url) const { return driver_->check_url(url); }
+result<void> replica::check_peer(const std::string& url) const {
+    return host_of(*driver_).transports().check(url);
+}
 
 result<void> replica::remove_peer(std::string_view peer) {
     if (auto common = member(); common != driver_) return view_of(common)->remove_peer(peer);
@@ -482,7 +486,8 @@ result<subscription_id> replica::on_peer_progress(progress_callback callback) {
             auto tell = newest_only<peer_progress>(
                 *driver_, std::move(pass), [](const peer_progress& one) { return one.peer; }, add);
             if (!driver_->is_common()) return c.subscribe_progress(std::move(tell));
-            return features_of(*driver_).watch_of_pending().subscribe_progress(c, std::move(tell));
+            return local_member_of(*driver_).watch_of_pending().subscribe_progress(c,
+                                                                                   std::move(tell));
         });
 }
 
@@ -532,36 +537,41 @@ result<replica_status> replica::status() const {
         for (const held_log& part : out->log_held) other_parts += part.bytes;
         if (!out->log_held.empty() && out->log_held.back().bytes == 0)
             out->log_held.back().bytes = out->log_bytes - std::min(out->log_bytes, other_parts);
-        out->writers_waiting = driver_->writers_waiting();
+        out->writers_waiting = driver_->writers().writers_waiting();
         if (driver_->is_common() && driver::entered_area() == nullptr) {
-            out->areas = totals_of(*driver_->ties().all, out->areas.reaches_only_partial);
-            out->attachments = features_of(*driver_).attachments().traffic();
+            out->areas = totals_of(*ties_of(*driver_).all, out->areas.reaches_only_partial);
+            out->attachments = local_member_of(*driver_).attachments().traffic();
             out->links = progress_of_links(*driver_, out->attachments);
             add_lags_in_areas(*driver_, *out);
-            out->usage = driver_->links().usage();
-            area_set& all = *driver_->ties().all;
-            if (const device_door* door = features_of(all).door()) out->devices = door->totals();
+            out->usage = driver_->links().table().usage();
+            area_set& all = *ties_of(*driver_).all;
+            if (const device_door* door = local_member_of(all).door())
+                out->devices = door->totals();
             driver_->with_core([&](core& c) {
                 out->devices.enrolled = count_devices(c.state());
                 out->devices.paused = pauses_devices(c);
             });
-            if (features_of(all).device() != nullptr)
-                out->device = features_of(all).device()->status_of_device(*driver_);
+            if (local_member_of(all).device() != nullptr)
+                out->device = local_member_of(all).device()->status_of_device(*driver_);
         }
         out->areas.void_changes += driver_
                                        ->with_open_core([](core& c) -> result<std::uint64_t> {
                                            return c.links.forks.void_changes();
                                        })
                                        .value_or(0);
-        out->audit_bytes = driver_->audit_bytes();
-        out->backup = driver_->port().backup();
-        out->arriving_bytes = driver_->arriving_bytes();
-        out->snapshot_bytes_written = driver_->snapshot_bytes_written();
+        out->audit_bytes = driver_->storage().audits().size_bytes();
+        out->backup = host_of(*driver_).port().backup();
+        out->arriving_bytes = host_of(*driver_).transports().arriving()->bytes();
+        out->snapshot_bytes_written = driver_->storage().snapshots().in_progress_bytes();
     }
     return out;
 }
 
-std::vector<std::string> replica::listening() const { return member()->listening(); }
+std::vector<std::string> replica::listening() const {
+    const std::shared_ptr<driver> common = member();
+    return common->is_common() ? local_member_of(*common).network().listening()
+                               : std::vector<std::string>();
+}
 
 std::uint64_t replica::wall_ms() const { return driver_->wall_ms(); }
 

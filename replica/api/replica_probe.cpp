@@ -2,6 +2,7 @@
 
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/change_codec.hpp"
 
@@ -49,7 +50,7 @@ std::uint64_t replica_probe::count_changes(change_count& count) const {
 
 std::string replica_probe::member_of(replica_id origin) const {
     auto engine = driver_.lock();
-    return engine ? engine->port().member_of(origin) : std::string();
+    return engine ? host_of(*engine).port().member_of(origin) : std::string();
 }
 
 // Marks say what was here at which second, and so where in the log the operation is.
@@ -63,7 +64,7 @@ hlc replica_probe::stamp_of(dot operation) const {
     for (log_index low = begin, high = next(log.end()); low < high;) {
         auto middle =
             log_index{(static_cast<std::uint64_t>(low) + static_cast<std::uint64_t>(high)) / 2};
-        auto marks = engine->marks().read(middle, searched_marks);
+        auto marks = engine->storage().marks().read(middle, searched_marks);
         if (!marks || marks->empty()) {
             high = middle;
             continue;
@@ -102,6 +103,6 @@ void replica_probe::crash() const {
     if (auto engine = driver_.lock()) engine->abandon();
 }
 
-engine_port& engine_port::of(replica& area) { return area.engine().port(); }
+engine_port& engine_port::of(replica& area) { return host_of(area.engine()).port(); }
 
 } // namespace weft

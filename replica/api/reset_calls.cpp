@@ -1,5 +1,6 @@
 // The calls of `replica` about forks.
 #include "replica/api/replica.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
@@ -20,7 +21,7 @@ void replica::reset(reset_options asked, std::function<void(result<reset_summary
                 auto self = weak.lock();
                 if (!self || self->closed())
                     return done(fail(errc::closed, "the replica is closed"));
-                self->mending()->reset(asked, done);
+                host_of(*self).resets().reset(asked, done);
             });
         });
 }
@@ -32,7 +33,7 @@ result<std::vector<void_change>> replica::void_changes() {
 
 void replica::void_changes(std::function<void(result<std::vector<void_change>>)> done) {
     driver_->post_while_open(std::move(done), [](const auto& engine, const auto& answer) {
-        answer(engine->mending()->listed());
+        answer(host_of(*engine).resets().listed());
     });
 }
 
@@ -45,7 +46,7 @@ void replica::settle_void(void_action what, std::vector<dot> which,
                           std::function<void(result<std::uint64_t>)> done) {
     auto settle = [what, which = std::move(which), done = std::move(done)](replica& area) {
         area.engine().post_while_open(done, [what, which](const auto& engine, const auto& answer) {
-            mender& mends = *engine->mending();
+            mender& mends = host_of(*engine).resets();
             what == void_action::retry ? mends.retry(which, answer) : answer(mends.drop(which));
         });
     };

@@ -2,6 +2,7 @@
 
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/member/elector.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -35,7 +36,7 @@ void scoped_subscription::end() {
     bool inside = engine->inside();
     // While the replica is open its loop is there, and can be asked.
     auto on_loop = engine->with_open_core([&](core& c) -> result<bool> {
-        engine->unsubscribe(c, id_);
+        end_subscription(*engine, c, id_);
         return engine->run().in_loop_thread();
     });
     if (on_loop && *on_loop) return; // in this call, or in none

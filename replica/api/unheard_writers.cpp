@@ -1,6 +1,7 @@
 #include "replica/api/unheard_writers.hpp"
 
 #include "replica/api/member_loop.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/devices/device_serving.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "replica/member/local_member.hpp"
@@ -112,7 +113,7 @@ writer_names late_devices(driver& area, instant since) {
 }
 
 writer_names with_unheard_devices(area_set& all, const std::string& area, writer_names out) {
-    for (std::string& name : unheard_devices(all, features_of(all).door(), area)) {
+    for (std::string& name : unheard_devices(all, local_member_of(all).door(), area)) {
         name.insert(0, device_name_prefix);
         if (std::ranges::count(out, name) == 0) out.push_back(std::move(name));
     }
@@ -124,8 +125,8 @@ writer_names with_unheard_devices(area_set& all, const std::string& area, writer
 result<writer_names> await_device_answers(driver& member, const std::shared_ptr<driver>& area,
                                           bool asks) {
     auto ask = [&](const std::shared_ptr<driver>& self, const auto& done) {
-        area_set& all = *self->ties().all;
-        device_door* door = features_of(all).door();
+        area_set& all = *ties_of(*self).all;
+        device_door* door = local_member_of(all).door();
         if (asks && door != nullptr) {
             for (const std::string& device : unheard_devices(all, nullptr, area->area()))
                 door->probe(device);
@@ -137,13 +138,15 @@ result<writer_names> await_device_answers(driver& member, const std::shared_ptr<
         };
         const writer_names unheard = with_unheard_devices(all, area->area(), late());
         if (unheard.empty() || door == nullptr) return done(unheard);
-        all.wait(
-            {[&all, late] { return late().empty() && !features_of(all).door()->awaits_answers(); },
-             all.now().after_ms(writers_answer_ms),
-             [&all, area, late, done](bool) {
-                 if (!all.is_running()) return done(fail(errc::closed, "the replica is closed"));
-                 done(with_unheard_devices(all, area->area(), late()));
-             }});
+        all.wait({[&all, late] {
+                      return late().empty() && !local_member_of(all).door()->awaits_answers();
+                  },
+                  all.now().after_ms(writers_answer_ms),
+                  [&all, area, late, done](bool) {
+                      if (!all.is_running())
+                          return done(fail(errc::closed, "the replica is closed"));
+                      done(with_unheard_devices(all, area->area(), late()));
+                  }});
     };
     return blocking_call<writer_names>(
         member, [&](auto answer) { member.post_while_open<writer_names>(std::move(answer), ask); });
@@ -153,7 +156,7 @@ result<writer_names> await_device_answers(driver& member, const std::shared_ptr<
 
 result<writer_names> unheard_writers(replica& area, writer_check how) {
     auto out = area.holders_without_link();
-    std::shared_ptr<driver> member = area.engine().member();
+    std::shared_ptr<driver> member = common_driver_of(area.engine());
     // The caller's transaction says why it cannot run inside of another one.
     if (!out || !out->empty() || !member || holds_an_area_lock(*member)) return out;
     const bool can_wait = member->may_wait().has_value();

@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/vector_codec.hpp"
@@ -83,7 +84,7 @@ void confirmation_store::store(driver& engine, bool may_wait) {
         (void)write_whole(engine.files(), brought_file, encode_confirmed(brought));
     if (made != change::taken_back || engine.is_common()) return;
     if (areas_.is_partial()) areas_.store().sync_later([](const result<void>&) {});
-    areas_.links().link_unconfirmed({engine.ties().held}); // another member may still have it
+    areas_.links().link_unconfirmed({ties_of(engine).held}); // another member may still have it
 }
 
 void confirmation_store::store_all() {

@@ -3,6 +3,7 @@
 #include "replica/areas/area_frame.hpp"
 #include "replica/areas/held_area.hpp"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,8 +11,8 @@
 namespace weft {
 
 // All that `areas/` knows of the features above it: it notifies them, and asks them what is allowed.
-// member/member_features.hpp implements it. Loop thread only, except where a comment says otherwise.
-class area_hooks {
+// member/local_member.hpp implements it, and owns the area_set. Loop thread only, except where a comment says otherwise.
+class area_hooks : public std::enable_shared_from_this<area_hooks> {
 public:
     area_hooks() = default;
     area_hooks(const area_hooks&) = delete;
@@ -34,6 +35,10 @@ public:
     virtual void configure(core& locked) = 0;
     // The area is about to close with this summary.
     virtual void complete_summary(driver& engine, area_summary& summary) = 0;
+    // Whether a reset has set changes of the area aside that still need it open.
+    [[nodiscard]] virtual bool has_set_aside(driver& engine) = 0;
+    // A reset needs to know what the archive has of that area.
+    virtual void list_archive(const std::string& area) = 0;
     // The next five follow a driver's step, in this order. They must not open or close an area.
     virtual void on_attachment_news(const std::string& area) = 0;
     virtual void on_step(bool has_operations) = 0;
@@ -51,6 +56,8 @@ public:
     // That peer may hold more areas than before.
     virtual void on_offer(session_id from) = 0;
     virtual void on_terms(session_id from, const device_terms& terms) = 0;
+    // On a device: the terms may let this area heal.
+    virtual void try_to_heal(driver& engine) = 0;
     virtual void on_part_frame(session_id over, byte_view content) = 0;
 
     // ---- policy

@@ -6,6 +6,7 @@
 #include "replica/areas/area_expiry.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -42,11 +43,13 @@ area_channels::listener area_links::channel_listener() {
     return {
         .send =
             [this](session_id to, bytes content) {
-                areas_.member().send(to, area_message{shared_bytes(std::move(content))});
+                areas_.member().links().table().send(
+                    to, area_message{shared_bytes(std::move(content))});
             },
         .queued_bytes =
             [this](session_id to) {
-                return !areas_.is_running() ? SIZE_MAX : areas_.member().links().queued_bytes(to);
+                return !areas_.is_running() ? SIZE_MAX
+                                            : areas_.member().links().table().queued_bytes(to);
             },
         .asked = [this](session_id from, const area_standing& theirs) { on_asked(from, theirs); },
         .closing = [this](const std::string& name) { return closing_of(name); },
@@ -54,7 +57,7 @@ area_channels::listener area_links::channel_listener() {
                         const channel_close& theirs) { on_ended(over, ours, theirs); },
         .line =
             [this](session_id of) {
-                return !areas_.is_running() ? nullptr : areas_.member().links().line(of);
+                return !areas_.is_running() ? nullptr : areas_.member().links().table().line(of);
             }};
 }
 
@@ -489,7 +492,7 @@ void area_links::on_asked(session_id from, const area_standing& theirs) {
 // lack it.
 void area_links::open_channel(session_id over, held_area& area) {
     held_area::in_memory& open = *area.open;
-    if (open.closing || (open.engine->ties().releasing && !offers_.find(over)->full)) {
+    if (open.closing || (ties_of(*open.engine).releasing && !offers_.find(over)->full)) {
         offers_.caught_up(over, area.name);
         return offers_.want_again(over, area.name, areas_.now());
     }
@@ -510,10 +513,10 @@ void area_links::adopt_channel(const std::string& name, std::unique_ptr<weft::li
                      const result<void>& synced) {
         auto engine = weak.lock();
         if (!synced || !engine || engine->closed()) return;
-        held_area::in_memory& still = *engine->ties().held->open;
+        held_area::in_memory& still = *ties_of(*engine).held->open;
         still.durable = true;
         --still.channels_to_come;
-        engine->adopt(std::move(*fresh), std::nullopt, device);
+        engine->links().adopt(std::move(*fresh), std::nullopt, device);
     };
     if (open.durable) return areas_.member().run().post([adopt] { adopt({}); });
     areas_.store().sync_later(adopt);

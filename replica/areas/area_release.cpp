@@ -6,6 +6,7 @@
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_removal.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
@@ -112,7 +113,7 @@ void scrub(area_set& areas, area_answer done) {
 
 void erase_released(area_set& areas, const std::string& name, area_answer done) {
     std::shared_ptr<driver> engine = areas.engine_of(name);
-    engine->ties().why_closed =
+    ties_of(*engine).why_closed =
         error{errc::not_held, "area '" + name + "' was released by '" + areas.member_name() + "'"};
     areas.links().withdraw(name);
     if (auto closed = engine->close(); !closed) return done(closed);
@@ -169,7 +170,7 @@ void release_area(area_set& areas, const std::string& name, std::int64_t timeout
                                              word_for_shell(name) + "'"));
     }
     // Under the lock, so that no transaction is in progress.
-    if (engine->with_core([&](core&) { return engine->ties().releasing.exchange(true); }))
+    if (engine->with_core([&](core&) { return ties_of(*engine).releasing.exchange(true); }))
         return done(fail(errc::outdated, "area '" + name + "' is being released already"));
 
     struct progress {
@@ -193,7 +194,7 @@ void release_area(area_set& areas, const std::string& name, std::int64_t timeout
         areas.hooks().on_release_ended(name);
         if (engine->closed()) return done(fail(engine->why_closed()));
         if (handed_over) return erase_released(areas, name, done);
-        engine->ties().releasing = false;
+        ties_of(*engine).releasing = false;
         engine->with_core([](core& c) {
             c.area->area_holders.leave(false);
             c.data.durability.confirm_at_most(std::nullopt);
@@ -218,7 +219,7 @@ void resume_scrubbing(area_set& areas) {
 // An area in which somebody has written meanwhile stays.
 void release_removed(area_set& areas, const std::string& name) {
     std::shared_ptr<driver> engine = areas.engine_of(name);
-    if (!engine || engine->ties().releasing) return;
+    if (!engine || ties_of(*engine).releasing) return;
     bool goes = engine->with_core([&](core& c) {
         return is_asked_to_release(c.state(), c.name()) &&
                end_release_request(c, engine->wall_ms()) && is_removed_area(c.state());

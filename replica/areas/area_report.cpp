@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -93,10 +94,10 @@ std::vector<area_status> statuses_of(area_set& areas, bool with_holders) {
         bool is_none = summary.hash == 0 || (summary.removed && shown.void_changes == 0);
         if (!areas.is_partial() && is_none && !summary.awaits_state && shown.error.empty())
             continue;
-        shown.state = engine && engine->ties().releasing ? area_state::releasing
-                      : !shown.error.empty()             ? area_state::stopped
-                      : summary.awaits_state             ? area_state::not_here_yet
-                                                         : area_state::here;
+        shown.state = engine && ties_of(*engine).releasing ? area_state::releasing
+                      : !shown.error.empty()               ? area_state::stopped
+                      : summary.awaits_state               ? area_state::not_here_yet
+                                                           : area_state::here;
         shown.objects = summary.objects;
         shown.state_bytes = summary.state_bytes;
         shown.expired_objects = summary.expired_objects;

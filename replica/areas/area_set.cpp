@@ -9,8 +9,8 @@
 #include "replica/areas/area_release.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/deferred_directory.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
-#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/paging/limits.hpp"
 #include "replica/storage/block_store.hpp"
@@ -57,10 +57,9 @@ error not_held_error(area_set& areas, const std::string& name) {
 
 } // namespace
 
-area_set::area_set(std::unique_ptr<area_store> store, opener open_area,
-                   const hooks_maker& make_hooks)
+area_set::area_set(std::unique_ptr<area_store> store, opener open_area, area_hooks& hooks)
     : store_(std::move(store)), open_area_(std::move(open_area)), joints_(*this, *store_),
-      hooks_(make_hooks(*this)) {}
+      hooks_(&hooks) {}
 
 std::shared_ptr<replica> area_set::view_of(std::shared_ptr<driver> engine) {
     return replica::view_of(std::move(engine));
@@ -208,15 +207,13 @@ result<void> area_set::open_area(held_area& area) {
     if (finishing_) return fail(errc::closed, "the replica is closed");
     if (view_.is_stale()) links_.follow_member();
 
-    area_opening how{area.name, std::make_unique<area_ties>(), store_->directory(area.name),
+    area_opening how{area.name, shared_from_this(), store_->directory(area.name),
                      expects_state(area)};
     std::shared_ptr<deferred_files> deferred;
     if (!how.expects_state && how.files->list().value_or(std::vector<std::string>()).empty()) {
         deferred = std::make_shared<deferred_files>(std::move(how.files));
         how.files = deferred->directory();
     }
-    how.ties->all = shared_from_this();
-    how.ties->member = member_->weak_from_this();
     area_store::doubts doubted = store_->doubted();
     how.copied = doubted.copies != area.summary.doubted.copies;
     how.cut = doubted.cuts != area.summary.doubted.cuts;
@@ -251,8 +248,8 @@ result<void> area_set::open_area(held_area& area) {
         open->last = glance_at(c);
         if (was_confirmed && !hooks_->is_device()) open->confirmed = c.applied();
     });
-    (*engine)->ties().awaits = open->last.awaits;
-    (*engine)->ties().held = &area;
+    ties_of(*(*engine)).awaits = open->last.awaits;
+    ties_of(*(*engine)).held = &area;
     {
         std::lock_guard hold(mutex_);
         area.open = std::move(open);
@@ -307,7 +304,7 @@ result<void> area_set::hold(const std::string& name) {
     if (member_ == nullptr) return fail(errc::closed, "the replica is closed");
     if (!partial_) return {};
     if (held_area* there = find(name)) {
-        if (!there->open || !there->open->engine->ties().releasing) return {};
+        if (!there->open || !ties_of(*there->open->engine).releasing) return {};
         return fail(errc::outdated,
                     "area '" + name + "' is being released: take it again afterwards");
     }
@@ -359,7 +356,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
             tick_soon();
         return;
     }
-    held_area* area = engine.ties().held;
+    held_area* area = ties_of(engine).held;
     if (area == nullptr || area->open->closing) return;
     held_area::in_memory& open = *area->open;
     core_glance before = std::exchange(open.last, glance);
@@ -373,10 +370,10 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
     }
     if (glance.awaited_writes != before.awaited_writes) awaiting_writes_.insert(area->name);
     hooks_->after_area_step(engine, before, glance);
-    if (glance.wants_archive_listing) member_->port().ask_for_archive_listing(area->name);
+    if (glance.wants_archive_listing) hooks_->list_archive(area->name);
     if (glance.wants_links && !open.linked) links_.link(*area, false);
     if (before.awaits && !glance.awaits) {
-        engine.ties().awaits = false;
+        ties_of(engine).awaits = false;
         announce(*area, area_state::here);
         member_->run().post([weak = weak_from_this(), name = area->name] {
             auto self = weak.lock();
@@ -534,7 +531,7 @@ void area_set::before_close(driver& engine) {
         }
         return;
     }
-    held_area* area = engine.ties().held;
+    held_area* area = ties_of(engine).held;
     if (area == nullptr) return;
     area_summary summary = engine.with_core([&](core& c) {
         c.data.history.seal();
@@ -544,10 +541,10 @@ void area_set::before_close(driver& engine) {
     summary.doubted = area->summary.doubted;
     hooks_->complete_summary(engine, summary);
     if (area->open->deferred && summary.hash == 0) area->open->deferred->store_at_next_write(false);
-    const bool lists_void =
-        (engine.mending() && engine.mending()->has_set_aside()) ||
-        engine.with_core([](core& c) { return c.links.forks.void_changes() > 0; });
-    summary.closed = !engine.ties().opens_at_start && !lists_void;
+    const bool lists_void = hooks_->has_set_aside(engine) || engine.with_core([](core& c) {
+        return c.links.forks.void_changes() > 0;
+    });
+    summary.closed = !ties_of(engine).opens_at_start && !lists_void;
     std::lock_guard hold(mutex_);
     area->open->closing = true;
     area->summary = std::move(summary);
@@ -561,7 +558,7 @@ void area_set::after_close(driver& engine, result<void>& outcome) {
         if (auto closed = store_->close(); outcome) outcome = closed;
         return stop();
     }
-    held_area* area = std::exchange(engine.ties().held, nullptr);
+    held_area* area = std::exchange(ties_of(engine).held, nullptr);
     if (area == nullptr) return;
     std::string name = area->name;
     retired_.push_back(area->open->engine);
@@ -624,7 +621,7 @@ void area_set::stop() {
     std::unique_lock hold(mutex_);
     for (const std::string& name : std::exchange(open_, {})) {
         were_open.push_back(std::move(find(name)->open));
-        were_open.back()->engine->ties().held = nullptr;
+        ties_of(*were_open.back()->engine).held = nullptr;
     }
     hold.unlock();
     subscribers_.clear();
@@ -638,7 +635,7 @@ void area_set::check_invariants() const {
         WEFT_CHECK(found != held_.end());
         const held_area& area = found->second;
         WEFT_CHECK(area.open && !area.stopped && area.closed_bytes == 0);
-        WEFT_CHECK(area.name == name && area.open->engine->ties().held == &area);
+        WEFT_CHECK(area.name == name && ties_of(*area.open->engine).held == &area);
     }
     auto is_open = [](const auto& e) { return e.second.open != nullptr; };
     WEFT_CHECK(std::ranges::count_if(held_, is_open) == std::ssize(open_));

@@ -25,13 +25,13 @@ namespace weft {
 // What is needed to open the engine of one area.
 struct area_opening {
     std::string name;
-    std::unique_ptr<area_ties> ties;
+    std::shared_ptr<area_set> all;
     std::unique_ptr<disk> files;
     bool expects_state = false; // if the area is empty, it awaits its first state
     // The directory may be a copy, or the store's end was cut, since the area was last open.
     bool copied = false;
     bool cut = false;
-    const member_view* member = nullptr; // it lives as long as `ties`
+    const member_view* member = nullptr; // it lives as long as `all`
 };
 
 // When an area_set has to tick next, and why.
@@ -60,21 +60,26 @@ struct archive_of_areas {
 //   always    `open_names` lists exactly the areas that have a driver, and each driver knows its area
 //
 // This class decides only when an area opens and closes. All else is built on its public calls.
-class area_set : public std::enable_shared_from_this<area_set> {
+class area_set {
 public:
     using opener = std::function<result<std::shared_ptr<driver>>(area_opening)>;
-    using hooks_maker = std::function<std::unique_ptr<area_hooks>(area_set&)>;
-    area_set(std::unique_ptr<area_store> store, opener open_area, const hooks_maker& make_hooks);
+    // `hooks` owns this set, and is not called before `start`.
+    area_set(std::unique_ptr<area_store> store, opener open_area, area_hooks& hooks);
 
     // The member's driver has started. Opens the areas that must not stay closed.
     [[nodiscard]] result<void> start(const std::shared_ptr<driver>& member);
 
     // ---- from any thread
 
+    // These keep the owner alive, and so this set.
+    [[nodiscard]] std::shared_ptr<area_set> shared_from_this() {
+        return {hooks_->shared_from_this(), this};
+    }
+    [[nodiscard]] std::weak_ptr<area_set> weak_from_this() { return shared_from_this(); }
     [[nodiscard]] bool is_partial() const { return partial_; }
     // Whether the member has, or had in this process, any area beside the common one.
     [[nodiscard]] bool in_use() const { return in_use_.load(std::memory_order_relaxed); }
-    [[nodiscard]] bool finishing() const { return finishing_; }
+    [[nodiscard]] const std::atomic<bool>& finishing() const { return finishing_; }
     [[nodiscard]] const std::string& member_name() const { return member_name_; }
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);
@@ -205,7 +210,7 @@ private:
         bool published = false; // what the open areas know
     } disk_;
     area_pace pace_;
-    std::unique_ptr<area_hooks> hooks_;
+    area_hooks* hooks_;
 };
 
 } // namespace weft

@@ -3,6 +3,7 @@
 #include "clock/device_clock.hpp"
 #include "replica/areas/pending_changes.hpp"
 #include "replica/history/expiry_reports.hpp"
+#include "replica/runtime/driver_host.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -15,18 +16,15 @@ class area_set;
 class driver;
 struct held_area;
 
-// Connects a driver with the other areas of its member.
-struct area_ties {
+// The part of a driver's host that connects it with the other areas of its member.
+struct area_ties : driver_host {
     std::shared_ptr<area_set> all; // null in a driver that stands for an area which is not held
     pending_counter pending;       // for the loop
     // The rest is for drivers of other areas than the common one.
-    std::weak_ptr<driver> member;      // the driver of the common area
-    held_area* held = nullptr;         // while the driver is open; for the loop
-    std::shared_ptr<void> environment; // owns what the driver's `env` borrows
+    std::weak_ptr<driver> member; // the driver of the common area
+    held_area* held = nullptr;    // while the driver is open; for the loop
 
-    std::atomic<bool> awaits{false};    // reads of what is missing answer not_here_yet
-    std::atomic<bool> releasing{false}; // local writes are refused
-    std::optional<error> why_closed; // set before the driver closes, if `closed` would not say why
+    std::atomic<bool> awaits{false}; // reads of what is missing answer not_here_yet
     // The next start opens this area, because unfinished work goes on only while it is open. Loop thread
     // only.
     bool opens_at_start = false;

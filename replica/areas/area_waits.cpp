@@ -2,6 +2,7 @@
 
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -45,7 +46,7 @@ void when_area_is_synced(area_set& areas, const std::string& name, std::int64_t 
     if (!kept) return done(fail(kept.error()));
     driver* engine = &(*kept)->engine();
     areas.wait(
-        {[engine] { return engine->closed() || !engine->ties().awaits; },
+        {[engine] { return engine->closed() || !ties_of(*engine).awaits; },
          areas.now().after_ms(timeout_ms),
          [&areas, name, kept = *kept, engine, done = std::move(done)](bool in_time) {
              if (engine->closed()) return done(fail(engine->why_closed()));

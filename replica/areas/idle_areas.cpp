@@ -3,7 +3,6 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/paging/key_cache.hpp"
 
@@ -44,7 +43,7 @@ bool area_set::begin_closing(held_area& area, bool must) {
     held_area::in_memory& open = *area.open;
     if (is_kept_by_caller(open) || open.channels_to_come > 0 || disk_.full) return false;
     // Just after a start, the core has not counted its void changes yet.
-    if (open.engine->mending() && open.engine->mending()->has_set_aside()) return false;
+    if (hooks_->has_set_aside(*open.engine)) return false;
     if (open.engine->with_core([must](core& c) {
             return why_in_use(c) != nullptr || (!must && is_costly_to_link(c));
         }))

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
@@ -269,7 +270,7 @@ bool joint_changes::is_whole(std::uint64_t number, waiting_change& change, insta
 bool joint_changes::is_awaited(const part_place& part) {
     if (!areas_.holds(part.area)) return false;
     auto engine = areas_.open_engine(part.area);
-    if (!engine || !*engine || (*engine)->ties().releasing) return false;
+    if (!engine || !*engine || ties_of(*(*engine)).releasing) return false;
     bool lacks = (*engine)->with_core(
         [&](core& c) { return !c.applied().covers(part.last) && !why_stopped(c); });
     if (lacks && !part.area.empty()) areas_.links().link_now(part.area);

@@ -173,7 +173,7 @@ void attachment_keeper::follow_member() {
         };
         link.takes = [](const std::string&) { return true; };
         add_link(link_of_member(id), std::move(link),
-                 [this, over = id] { return member_.links().line(over); });
+                 [this, over = id] { return member_.links().table().line(over); });
     }
 }
 

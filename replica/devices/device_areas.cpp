@@ -3,10 +3,10 @@
 #include "base/limits.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_refusal.hpp"
-#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
 
@@ -31,7 +31,7 @@ result<void> device_areas::start() {
         read_file(*areas_.store().directory(""), device_clock_file).value_or(bytes()),
         areas_.member().files().facts().value_or(directory_facts()).boot,
         areas_.member().environment().time);
-    areas_.member().ties().awaits = true; // so reads of the common area are refused
+    ties_of(areas_.member()).awaits = true; // so reads of the common area are refused
     return own_.store(areas_.member().files());
 }
 
@@ -140,9 +140,7 @@ void device_areas::on_terms(session_id from, const device_terms& terms) {
     }
     waits_->look_soon();
     const bool has_new_settings = own_.take(from, member, terms);
-    for (const auto& engine : open_engines(areas_)) {
-        if (engine->mending()) engine->mending()->on_terms();
-    }
+    for (const auto& engine : open_engines(areas_)) areas_.hooks().try_to_heal(*engine);
     on_served(terms.restored_ms);
     for (const std::string& name : lacked) {
         if (areas_.is_running() && areas_.held().contains(name)) take_back_confirmations(name);

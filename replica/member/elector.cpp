@@ -98,7 +98,7 @@ void elector::happened(decltype(election_event::what) what) {
 election_readings elector::take_readings() const {
     election_readings out{.now = of_.now(),
                           .wall_ms = of_.wall_ms(),
-                          .busy_us = of_.busy_us(),
+                          .busy_us = of_.pacer().busy_us(),
                           .jobs_running = jobs_.running(),
                           .jobs_allowed = jobs_.allowed()};
     if (!is_running()) return out; // the log may be closed
@@ -111,7 +111,9 @@ election_readings elector::take_readings() const {
 
 void elector::perform(log_event& what) { of_.environment().events.on(what); }
 
-void elector::perform(send_raft& what) { of_.send(what.session, std::move(what.what)); }
+void elector::perform(send_raft& what) {
+    of_.links().table().send(what.session, std::move(what.what));
+}
 
 void elector::perform(store_votes& what) {
     votes_->store_later(what.what, [weak = weak_from_this(), what](const result<void>& outcome) {

@@ -3,6 +3,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <utility>
@@ -56,18 +57,18 @@ result<void> locked_state::write_reserved(std::string_view key, std::string_view
 std::shared_ptr<engine_port> engine_port::shared() { return {driver_.shared_from_this(), this}; }
 
 std::shared_ptr<engine_port> engine_port::member() {
-    std::shared_ptr<driver> common = driver_.member();
-    return common ? common->port().shared() : nullptr;
+    std::shared_ptr<driver> common = common_driver_of(driver_);
+    return common ? host_of(*common).port().shared() : nullptr;
 }
 
 const replica_options& engine_port::options() const { return driver_.options(); }
 
 bool engine_port::is_common() const { return driver_.is_common(); }
 
-transport_registry& engine_port::transports() { return driver_.transports(); }
+transport_registry& engine_port::transports() { return host_of(driver_).transports(); }
 env& engine_port::environment() { return driver_.environment(); }
 
-const archive_environment& engine_port::archive() const { return driver_.archive(); }
+const archive_environment& engine_port::archive() const { return host_of(driver_).archive(); }
 
 bool engine_port::finishing() const { return driver_.finishing(); }
 
@@ -85,7 +86,7 @@ void engine_port::before_close(std::function<void(std::function<void()> over)> w
     driver_.before_close(std::move(work));
 }
 
-void engine_port::set_opens_at_start(bool opens) { driver_.ties().opens_at_start = opens; }
+void engine_port::set_opens_at_start(bool opens) { ties_of(driver_).opens_at_start = opens; }
 
 // ---- calls of the application
 
@@ -148,7 +149,7 @@ void engine_port::lock_state(const std::function<void(locked_state&)>& use) {
     });
 }
 
-result<void> engine_port::wait_for_room() { return driver_.wait_for_room(); }
+result<void> engine_port::wait_for_room() { return driver_.writers().wait_for_room(driver_.run()); }
 
 void engine_port::when_durable(const written_change& change,
                                std::function<void(result<void>)> done) {
@@ -175,9 +176,9 @@ run_log& engine_port::log() { return driver_.log(); }
 
 std::uint64_t engine_port::log_bytes() const { return driver_.log_bytes(); }
 
-snapshot_store& engine_port::snapshots() { return driver_.snapshots(); }
+snapshot_store& engine_port::snapshots() { return driver_.storage().snapshots(); }
 
-mark_store& engine_port::marks() { return driver_.marks(); }
+mark_store& engine_port::marks() { return driver_.storage().marks(); }
 
 bool engine_port::visit_recent_runs(log_index first,
                                     const std::function<bool(const recent_run&)>& visit) {
@@ -251,7 +252,7 @@ void engine_port::set_discovery_warning(std::string text) {
 }
 
 bool engine_port::awaits_data() {
-    return driver_.ties().all->circle()->lacks_areas ||
+    return ties_of(driver_).all->circle()->lacks_areas ||
            driver_.with_core([](core& c) { return c.data.initial_sync.is_on_its_way(); });
 }
 
@@ -265,7 +266,7 @@ std::optional<archived_part> engine_port::archived() {
 
 bool engine_port::take_archive_listing(const std::string& area,
                                        const std::optional<version_vector>& newest) {
-    std::shared_ptr<driver> engine = driver_.ties().all->engine_of(area);
+    std::shared_ptr<driver> engine = ties_of(driver_).all->engine_of(area);
     return engine && engine->with_core([&](core& c) {
         c.links.forks.on_archive_listing(newest, now());
         return newest && !c.applied().covers(*newest);
@@ -273,7 +274,7 @@ bool engine_port::take_archive_listing(const std::string& area,
 }
 
 void engine_port::adopt(std::unique_ptr<link> accepted) {
-    driver_.adopt(std::move(accepted), std::nullopt);
+    driver_.links().adopt(std::move(accepted), std::nullopt);
 }
 
 void engine_port::set_backup(std::optional<backup_status> status) {
@@ -301,7 +302,7 @@ std::vector<peer_session> engine_port::sessions() {
 }
 
 std::optional<std::pair<instant, instant>> engine_port::catching_up_after(instant since) {
-    const area_links& all = driver_.ties().all->links();
+    const area_links& all = ties_of(driver_).all->links();
     const auto out = all.catching_up_after(since);
     return out || all.known_since() <= since ? out : std::pair(since, all.known_since());
 }
@@ -377,22 +378,22 @@ bool engine_port::all_read(std::uint32_t level) {
 
 // ---- the other areas of this member
 
-bool engine_port::uses_areas() const { return driver_.ties().all->in_use(); }
+bool engine_port::uses_areas() const { return ties_of(driver_).all->in_use(); }
 
-std::vector<std::string> engine_port::held_areas() const { return driver_.ties().all->names(); }
+std::vector<std::string> engine_port::held_areas() const { return ties_of(driver_).all->names(); }
 
 result<std::shared_ptr<replica>> engine_port::open_area(const std::string& name) {
-    return driver_.ties().all->open(name);
+    return ties_of(driver_).all->open(name);
 }
 
 std::optional<std::uint64_t> engine_port::hash_of_closed_area(const std::string& name) {
-    return weft::hash_while_closed(*driver_.ties().all, name);
+    return weft::hash_while_closed(*ties_of(driver_).all, name);
 }
 
 bool engine_port::has_unarchived_areas() const {
-    return !driver_.ties().all->archive().lacks.empty();
+    return !ties_of(driver_).all->archive().lacks.empty();
 }
 
-bool engine_port::area_awaits_state() const { return !is_common() && driver_.ties().awaits; }
+bool engine_port::area_awaits_state() const { return !is_common() && ties_of(driver_).awaits; }
 
 } // namespace weft

@@ -4,34 +4,68 @@
 #include "replica/attachments/area_attachments.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_serving.hpp"
+#include "replica/member/area_host.hpp"
+#include "replica/member/elector.hpp"
 #include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 
 namespace weft {
 
-std::shared_ptr<area_set> make_area_set(std::unique_ptr<area_store> store,
-                                        area_set::opener open_area, device_entrance entrance,
-                                        worker_maker make_worker) {
-    return std::make_shared<area_set>(std::move(store), std::move(open_area), [&](area_set& areas) {
-        return std::make_unique<member_features>(areas, std::move(entrance),
-                                                 std::move(make_worker));
-    });
+local_member::local_member(std::unique_ptr<area_store> store, area_set::opener open_area,
+                           transport_registry& transports, device_entrance entrance,
+                           worker_maker make_worker)
+    : areas_(std::move(store), std::move(open_area), *this), network_(transports),
+      entrance_(std::move(entrance)), make_worker_(std::move(make_worker)) {}
+
+local_member::~local_member() = default;
+
+local_member& local_member_of(area_set& areas) {
+    return dynamic_cast<local_member&>(areas.hooks());
 }
 
-member_features& features_of(area_set& areas) {
-    return dynamic_cast<member_features&>(areas.hooks());
+local_member& local_member_of(const driver& engine) {
+    return local_member_of(*ties_of(engine).all);
 }
 
-member_features& features_of(const driver& engine) { return features_of(*engine.ties().all); }
+elector& local_member::election() const {
+    WEFT_CHECK(elector_ != nullptr);
+    return *elector_;
+}
 
-void member_features::unsubscribe(subscription_id id) {
+void local_member::unsubscribe(subscription_id id) {
+    election().subscribers().remove(id);
+    areas_.subscribers().remove(id);
     if (watch_) watch_->unsubscribe(id);
     if (device_) device_->waits().unsubscribe(id);
 }
 
+void local_member::check_invariants() const {
+    WEFT_CHECK((elector_ != nullptr) == (contacts_ != nullptr));
+    WEFT_CHECK(!door_ || !device_);
+    // `start` makes these together, and the others build on them.
+    const bool has_started = attachments_ != nullptr;
+    WEFT_CHECK(has_started || (!door_ && !device_ && !pending_ && !watch_ && !check_));
+    WEFT_CHECK(pending_.has_value() == (watch_ != nullptr));
+    WEFT_CHECK(!areas_.is_running() || elector_ != nullptr);
+    WEFT_CHECK(!check_ || areas_.is_running());
+}
+
 // ---- start and end
 
-result<void> member_features::start() {
+void local_member::attach(driver& common, std::unique_ptr<vote_store> votes, hard_state voted) {
+    WEFT_CHECK(elector_ == nullptr && common.is_common());
+    elector_ = std::make_shared<elector>(common, std::move(votes), std::move(voted));
+    contacts_ = std::make_unique<contact_file>(common);
+}
+
+void local_member::detach() {
+    areas_.end();
+    network_.stop();
+    contacts_.reset();
+    elector_.reset();
+}
+
+result<void> local_member::start() {
     driver& member = areas_.member();
     const replica_options& options = member.options();
     attachments_ = std::make_shared<attachment_keeper>(areas_, member, std::move(make_worker_));
@@ -51,16 +85,16 @@ result<void> member_features::start() {
     return door_->start();
 }
 
-void member_features::on_started() {
+void local_member::on_started() {
     if (device_) device_->hold_granted();
 }
 
-void member_features::before_member_closes() {
+void local_member::before_member_closes() {
     if (device_) device_->save_clock();
     if (door_) door_->stop();
 }
 
-void member_features::stop() {
+void local_member::stop() {
     check_.reset();
     if (door_) door_->stop();
     if (device_) device_->waits().stop();
@@ -70,63 +104,72 @@ void member_features::stop() {
 
 // ---- areas
 
-void member_features::on_opened(driver& engine) {
+void local_member::on_opened(driver& engine) {
     if (door_) read_backlogs(engine);
 }
 
-void member_features::configure(core& locked) {
+void local_member::configure(core& locked) {
     if (device_) locked.data.changes.follow_quota(device_->own().status().settings.quota);
 }
 
-void member_features::complete_summary(driver& engine, area_summary& summary) {
+void local_member::complete_summary(driver& engine, area_summary& summary) {
     summary.pending = pending_->pending_at_close(engine);
     summary.attachments = attachments_->totals_of(engine);
     if (areas_.finishing() && attachments_->is_erasing(engine.area()))
-        engine.ties().opens_at_start = true;
+        ties_of(engine).opens_at_start = true;
 }
 
-void member_features::on_operations(const std::string& area) {
+bool local_member::has_set_aside(driver& engine) {
+    return host_of(engine).resets().has_set_aside();
+}
+
+void local_member::list_archive(const std::string& area) {
+    host_of(areas_.member()).port().ask_for_archive_listing(area);
+}
+
+void local_member::on_operations(const std::string& area) {
     if (device_) attachments_->on_area_changed(area);
 }
 
-void member_features::after_member_step(bool has_changed) {
+void local_member::after_member_step(bool has_changed) {
     if (device_ && device_->has_unsaved_clock()) areas_.tick_soon();
     if (has_changed) attachments_->on_member_changed();
     if (has_changed && door_) door_->on_member_changed();
 }
 
-void member_features::after_area_step(driver& engine, const core_glance& before,
-                                      const core_glance& now) {
+void local_member::after_area_step(driver& engine, const core_glance& before,
+                                   const core_glance& now) {
     if (door_ && (now.operations != before.operations || now.awaits != before.awaits))
         door_->on_area_changed(engine.area());
     // A decision must be used up before anything that is written now can be lost.
-    if (device_ && now != before && device_->own().accepted_loss_ms() > 0 && engine.mending())
-        engine.mending()->on_terms();
+    if (device_ && now != before && device_->own().accepted_loss_ms() > 0) try_to_heal(engine);
     if (now.backlogs != before.backlogs) store_backlogs(engine);
 }
 
-void member_features::on_tick() {
+void local_member::on_tick() {
     if (device_ && device_->has_unsaved_clock()) device_->save_clock();
 }
 
-void member_features::before_idle_check() {
+void local_member::before_idle_check() {
     if (device_) device_->trim_closed_logs();
 }
 
 // ---- links
 
-void member_features::on_links_checked(const std::vector<session_id>& ended) {
+void local_member::on_links_checked(const std::vector<session_id>& ended) {
     if (!device_) return;
     if (!ended.empty()) device_->forget_terms(ended);
     if (areas_.is_running() && areas_.view().glance().hears_of_restore)
         device_->on_refused_for_restore();
 }
 
-void member_features::on_terms(session_id from, const device_terms& terms) {
+void local_member::on_terms(session_id from, const device_terms& terms) {
     if (device_) device_->on_terms(from, terms);
 }
 
-void member_features::on_part_frame(session_id over, byte_view content) {
+void local_member::try_to_heal(driver& engine) { host_of(engine).resets().on_terms(); }
+
+void local_member::on_part_frame(session_id over, byte_view content) {
     auto frame = decode_area_frame(content);
     if (!frame)
         return areas_.member().with_core(
@@ -136,23 +179,23 @@ void member_features::on_part_frame(session_id over, byte_view content) {
 
 // ---- policy
 
-result<void> member_features::check_read(std::string_view area) const {
+result<void> local_member::check_read(std::string_view area) const {
     return device_ ? device_->own().check_read(area) : result<void>();
 }
 
-result<void> member_features::check_write(std::string_view area) const {
+result<void> local_member::check_write(std::string_view area) const {
     return device_ ? device_->own().check_write(area) : result<void>();
 }
 
-result<void> member_features::check_hold(const std::string& area) {
+result<void> local_member::check_hold(const std::string& area) {
     return device_ ? device_->check_hold(area) : result<void>();
 }
 
-result<void> member_features::check_release(const std::string& area) {
+result<void> local_member::check_release(const std::string& area) {
     return device_ ? device_->check_release(area) : result<void>();
 }
 
-std::optional<std::string> member_features::why_not_confirmed(held_area& area) {
+std::optional<std::string> local_member::why_not_confirmed(held_area& area) {
     return device_ ? pending_->why_not_confirmed(area) : std::nullopt;
 }
 

@@ -4,10 +4,10 @@
 #include "base/shell_word.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_areas.hpp"
-#include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <algorithm>
@@ -105,7 +105,7 @@ std::string_view to_string(sync_state state) {
 // Of an open area. False if the budget was too little; `into` then has what is known.
 bool pending_work::count_pending(driver& engine, std::int64_t& budget_bytes, area_pending& into) {
     into = {};
-    const bool is_counted = engine.ties().pending.count(engine, budget_bytes, into);
+    const bool is_counted = ties_of(engine).pending.count(engine, budget_bytes, into);
     attachments_.for_each_only_here(engine, [&](const attachment_entry& one) {
         ++into.attachments;
         into.attachment_bytes += one.size;
@@ -133,7 +133,7 @@ bool pending_work::add_pending(const std::string& name, std::int64_t& budget_byt
         if (work.empty() &&
             engine->with_core([](core& c) { return glance_at(c).has_confirmation_news; }))
             areas_.confirmations().store(*engine); // so a kill does not change the answer
-        has_void = engine->mending() && engine->mending()->has_set_aside();
+        has_void = areas_.hooks().has_set_aside(*engine);
         engine->with_core([&](core& c) {
             sum.void_changes += c.links.forks.void_changes();
             if (c.links.forks.void_changes() > 0)

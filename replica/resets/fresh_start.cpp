@@ -4,6 +4,7 @@
 #include "base/shell_word.hpp"
 #include "replica/afresh/given_up.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/fork_notes.hpp"
@@ -79,7 +80,7 @@ bool shows_fork(core& c, const state_image& given) {
 
 std::set<std::string> members_met_by(driver& device) {
     std::set<std::string> out;
-    device.ties().all->engine_of("")->with_core([&](core& common) {
+    ties_of(device).all->engine_of("")->with_core([&](core& common) {
         for (const peer_entry& p : common.links.peers) out.insert(p.name);
         for (const auto& [name, before] : common.links.peers.recalled()) out.insert(name);
     });
@@ -393,7 +394,7 @@ void fresh_start::count_void(const core& c) {
 std::optional<std::string> fresh_start::why_listed(const core& c, const old_change& old,
                                                    bool follows_listed) const {
     // Another member that this device links with may not have admitted it yet.
-    bool may_be_queued = engine_.ties().all->engine_of("")->options().peers.size() > 1 &&
+    bool may_be_queued = ties_of(engine_).all->engine_of("")->options().peers.size() > 1 &&
                          c.data.ids.may_have_left(old.id(), order_.asked.from);
     bool may_be_passed_on = !knows_all_holders_ && !c.data.ids.was_never_sent(old.id());
     if (old.branch.is_lacked && (may_be_queued || may_be_passed_on))
@@ -452,9 +453,9 @@ result<void> fresh_start::commit() {
     if (engine_.with_core([](core& c) { return c.data.durability.disk_full(); }))
         return fail(errc::disk_full, "no space to start afresh; free some");
     engine_.with_core([](core& c) { c.data.durability.hold_syncs(true); });
-    waits_ = !store_.may_commit() || !engine_.has_written_all();
+    waits_ = !store_.may_commit() || !engine_.storage().has_written_all();
     if (waits_) return {};
-    area_set& areas = *engine_.ties().all;
+    area_set& areas = *ties_of(engine_).all;
     bool has_parts = engine_.is_common() && areas.in_use();
     if (has_parts) {
         version_vector applied = engine_.with_core([](core& c) { return c.applied(); });
@@ -464,7 +465,7 @@ result<void> fresh_start::commit() {
         waits_ = has_parts && (areas.joints().has_new() || areas.joints().depends());
         return waits_ ? result<void>() : commit(c);
     });
-    if (replaced_) engine_.marks().drop_before(given_->header.at);
+    if (replaced_) engine_.storage().marks().drop_before(given_->header.at);
     return done;
 }
 

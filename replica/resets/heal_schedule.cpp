@@ -2,7 +2,6 @@
 
 #include "base/check.hpp"
 #include "replica/core.hpp"
-#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/small_file.hpp"
 
@@ -43,9 +42,8 @@ std::int64_t heal_pause_ms_max(core& c, heal_obstacle why) {
 } // namespace
 
 void heal_schedule::use_up_decision() {
-    const device_areas* device = features_of(engine_).device();
     const std::uint64_t decided_ms =
-        device == nullptr || engine_.is_common() ? 0 : device->own().accepted_loss_ms();
+        !device_ || engine_.is_common() ? 0 : device_->own().accepted_loss_ms();
     if (decided_ms > 0 && !used_up_ms_) {
         const bytes stored = read_file(engine_.files(), decision_file).value_or(bytes());
         used_up_ms_ = byte_reader(stored).varint();
@@ -64,8 +62,7 @@ void heal_schedule::use_up_decision() {
 }
 
 std::optional<fresh_start::order> heal_schedule::find_work(core& c, bool has_set_aside) {
-    const device_areas* device = features_of(engine_).device();
-    auto offer = device == nullptr ? std::nullopt : device->own().offer_to_heal(engine_.area());
+    auto offer = !device_ ? std::nullopt : device_->own().offer_to_heal(engine_.area());
     if (offer && !has_open_decision_) offer->accepted_loss_ms = 0;
     const instant now = engine_.now();
     const instant since = waits_since_.value_or(now);
@@ -82,7 +79,7 @@ std::optional<fresh_start::order> heal_schedule::find_work(core& c, bool has_set
         waits_since_ = now;
         tried_ = {};
     }
-    if (giver == nullptr || is_elsewhere || engine_.ties().releasing ||
+    if (giver == nullptr || is_elsewhere || engine_.host().releasing ||
         (!offer->has_waited && now.ms_since(since) < heal_delay_ms))
         return std::nullopt;
     if (c.basics.options.manual_reset || c.links.forks.void_changes() > 0) {
@@ -137,8 +134,7 @@ void heal_schedule::tell(core& c, const heal_refusal& why) {
     }
     std::erase_if(told_on_, [&](session_id id) { return c.links.sessions.find(id) == nullptr; });
     for (auto& [id, s] : c.links.sessions) {
-        if (s.open && features_of(engine_).device()->own().lets_heal(s.name) &&
-            told_on_.insert(id).second)
+        if (s.open && device_ && device_->own().lets_heal(s.name) && told_on_.insert(id).second)
             c.links.sessions.send(s, fork_message{.what = fork_message::step::cannot_heal,
                                                   .number = static_cast<std::uint32_t>(why.why)});
     }

@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/devices/device_areas.hpp"
 #include "replica/resets/fresh_start.hpp"
 
 namespace weft {
@@ -10,7 +11,8 @@ struct session;
 // growing pauses. Part of the mender.
 class heal_schedule {
 public:
-    explicit heal_schedule(driver& engine) : engine_(engine) {}
+    heal_schedule(driver& engine, const std::optional<device_areas>& device)
+        : engine_(engine), device_(device) {}
 
     // An operator's decision ends for this area once a member has all that is here: later losses are new
     // ones.
@@ -28,6 +30,7 @@ private:
     void tell(core& c, const heal_refusal& why);
 
     driver& engine_;
+    const std::optional<device_areas>& device_;
     std::optional<instant> waits_since_;
     std::optional<std::uint64_t> used_up_ms_; // nothing before its file is read
     bool has_open_decision_ = false;

@@ -34,26 +34,25 @@ void apply_valid(core& c, set_aside& all) {
 
 } // namespace
 
-mender::mender(driver& engine, std::unique_ptr<afresh_store> store)
-    : engine_(engine), store_(std::move(store)) {}
+mender::mender(driver& engine, std::unique_ptr<afresh_store> store,
+               const std::optional<device_areas>& device)
+    : engine_(engine), store_(std::move(store)), healing_(engine, device) {}
 
-result<void> mender::begin(driver& engine, std::unique_ptr<afresh_store> store) {
-    auto self = std::make_shared<mender>(engine, std::move(store));
-    auto files = self->store_->read_aside();
+result<void> mender::start() {
+    auto files = store_->read_aside();
     if (!files) return fail(files.error());
-    engine.mending() = self;
     for (const auto& file : *files) {
         auto all = decode_set_aside(file.second);
         if (!all) return fail(all.error().code, "void changes: " + all.error().detail);
         if (all->passed) {
-            self->aside_[file.first] = std::move(*all);
+            aside_[file.first] = std::move(*all);
             continue;
         }
         reset_summary summary;
-        engine.on_loop(
-            [&] { self->pass(engine.unlocked_core(), file.first, std::move(*all), summary); });
+        engine_.on_loop(
+            [&] { pass(engine_.unlocked_core(), file.first, std::move(*all), summary); });
     }
-    if (!files->empty() || engine.options().is_device()) self->soon(0);
+    if (!files->empty() || engine_.options().is_device()) soon(0);
     return {};
 }
 

@@ -15,15 +15,17 @@ struct session;
 
 // Owns the attempt to start afresh that is under way, and the changes that are set aside. Decides when a
 // replica starts afresh by itself: when a link shows a fork of its own id, or a verdict against its side.
-// A device also does so to heal. Each driver has one. Loop thread only.
+// A device also does so to heal. The host of each driver has one. Loop thread only.
 //
 //   events  reset.done says what became of the changes. reset.needed: an operator has to decide.
 //           reset.failed: it is tried again. changes.void: some stay listed
 class mender : public std::enable_shared_from_this<mender> {
 public:
-    // Gives the driver its mender, before the driver starts. Finishes what an earlier process left undone.
-    [[nodiscard]] static result<void> begin(driver& engine, std::unique_ptr<afresh_store> store);
-    mender(driver& engine, std::unique_ptr<afresh_store> store);
+    // `device` is empty on a member, and while a device starts. Both it and `engine` outlive `stop`.
+    mender(driver& engine, std::unique_ptr<afresh_store> store,
+           const std::optional<device_areas>& device);
+    // Before the driver starts. Finishes what an earlier process left undone.
+    [[nodiscard]] result<void> start();
     void stop();
 
     void hear(const mend& news);
@@ -83,7 +85,7 @@ private:
     std::optional<log_index> tidies_at_;
     instant next_count_;
     std::optional<asking_retry> retry_;
-    heal_schedule healing_{engine_};
+    heal_schedule healing_;
     std::optional<reset_options>
         next_reset_; // of `done_`, while an attempt to heal makes way for it
 };

@@ -32,10 +32,9 @@ struct checkpointer::attempt {
     block_store::file_list named;
 };
 
-checkpointer::checkpointer(driver& of, core& started)
-    : driver_(of), store_(*of.options().blocks),
-      oldest_change_(started.data.history.oldest_replayed().value_or(
-          hlc::at_ms(of.environment().time.wall_ms()))),
+checkpointer::checkpointer(driver& of, core& started, block_store& store)
+    : driver_(of), store_(store), oldest_change_(started.data.history.oldest_replayed().value_or(
+                                      hlc::at_ms(of.environment().time.wall_ms()))),
       next_poll_(of.now().after_ms(checkpoint_poll_ms)) {
     if (!store_.has_checkpoint()) return;
     saved_ = progress{.at = started.data.history.loaded_at()};

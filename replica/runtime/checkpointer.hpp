@@ -14,7 +14,7 @@ class driver;
 class checkpointer {
 public:
     // The start has ended, and nobody else uses the core yet.
-    checkpointer(driver& of, core& started);
+    checkpointer(driver& of, core& started, block_store& store);
 
     void before_step(core& locked);
     void after_step();

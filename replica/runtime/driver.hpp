@@ -2,18 +2,19 @@
 #include "base/check.hpp"
 #include "base/env.hpp"
 #include "base/unreadable_block.hpp"
-#include "replica/member/engine_port.hpp"
 #include "replica/runtime/back_pressure.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "replica/runtime/callbacks.hpp"
-#include "replica/runtime/connections.hpp"
 #include "replica/runtime/core_lock.hpp"
+#include "replica/runtime/driver_host.hpp"
 #include "replica/runtime/driver_parts.hpp"
+#include "replica/runtime/link_effects.hpp"
 #include "replica/runtime/shutdown_state.hpp"
 #include "replica/runtime/step_pacer.hpp"
 #include "replica/runtime/storage_effects.hpp"
 #include "replica/runtime/waited_for.hpp"
 #include "replica/runtime/write_order.hpp"
+#include "replica/types/bundle.hpp"
 
 #include <atomic>
 #include <functional>
@@ -25,19 +26,17 @@
 
 namespace weft {
 
-class checkpointer;
+class area_paging;
 class core;
-class elector;
-class member_services;
 
-// Owns a core and the outside that it uses. Gives the core its events, and hands each effect to the class
-// that performs it:
+// Owns the core of one area, and the outside that it uses. Gives the core its events, and hands each
+// effect to the class that performs it:
 //
-//   core_lock         the lock, and who holds it        connections       the links
+//   core_lock         the lock, and who holds it        link_effects      the links
 //   step_pacer        when the next step is made        write_order       the identity and the runs
 //   back_pressure     when writers wait                 storage_effects   snapshots, marks, the audit trail
 //   shutdown_state    how far a close has come          callbacks         calls of the application
-//   member_services   what only the common area has     engine_port       what background jobs may ask
+//   area_paging       packed keys, and checkpoints      driver_host       all that is beyond this area
 //
 // This header does not include the core. A source that calls with_core includes replica/core.hpp.
 //
@@ -51,17 +50,15 @@ class member_services;
 //   fork       a child has none of these threads: there every call of a replica answers `closed`
 class driver : public std::enable_shared_from_this<driver> {
 public:
-    driver(std::unique_ptr<core> decisions, driver_parts parts, replica_options options);
+    // `paging` is null with `unlimited_cache`.
+    driver(std::unique_ptr<core> decisions, driver_parts parts, std::unique_ptr<driver_host> host,
+           std::unique_ptr<area_paging> paging, replica_options options);
+    // A closed driver that stands for an area which cannot be opened: every call answers the host's
+    // `why_closed`. It borrows the log and the identity of `like`, and never uses them.
+    driver(driver& like, std::unique_ptr<driver_host> host, std::string_view area);
     ~driver();
-    // A closed driver that stands for an area which cannot be opened: every call answers `why`.
-    [[nodiscard]] static std::shared_ptr<driver> refusing(const std::shared_ptr<driver>& member,
-                                                          std::string_view area, error why);
-    driver(driver& member, replica_options options,
-           std::unique_ptr<area_ties> ties); // for `refusing`
 
-    // With replica_options::blocks, before anything else: from now on a failed read stops the member.
-    void start_blocks();
-    // Listens and dials. On the loop.
+    // On the loop.
     [[nodiscard]] result<void> start();
     // A clean stop, on the loop: what is open is sealed and logged, the log gets its end mark.
     [[nodiscard]] result<void> close();
@@ -83,12 +80,8 @@ public:
 
     // The name of this driver's area; empty for the common one.
     [[nodiscard]] const std::string& area() const { return options_.area; }
-    [[nodiscard]] bool is_common() const { return common_ != nullptr; }
-    [[nodiscard]] area_ties& ties() const { return *parts_.ties; }
-    // The driver of the common area, which has the list of members and the primary. Null once that is gone.
-    [[nodiscard]] std::shared_ptr<driver> member() {
-        return is_common() ? shared_from_this() : ties().member.lock();
-    }
+    [[nodiscard]] bool is_common() const { return options_.is_common(); }
+    [[nodiscard]] driver_host& host() const { return *host_; }
     // The driver whose transaction or read this thread is in. Null for none, and for the common area.
     [[nodiscard]] static driver*& entered_area();
     class entering {
@@ -148,7 +141,6 @@ public:
         apply_pending();
         return ask(*core_);
     }
-    void prefer_throughput() { pacer_.prefer_throughput(); }
     // Under the lock, before a caller reads: hides what has expired since the last step.
     void see_time();
     // Runs `use` later on the loop, with this driver and `done`. If the replica is closed, `done` gets the
@@ -201,7 +193,7 @@ public:
     [[nodiscard]] result<loop*> may_wait();
 
     // The calls of the application's callbacks.
-    [[nodiscard]] callbacks& calls() { return *calls_; }
+    [[nodiscard]] callbacks& calls() { return *parts_.calls; }
     // Wraps a callback of the application, so that it is called as `callbacks` does it.
     template <class Outcome>
     [[nodiscard]] std::function<void(Outcome)> outward(std::function<void(Outcome)> callback) {
@@ -212,16 +204,11 @@ public:
             if (!self || (self->closed() && !self->shutdown_.is_closing_thread()))
                 return callback(std::forward<Outcome>(what));
             auto boxed = std::make_shared<std::decay_t<Outcome>>(std::forward<Outcome>(what));
-            self->calls_->add([callback, boxed] { callback(std::move(*boxed)); });
+            self->calls().add([callback, boxed] { callback(std::move(*boxed)); });
         };
     }
 
-    void happened(decltype(event::what) what);                                     // on the loop
-    void send(session_id to, const message& what) { connections_.send(to, what); } // the same
-    [[nodiscard]] const connections& links() const { return connections_; }
-    // On the loop. `device` is as in link_up.
-    void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer,
-               std::shared_ptr<device_account> device = {});
+    void happened(decltype(event::what) what);                                      // on the loop
     [[nodiscard]] bool performs() const { return performing_; }                     // the same
     [[nodiscard]] bool waits_for_drain() const { return drain_bytes_.has_value(); } // the same
     [[nodiscard]] bool has_unlogged() const {
@@ -229,26 +216,17 @@ public:
     }
     // The gate of each subscription, while it may be called. Under the lock.
     [[nodiscard]] std::map<subscription_id, std::weak_ptr<call_gate>>& gates() { return gates_; }
-    // Ends a subscription of any kind. `locked` is this driver's core.
-    void unsubscribe(core& locked, subscription_id id);
-    [[nodiscard]] elector& election(); // only the common area has one
-    [[nodiscard]] engine_port& port() { return port_; }
+    [[nodiscard]] link_effects& links() { return links_; }
     [[nodiscard]] storage_effects& storage() { return storage_; }
-    [[nodiscard]] std::shared_ptr<mender>& mending() { return parts_.mends; } // on the loop
-    // Whether no identity and no run waits for the disk. On the loop.
-    [[nodiscard]] bool has_written_all() const { return writes_.is_idle(); }
+    [[nodiscard]] step_pacer& pacer() { return pacer_; }
+    [[nodiscard]] back_pressure& writers() { return writers_; }
     [[nodiscard]] bundle_shelf& bundles() { return bundles_; }
-    [[nodiscard]] transport_registry& transports() { return parts_.transports; }
-    // For how long the loop has been busy with this replica, in all.
-    [[nodiscard]] std::uint64_t busy_us() const { return pacer_.busy_us(); }
     void post(decltype(event::what) what); // from any thread
-
-    [[nodiscard]] result<void> check_url(std::string_view url) const {
-        return parts_.transports.check(url);
-    }
 
     // Also in a child that fork() made: it has neither the loop nor the files of the replica.
     [[nodiscard]] bool closed() const { return shutdown_.refuses_calls() || left_by_fork(); }
+    // The last step is made. After a failed read, `closed` is true before this.
+    [[nodiscard]] bool has_stopped() const { return shutdown_.closed(); }
     [[nodiscard]] bool has_failed() const { return shutdown_.failed(); }
     [[nodiscard]] bool left_by_fork() const { return lock_.is_in_forked_child(); }
     [[nodiscard]] error why_closed() const;
@@ -261,27 +239,11 @@ public:
     [[nodiscard]] disk& files() { return parts_.environment.files; }
     // On the loop, but for run_log::synced_end.
     [[nodiscard]] run_log& log() { return *parts_.log; }
-    [[nodiscard]] mark_store& marks() { return *parts_.marks; }
-    [[nodiscard]] snapshot_store& snapshots() { return *parts_.snapshots; }
     [[nodiscard]] env& environment() { return parts_.environment; }
-    [[nodiscard]] const archive_environment& archive() const { return *parts_.archive; }
     [[nodiscard]] const replica_options& options() const { return options_; }
     [[nodiscard]] instant now() { return parts_.environment.time.now(); }
     [[nodiscard]] std::uint64_t wall_ms(); // as in clocks::read_wall_ms
     [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
-    [[nodiscard]] std::vector<std::string> listening() const { return listening_; }
-    // Waits while callers write faster than the loop appends to the log. over_budget on the loop, which
-    // cannot wait for itself. Not for calls inside with_core.
-    [[nodiscard]] result<void> wait_for_room() { return writers_.wait_for_room(run()); }
-    [[nodiscard]] std::size_t writers_waiting() const { return writers_.writers_waiting(); }
-    [[nodiscard]] std::uint64_t snapshot_bytes_written() const {
-        return parts_.snapshots->in_progress_bytes();
-    }
-
-    [[nodiscard]] std::uint64_t audit_bytes() const { return parts_.audits->size_bytes(); }
-    [[nodiscard]] std::size_t arriving_bytes() const {
-        return parts_.transports.arriving()->bytes();
-    }
 
 private:
     // Holds the lock for a caller.
@@ -303,7 +265,7 @@ private:
         if (!is_done) throw_unreadable();
     }
     [[noreturn]] void throw_unreadable() const;
-    void close_blocks();
+    void on_failed_read();
     void step(decltype(event::what)& what);
     // Gives the lock back, and wakes the loop if the core has something to do.
     void leave_core() WEFT_RELEASE(lock_);
@@ -313,56 +275,35 @@ private:
 
     void perform(std::vector<effect> effects);
     void perform(effect& what);
-    void perform(persist_identity& what);
-    void perform(append_log& what);
-    void perform(sync_log& what);
-    void perform(release_state& what);
-    void perform(dial& what);
-    void perform(send_message& what);
-    void perform(close_link& what);
-    void perform(share_dictionaries& what);
-    void perform(pack_link& what);
-    void perform(notify& what);
-    void perform(notify_conflict& what);
-    void perform(answer& what);
-    void perform(part_ready& what);
-    void perform(compare_log& what);
-    void perform(mend& what);
-    void perform(report& what);
     void pass_events_on();
     void on_writes_tried(bool runs); // write_order has tried to write what waited
     [[nodiscard]] result<void> end();
     [[nodiscard]] std::vector<effect> close_core();
     void stop();
     static void refuse_waiters(std::vector<effect>& dropped, const error& why);
-    void stop_election(bool cleanly);
 
     std::unique_ptr<core> core_;
     driver_parts parts_;
     replica_options options_;
     core_lock lock_;
-    engine_port port_{*this};
+    std::unique_ptr<driver_host> host_; // it outlives the jobs in `kept_`
     std::atomic<std::uint64_t> log_bytes_{0};
     shutdown_state shutdown_;
-    std::shared_ptr<callbacks> calls_;
     std::map<subscription_id, std::weak_ptr<call_gate>> gates_;
-    connections connections_;
     write_order writes_;
+    link_effects links_{*this, writes_, options_.buffer_bytes_max};
     back_pressure writers_{writes_, shutdown_};
     step_pacer pacer_{parts_.environment.time, options_.sync, writers_,
                       [this] { happened(woken{}); }};
     storage_effects storage_{*this, parts_, writes_};
 
     // On the loop.
-    std::vector<std::unique_ptr<listener>> listeners_;
-    std::vector<std::string> listening_;
     std::vector<std::shared_ptr<void>> kept_;
     // Events for subscribers. They wait here while their runs wait for the identity to be stored.
     std::vector<callbacks::event> held_events_;
     // Set while the core waits until at most so many bytes of events are queued for subscribers.
     std::optional<std::size_t> drain_bytes_;
-    std::unique_ptr<member_services> common_;   // null in the drivers of other areas
-    std::unique_ptr<checkpointer> checkpoints_; // null with `unlimited_cache`
+    std::unique_ptr<area_paging> paging_; // null with `unlimited_cache`
     bundle_shelf bundles_{*this};
     bool performing_ = false;
     bool is_starting_ = true;    // the loop may begin to run only after `start`

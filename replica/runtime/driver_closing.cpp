@@ -1,10 +1,6 @@
 // How a driver ends: cleanly, as if killed, or because its disk failed.
-#include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/member/elector.hpp"
-#include "replica/member/member_services.hpp"
-#include "replica/resets/mender.hpp"
-#include "replica/runtime/checkpointer.hpp"
+#include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <utility>
@@ -19,32 +15,21 @@ struct ends_at_exit {
 
 } // namespace
 
-// This driver borrows the member's log and identity, and never uses them.
-driver::driver(driver& member, replica_options options, std::unique_ptr<area_ties> ties)
-    : core_(std::make_unique<core>(options, 0)),
-      parts_{member.parts_.environment, member.parts_.transports, std::move(ties)},
-      options_(std::move(options)), calls_(member.calls_), connections_(options_.buffer_bytes_max),
-      writes_(member.writes_, write_order::idle{}) {
+driver::driver(driver& like, std::unique_ptr<driver_host> host, std::string_view area)
+    : parts_{.environment = like.parts_.environment, .calls = like.parts_.calls},
+      options_{.name = like.options_.name, .area = area.empty() ? "*" : std::string(area)},
+      host_(std::move(host)), writes_(like.writes_, write_order::idle{}) {
+    core_ = std::make_unique<core>(options_, 0);
     core_->basics.readers.shut();
     shutdown_.mark_closed();
     shutdown_.mark_ended();
 }
 
-std::shared_ptr<driver> driver::refusing(const std::shared_ptr<driver>& member,
-                                         std::string_view area, error why) {
-    auto ties = std::make_unique<area_ties>();
-    ties->member = member;
-    ties->why_closed = std::move(why);
-    replica_options options{.name = member->options_.name,
-                            .area = area.empty() ? "*" : std::string(area)};
-    return std::make_shared<driver>(*member, std::move(options), std::move(ties));
-}
-
 void driver::throw_unreadable() const { throw unreadable_block(why_closed()); }
 
 error driver::why_closed() const {
-    if (has_failed()) return options_.blocks->folder()->failure();
-    if (shutdown_.closed() && ties().why_closed) return *ties().why_closed;
+    if (has_failed()) return paging_->failure();
+    if (shutdown_.closed() && host_->why_closed) return *host_->why_closed;
     if (!left_by_fork()) return {errc::closed, "the replica is closed"};
     return {errc::closed,
             "this process was made by fork(), and the replica runs only in the process that "
@@ -59,22 +44,24 @@ result<void> driver::close() {
     };
     if (has_failed()) return close_failed();
     // Called from a callback: the remaining effects are performed before the close.
-    if (performing_ || (common_ && common_->areas().performs())) {
+    bool may_close = !performing_;
+    if (may_close) run_replica_task([&] { may_close = host_->before_close(); });
+    if (!may_close) {
         parts_.environment.run.post([self = shared_from_this()] { (void)self->close(); });
         return {};
     }
-    run_replica_task([this] { ties().all->before_close(*this); });
     if (has_failed()) return close_failed();
     if (shutdown_.closed())
         return fail(errc::io_failed, "the disk failed while the areas were closed");
     core_->basics.readers.shut();
     shutdown_.begin_close();
     result<void> outcome = end();
-    if (outcome && checkpoints_) checkpoints_->write_last(ties().all->finishing());
-    close_blocks();
+    if (outcome && paging_) paging_->write_last_checkpoint(host_->is_member_finishing());
+    if (paging_) paging_->close();
     // The record that the areas have gathered may lack this one's part of a change.
-    if (!outcome && has_failed() && !common_ && parts_.on_fatal) parts_.on_fatal(outcome.error());
-    ties().all->after_close(*this, outcome);
+    if (!outcome && has_failed() && !is_common() && parts_.on_fatal)
+        parts_.on_fatal(outcome.error());
+    host_->after_close(outcome);
     shutdown_.complete(outcome);
     return outcome;
 }
@@ -83,7 +70,7 @@ void driver::finish(std::function<void(result<void>)> done) {
     if (shutdown_.closed()) return done({});
     if (has_failed()) return done(close());
     if (!shutdown_.request(std::move(done))) return;
-    stop_election(true); // a replica that takes no writes cannot be the primary
+    host_->resign(true);
     auto close_soon = [weak = weak_from_this()] {
         auto self = weak.lock();
         if (self) self->parts_.environment.run.post([self] { (void)self->close(); });
@@ -98,8 +85,7 @@ void driver::finish(std::function<void(result<void>)> done) {
 }
 
 result<void> driver::end() {
-    if (common_) common_->contacts().save();
-    stop_election(true);
+    host_->resign(true);
     writes_.stop();
     std::vector<effect> last = close_core();
     if (has_failed()) {
@@ -132,39 +118,23 @@ void driver::refuse_waiters(std::vector<effect>& dropped, const error& why) {
     }
 }
 
-// Only once, because the area may be open again when this driver is destroyed. The common area comes last:
-// it closes the folder, and the other areas pack keys into their files there until they have stopped.
-void driver::close_blocks() {
-    if (!std::exchange(checkpoints_, nullptr)) return;
-    block_store& store = *options_.blocks;
-    store.folder()->on_failure(store.prefix(), {});
-    store.close();
-    if (common_) store.folder()->close();
-}
-
 void driver::abandon() {
     stop();
-    if (common_) common_->areas().abandon(std::nullopt);
-    close_blocks();
-}
-
-void driver::stop_election(bool cleanly) {
-    if (common_) common_->election().stop(cleanly);
+    host_->abandon(std::nullopt);
+    if (paging_) paging_->close();
 }
 
 void driver::stop() {
     core_->basics.readers.shut();
     shutdown_.mark_closed();
-    stop_election(false);
-    if (common_) common_->contacts().stop();
-    listeners_.clear();
-    connections_.close_all();
+    host_->resign(false);
+    links_.table().close_all();
     bundles_.stop();
     pacer_.stop();
-    if (checkpoints_) checkpoints_->stop();
+    if (paging_) paging_->stop();
     shutdown_.cancel_work();
     kept_.clear();
-    if (parts_.mends) parts_.mends->stop();
+    host_->stop();
     writes_.stop();
     parts_.audits->stop();
     writers_.wake_writers();
@@ -177,11 +147,11 @@ void driver::fatal(const error& why) {
     shutdown_.begin_close();
     ends_at_exit ends{shutdown_};
     parts_.environment.events.on({severity::error, "replica.stopped", to_string(why)});
-    stop_election(true);
+    host_->resign(true);
     std::vector<effect> rest = close_core();
     stop();
-    if (common_) common_->areas().abandon(why);
-    close_blocks();
+    host_->abandon(why);
+    if (paging_) paging_->close();
     // Whoever waits is notified; nothing is logged or sent any more.
     refuse_waiters(rest, why);
     shutdown_.answer_waiters(fail(why));

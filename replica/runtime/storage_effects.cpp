@@ -3,14 +3,26 @@
 #include "base/limits.hpp"
 #include "replica/core.hpp"
 #include "replica/difference/sliced_work.hpp"
-#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/state/state_release.hpp"
 
 #include <algorithm>
 #include <memory>
 #include <utility>
 
 namespace weft {
+
+void storage_effects::perform(append_log& what) {
+    if (!driver_.has_failed()) writes_.append(what);
+}
+
+void storage_effects::perform(sync_log& /*what*/) {
+    if (!driver_.has_failed()) writes_.sync();
+}
+
+void storage_effects::perform(release_state& what) {
+    release_later(parts_.environment.run, std::move(what.old));
+}
 
 void storage_effects::perform(read_log& what) {
     log_index first = std::max(what.first, parts_.log->seek(what.known));
@@ -25,7 +37,7 @@ void storage_effects::perform(read_log& what) {
 }
 
 std::string storage_effects::problem() const {
-    std::string in_areas = driver_.ties().all->store().problem();
+    std::string in_areas = parts_.other_files != nullptr ? parts_.other_files->problem() : "";
     return in_areas.empty() ? parts_.log->problem() : in_areas;
 }
 
@@ -51,9 +63,7 @@ void storage_effects::perform(find_log_cut& what) {
         return driver_.happened(log_cut_found{log.find_cut(what.before, what.seen, most)});
     // A device cannot give its state in place of its runs. So unconfirmed runs stay in any case, and
     // confirmed ones stay while there is room, because a restored member may need them again.
-    if (const device_areas* device =
-            features_of(driver_).device()) // null while the common area starts
-        most = std::min(most, device->confirmed_bytes_allowed());
+    most = std::min(most, driver_.host().confirmed_bytes_max());
     const version_vector gone = log.find_cut(log.first(), {}, UINT64_MAX).floor;
     what.seen.join(gone);
     what.of_others.join(gone);

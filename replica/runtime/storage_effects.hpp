@@ -12,14 +12,18 @@ namespace weft {
 
 class driver;
 
-// Performs the effects of a core that read and cut the log, and those on snapshots, staged states, marks and
-// the audit trail. Their outcomes go back to the driver as events. Runs and the identity are written by
-// write_order, and some effects here wait for those. Loop thread only.
+// Performs the effects of a core on its identity, log, snapshots, staged states, marks and audit trail. Their
+// outcomes go back to the driver as events. Runs and the identity go through write_order, and some effects here
+// wait for those. Loop thread only.
 class storage_effects {
 public:
     storage_effects(driver& of, const driver_parts& parts, write_order& writes)
         : driver_(of), parts_(parts), writes_(writes), audits_(parts) {}
 
+    void perform(persist_identity& what) { writes_.store(what); }
+    void perform(append_log& what);
+    void perform(sync_log& what);
+    void perform(release_state& what);
     void perform(read_log& what);
     void perform(find_log_cut& what);
     void perform(drop_log& what);
@@ -36,6 +40,12 @@ public:
     void perform(discard_staged& what);
     void perform(note_mark& what);
     void perform(record_audit& what);
+
+    [[nodiscard]] mark_store& marks() const { return *parts_.marks; }
+    [[nodiscard]] snapshot_store& snapshots() const { return *parts_.snapshots; }
+    [[nodiscard]] const audit_trail& audits() const { return *parts_.audits; }
+    // Whether no identity and no run waits for the disk.
+    [[nodiscard]] bool has_written_all() const { return writes_.is_idle(); }
 
     // Runs are in the log now, so the decisions about them may go into the audit trail.
     void on_runs_appended() { audits_.write(); }

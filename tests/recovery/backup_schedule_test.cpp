@@ -1,5 +1,6 @@
 // What a schedule of backups and their making do with stores that can do little, and with wrong clocks.
 #include "recovery/archive/backup_lease.hpp"
+#include "replica/member/area_host.hpp"
 #include "tests/sim/archived_world.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -106,7 +107,7 @@ BOOST_AUTO_TEST_CASE(changes_that_a_silent_store_does_not_take_end_the_backup) {
     BOOST_REQUIRE(world.back_up(one).has_value());
     add_to(one, "visits");
     std::optional<result<backup_status>> made;
-    auto engine = one->engine().port().shared();
+    auto engine = host_of(one->engine()).port().shared();
     engine->run().post([&] {
         begin_backup(engine, "sim", {.kind = backup_kind::incremental},
                      [&](result<backup_status> done) { made = std::move(done); });

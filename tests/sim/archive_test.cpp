@@ -4,6 +4,7 @@
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/verify_archive.hpp"
 #include "replica/core.hpp"
+#include "replica/member/area_host.hpp"
 #include "tests/sim/archived_world.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
@@ -74,7 +75,7 @@ BOOST_DATA_TEST_CASE(listed_moments_restore_to_what_there_was, few_seeds, seed) 
         world.store.unreachable = random.chance(world.store.unreachable ? 0.9 : 0.02);
         if (where.up() && random.chance(0.02)) {
             auto kind = static_cast<backup_kind>(random.below(3));
-            auto engine = where->engine().port().shared();
+            auto engine = host_of(where->engine()).port().shared();
             engine->run().post([engine, kind] {
                 begin_backup(engine, "sim", {.kind = kind}, [](const result<backup_status>&) {});
             });

@@ -1,5 +1,6 @@
 #include "replica/areas/area_frame.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/area_world.hpp"
@@ -407,7 +408,7 @@ std::string area_world::unrest_in_window() {
         for (const area_status& area : *listed) {
             if (!area.open || (devices_ && devices_->waits_in(area.name))) continue;
             const char* use =
-                why_in_use(at(index)->engine().ties().all->engine_of(area.name)->unlocked_core());
+                why_in_use(ties_of(at(index)->engine()).all->engine_of(area.name)->unlocked_core());
             if (use != nullptr && !forks_.empty() &&
                 std::string_view(use) == "void changes are listed")
                 continue;

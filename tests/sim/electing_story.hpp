@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/member/elector.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/member_story.hpp"
 
@@ -94,11 +95,11 @@ struct electing : member_story {
             programs[on.name()] = {0, ends_ms, false, 0};
             timeline().at(timeline().now().after_ms(takes_ms), [&on, id, life] {
                 if (!on.up() || on->engine().closed() || on->id() != life) return;
-                on->engine().election().jobs().ended(*id);
-                on->engine().election().jobs_changed();
+                local_member_of(on->engine()).election().jobs().ended(*id);
+                local_member_of(on->engine()).election().jobs_changed();
             });
         };
-        *id = on->engine().election().jobs().add(std::move(job));
+        *id = local_member_of(on->engine()).election().jobs().add(std::move(job));
     }
     [[nodiscard]] std::int64_t end_of(const program& one) const {
         return one.runs ? one.until_ms + one.stop_ms : one.ends_ms;

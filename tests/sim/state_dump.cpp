@@ -1,6 +1,7 @@
 #include "tests/sim/state_dump.hpp"
 
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
@@ -60,8 +61,8 @@ std::string dump_of_core(core& c) {
 std::string dump_of(host& one, const std::optional<std::string>& only_area) {
     if (!one.active()) return one.name() + " is down, paused or without its disk\n";
     std::string out = one.name() + "\n";
-    area_set& areas = *one->engine().ties().all;
-    if (const auto all = features_of(areas).work().count_all()) {
+    area_set& areas = *ties_of(one->engine()).all;
+    if (const auto all = local_member_of(areas).work().count_all()) {
         for (const obstacle& each : all->obstacles)
             out += fmt::format("  {}{}: {}\n", to_string(each.state),
                                each.leaves == obstacle::upload::unfinished ? ", not uploaded" : "",

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "base/limits.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/cache_budgets.hpp"
@@ -173,8 +174,8 @@ void world::start(std::size_t index) {
     auto started = one.start();
     if (started && !m.rotten.empty()) {
         if (std::ranges::count(ids_, one->id()) == 0) ids_.push_back(one->id());
-        for (lazy_check* files :
-             std::array<lazy_check*, 2>{&one->engine().log(), &one->engine().ties().all->store()}) {
+        for (lazy_check* files : std::array<lazy_check*, 2>{&one->engine().log(),
+                                                            &ties_of(one->engine()).all->store()}) {
             while (started && files->has_unchecked()) started = files->check_some(4'096);
             if (auto damage = files->found_damage()) started = fail(*damage);
         }
