@@ -29,10 +29,10 @@ class area_environment final : public time_source, public event_sink {
 public:
     area_environment(const env& member, area_opening& how)
         : files(std::move(how.files)), time_(member.time), events_(member.events), name_(how.name),
-          member_(*how.member) {}
+          all_(how.all) {}
 
     instant now() override { return time_.now(); }
-    std::uint64_t wall_ms() override { return member_.wall_ms_of_areas(time_); }
+    std::uint64_t wall_ms() override { return all_->view().wall_ms_of_areas(time_); }
 
     // Areas open, link and take snapshots all the time: that is not worth telling.
     void on(const log_event& event) override {
@@ -51,7 +51,7 @@ private:
     time_source& time_;
     event_sink& events_;
     std::string name_;
-    const member_view& member_;
+    std::shared_ptr<area_set> all_;
 };
 
 // What all areas have of the member's options. The member's core links and votes.

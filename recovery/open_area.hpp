@@ -31,8 +31,9 @@ open_engine(replica_home home, replica_options options, engine_place place);
 // invalid_argument if `hold` names no areas, or does not fit the other options.
 [[nodiscard]] result<void> check_hold(const replica_options& options);
 
-// Opens the volume of a member, and makes the owner of its parts. The directory remembers that its member is partial, so `options.hold` may
-// change: afterwards it is empty only for a full member. `common` and `copied` are as in volume_options.
+// Opens the volume of a member, and makes the owner of its parts. The directory remembers that its member is
+// partial, so `options.hold` may change: afterwards it is empty only for a full member. `common` and `copied`
+// are as in volume_options.
 //
 //   invalid_argument   `hold` names areas, and this is a full member that has some
 [[nodiscard]] result<std::shared_ptr<local_member>> open_member(const replica_home& home,

@@ -26,7 +26,7 @@
 #include "recovery/slow_strategies.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
-#include "replica/member/common_host.hpp"
+#include "replica/member/member_host.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/catalogue.hpp"
@@ -502,7 +502,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     auto archive = std::make_shared<const archive_environment>(home.archive);
     std::unique_ptr<area_host> host;
     if (opened_member) {
-        host = std::make_unique<common_host>(opened_member, home.transports, std::move(archive),
+        host = std::make_unique<member_host>(opened_member, home.transports, std::move(archive),
                                              std::move(votes->store), std::move(votes->on_disk));
     } else {
         host = std::make_unique<area_host>(place.all, home.transports, std::move(archive));

@@ -11,7 +11,8 @@
 namespace weft {
 
 // All that `areas/` knows of the features above it: it notifies them, and asks them what is allowed.
-// member/local_member.hpp implements it, and owns the area_set. Loop thread only, except where a comment says otherwise.
+// member/local_member.hpp implements it, and owns the area_set. Loop thread only, except where a comment says
+// otherwise.
 class area_hooks : public std::enable_shared_from_this<area_hooks> {
 public:
     area_hooks() = default;

@@ -217,7 +217,6 @@ result<void> area_set::open_area(held_area& area) {
     area_store::doubts doubted = store_->doubted();
     how.copied = doubted.copies != area.summary.doubted.copies;
     how.cut = doubted.cuts != area.summary.doubted.cuts;
-    how.member = &view_;
     auto engine = open_area_(std::move(how));
     if (!engine) {
         if (member_ == nullptr) return fail(engine.error());

@@ -31,7 +31,6 @@ struct area_opening {
     // The directory may be a copy, or the store's end was cut, since the area was last open.
     bool copied = false;
     bool cut = false;
-    const member_view* member = nullptr; // it lives as long as `all`
 };
 
 // When an area_set has to tick next, and why.

@@ -27,7 +27,7 @@ struct device_entrance {
 class elector;
 
 // Owns what a member or a device has once, whichever areas it holds: the fields below list that. It decides
-// nothing. It routes the hooks of its area_set to the other parts, as common_host routes those of the common
+// nothing. It routes the hooks of its area_set to the other parts, as member_host routes those of the common
 // area's driver.
 //
 // The host of each driver keeps it alive, because a caller's area can outlive the common one. `attach` and

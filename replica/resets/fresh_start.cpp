@@ -1,7 +1,7 @@
 #include "replica/resets/fresh_start.hpp"
 
+#include "base/check.hpp"
 #include "base/reserved_key.hpp"
-#include "base/shell_word.hpp"
 #include "replica/afresh/given_up.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/driver_ties.hpp"
@@ -98,15 +98,16 @@ std::vector<std::string> as_writers(const std::set<std::string>& names) {
 
 fresh_start::fresh_start(driver& engine, afresh_store& store, order what, passing pass)
     : engine_(engine), store_(store), order_(std::move(what)), pass_(std::move(pass)) {
-    if (order_.gives_up) met_ = members_met_by(engine);
+    if (voids_all_lacked()) met_ = members_met_by(engine);
 }
 
 std::optional<result<reset_summary>> fresh_start::go_on() {
     waits_ = false;
     if (phase_ != phase::over) {
         if (auto done = step(); !done) failed_ = done.error();
-        if (failed_) phase_ = phase::over;
+        if (failed_) enter(phase::over);
     }
+    check_invariants();
     if (fatal_) {
         engine_.fatal(*fatal_);
         return fail(*fatal_);
@@ -128,6 +129,34 @@ std::optional<result<reset_summary>> fresh_start::go_on() {
     return summary_;
 }
 
+// The log is sorted twice: before the giver's state is fetched, and with what that state proves.
+void fresh_start::enter(phase next) {
+    using enum phase;
+    switch (next) {
+        case noting: WEFT_CHECK(false); break;
+        case asking: WEFT_CHECK(phase_ == noting); break;
+        case sorting: WEFT_CHECK(phase_ == (given_ ? fetching : asking)); break;
+        case fetching: WEFT_CHECK(phase_ == sorting && !given_); break;
+        case writing: WEFT_CHECK(phase_ == sorting && given_); break;
+        case committing: WEFT_CHECK(phase_ == writing); break;
+        case over: break;
+    }
+    phase_ = next;
+}
+
+void fresh_start::check_invariants() const {
+    using enum phase;
+    if (replaced_) WEFT_CHECK(phase_ == over && !failed_ && !refusal_ && written_ && *written_);
+    if (failed_ || fatal_ || refusal_) WEFT_CHECK(phase_ == over && failed_);
+    if (order_.asked.dry_run) WEFT_CHECK(!given_ && phase_ != fetching);
+    if (phase_ == over) return;
+    WEFT_CHECK(phase_ == noting || hold_); // the log that is sorted stays
+    WEFT_CHECK((phase_ >= sorting) == sorter_.has_value());
+    WEFT_CHECK(phase_ < writing || (given_ && !lacks_proof_));
+    WEFT_CHECK(phase_ >= writing || !written_);
+    WEFT_CHECK(phase_ != committing || (written_ && *written_));
+}
+
 result<void> fresh_start::step() {
     if (is_cancelled_ && phase_ != phase::writing)
         return fail(errc::closed, "another reset takes its place");
@@ -144,7 +173,7 @@ result<void> fresh_start::step() {
         case phase::writing:
             waits_ = !written_;
             if (written_ && !*written_) return fail(written_->error());
-            if (written_) phase_ = phase::committing;
+            if (written_) enter(phase::committing);
             return {};
         case phase::committing: return commit();
         case phase::over: break;
@@ -192,7 +221,7 @@ result<void> fresh_start::note() {
     if (!*at_end) return {};
     engine_.with_core(
         [this](core& c) { search_.end_notes(c.data.history.heads(), c.data.history.floor()); });
-    phase_ = phase::asking;
+    enter(phase::asking);
     return {};
 }
 
@@ -211,7 +240,7 @@ result<void> fresh_start::ask(core& c) {
         knows_all_holders_ = answer_->knows_all_holders;
         at_writers_ = answer_->verdicts;
         if (auto taken = search_.take(*std::exchange(answer_, {})); !taken) return taken;
-        if (order_.heals && !knows_all_holders_)
+        if (heals() && !knows_all_holders_)
             return obey(heal_refusal{heal_obstacle::may_be_elsewhere});
     }
     is_forked_ = c.links.sessions.at(order_.link).forked;
@@ -225,12 +254,12 @@ result<void> fresh_start::ask(core& c) {
     asked_at_ = engine_.now();
     session& s = c.links.sessions.at(order_.link);
     // The member then admits none of the runs that it has queued, so its answers stay true.
-    if (order_.gives_up && question_ == 0)
+    if (voids_all_lacked() && question_ == 0)
         c.links.sessions.send(s, fork_message{fork_message::step::wants_state});
     question_ = ++s.fork.questions;
     fork_message question{
         .what = fork_message::step::ask, .points = std::move(points), .number = question_};
-    if (order_.gives_up) describe_loss(c, s, met_, question);
+    if (voids_all_lacked()) describe_loss(c, s, met_, question);
     c.links.sessions.send(s, std::move(question));
     return {};
 }
@@ -245,18 +274,18 @@ void fresh_start::begin_sorting(core& c, version_vector giver_has) {
         auto from = c.data.ids.doubted_from(origin);
         return from ? std::max(*from, confirmed.at(origin) + 1) : 0;
     });
-    lacks_proof_ =
-        order_.by_itself && !forks.empty() &&
-        std::ranges::all_of(forks, [](const auto& e) { return e.second.proved == UINT64_MAX; });
+    lacks_proof_ = needs_proof() && !forks.empty() && std::ranges::all_of(forks, [](const auto& e) {
+                       return e.second.proved == UINT64_MAX;
+                   });
     if (lacks_proof_ && given_) {
         if (!shows_fork(c, *given_)) forks.clear();
         lacks_proof_ = false;
     }
     sorter_.emplace(std::move(forks), std::move(giver_has), c.data.history.floor(),
-                    order_.gives_up);
+                    voids_all_lacked());
     next_ = std::max(c.data.snapshots.kept().log_first(), engine_.log().first());
     asked_at_.reset();
-    phase_ = phase::sorting;
+    enter(phase::sorting);
 }
 
 result<void> fresh_start::sort() {
@@ -266,7 +295,7 @@ result<void> fresh_start::sort() {
     if (auto may = engine_.with_core([this](core& c) { return decide(c); }); !may) return may;
     if (phase_ == phase::over) return {};
     if (!given_) {
-        phase_ = phase::fetching;
+        enter(phase::fetching);
         return {};
     }
     given_->header.cluster = engine_.options().cluster;
@@ -274,7 +303,7 @@ result<void> fresh_start::sort() {
     store_.write_later(*given_, [weak = weak_from_this()](result<snapshot_info> outcome) {
         if (auto self = weak.lock()) self->written_ = std::move(outcome);
     });
-    phase_ = phase::writing;
+    enter(phase::writing);
     return {};
 }
 
@@ -304,54 +333,36 @@ result<void> fresh_start::decide(core& c) {
     }
     const bool has_other_state = summary_.lost_operations > summary_.lost_own_operations;
     count_void(c);
-    if (order_.heals) {
+    if (heals()) {
         return obey(check_healing({all, given_ ? &given_->objects : nullptr, knows_all_holders_,
                                    is_forked_, summary_.lost_own_operations > 0, has_other_state,
                                    order_.accepted_loss_ms, engine_.wall_ms(), at_writers_}));
     }
     if (order_.asked.dry_run) {
-        phase_ = phase::over;
+        enter(phase::over);
         return {};
     }
     if (lacks_proof_) return {};
-    if (order_.by_itself && !left.empty()) {
+    if (needs_proof() && !left.empty()) {
         return fail(errc::dot_reused, "changes of '" + left +
                                           "' that conflict with its history may have reached "
                                           "other members");
     }
-    if (order_.by_itself && !sorter_->has_forks()) {
-        phase_ = phase::over;
+    if (needs_proof() && !sorter_->has_forks()) {
+        enter(phase::over);
         return {};
     }
-    if (order_.by_itself) {
+    if (needs_proof()) {
         for (const void_branch& one : all.branches) {
             if (one.proved != UINT64_MAX) c.data.ids.note_fork(c.state(), one.origin);
         }
     }
-    return check_loss();
+    return check_loss(order_.kind, order_.asked, summary_, engine_.area());
 }
 
 result<void> fresh_start::obey(std::optional<heal_refusal> verdict) {
     refusal_ = std::move(verdict);
     return refusal_ ? fail(errc::outdated, std::string(reason_of(refusal_->why))) : result<void>();
-}
-
-result<void> fresh_start::check_loss() const {
-    if (summary_.lost_own_operations > 0 && !order_.asked.accept_own_loss) {
-        return fail(errc::outdated,
-                    "'" + order_.asked.from + "' lacks " +
-                        std::to_string(summary_.lost_own_operations) +
-                        " operations of this device that are no longer in its log, so a reset "
-                        "would erase them. Save the area with 'weft export --area " +
-                        word_for_shell(engine_.area()) + "', then reset with --accept-own-loss");
-    }
-    const std::uint64_t lost = summary_.lost_operations - summary_.lost_own_operations;
-    if (lost == 0 || order_.asked.accept_loss) return {};
-    return fail(errc::outdated, "at least " + std::to_string(lost) + " operations that '" +
-                                    order_.asked.from + "' lacks are " +
-                                    (order_.gives_up ? "of other replicas, or " : "") +
-                                    "here only as state, and would be lost; save what "
-                                    "matters with 'weft export', then reset with --accept-loss");
 }
 
 // Counts the void changes by what becomes of them, and notes which ones a device gives up.
@@ -367,22 +378,22 @@ void fresh_start::count_void(const core& c) {
                 summary_.lost_operations += old.branch.is_lacked && matters(op, false) ? 1 : 0;
             return;
         }
-        if (order_.gives_up && repeats_change_of(all.had, old.change.operations)) {
+        if (voids_all_lacked() && repeats_change_of(all.had, old.change.operations)) {
             all.dropped.insert(old.id());
             may_miss = true;
             return;
         }
         bool goes = old.branch.own && old.change.first >= old.branch.proved;
-        auto why = goes && order_.gives_up && !order_.heals
+        auto why = goes && rules_of(order_.kind).own == reset_rules::own_changes::listed
                        ? why_listed(c, old, summary_.listed > 0)
                        : std::nullopt;
-        if (!why && goes && order_.gives_up && may_miss && removes(old.change))
+        if (!why && goes && voids_all_lacked() && may_miss && removes(old.change))
             why = std::string(given_up_mark) +
                   ", because what it removes may come back as another change. Once all devices "
                   "have healed, repeat it by hand and drop it";
         if (why) all.refused[old.id()] = *why;
         for (const operation& op : old.change.operations) {
-            if (goes && order_.gives_up && given_ && !is_reserved(op.path.front()) &&
+            if (goes && voids_all_lacked() && given_ && !is_reserved(op.path.front()) &&
                 given_->objects.shows_expirable(op.path.front()))
                 all.had_keys.emplace(op.path.front());
         }
@@ -412,7 +423,8 @@ result<void> fresh_start::fetch(core& c) {
     const auto& incoming = c.data.transfer.incoming();
     instant now = engine_.now();
     waits_ = true;
-    if (order_.gives_up && search_.giver_has().empty()) { // an empty area has no snapshot to give
+    if (voids_all_lacked() &&
+        search_.giver_has().empty()) { // an empty area has no snapshot to give
         if (c.data.snapshots.in_progress()) return {};
         c.data.snapshots.begin_join();
         takes_nothing_ = true;
@@ -422,8 +434,8 @@ result<void> fresh_start::fetch(core& c) {
     }
     if (!asked_at_) {
         asked_at_ = now;
-        c.links.sessions.send(s, fork_message{order_.by_itself ? fork_message::step::wants_state
-                                                               : fork_message::step::takes_state});
+        c.links.sessions.send(s, fork_message{needs_proof() ? fork_message::step::wants_state
+                                                            : fork_message::step::takes_state});
         c.data.transfer.fetch_instead(s.id, s.their_id, s.name);
         return {};
     }
@@ -490,7 +502,7 @@ result<void> fresh_start::commit(core& c) {
                                    verdict_on(given_->objects, one.origin));
     }
     replica_identity who = next_identity(c);
-    if (order_.heals) {
+    if (heals()) {
         if (auto may = obey(rehearse_healing(c, *given_, who, all, engine_.wall_ms())); !may)
             return may;
     }
@@ -500,7 +512,7 @@ result<void> fresh_start::commit(core& c) {
         return stored;
     }
     replace(c, who);
-    phase_ = phase::over;
+    enter(phase::over);
     return {};
 }
 
@@ -526,6 +538,8 @@ replica_identity fresh_start::next_identity(core& c) {
 }
 
 void fresh_start::replace(core& c, const replica_identity& who) {
+    // Nothing is replaced before the new state is on the disk.
+    WEFT_CHECK(phase_ == phase::committing && !replaced_ && written_ && *written_);
     replaced_ = true;
     c.basics.readers.keep_closed(true); // nobody sees the state without its own writes
     c.links.session_teardown.drop_all({errc::closed, "this replica starts afresh"});

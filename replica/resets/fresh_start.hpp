@@ -3,6 +3,7 @@
 #include "replica/afresh/comparison.hpp"
 #include "replica/history/retention.hpp"
 #include "replica/resets/heal_check.hpp"
+#include "replica/resets/reset_kind.hpp"
 #include "replica/storage/afresh_store.hpp"
 #include "replica/types/reset.hpp"
 
@@ -35,13 +36,7 @@ public:
     struct order {
         session_id link{};
         reset_options asked;
-        // Neither an operator nor a verdict says that the giver's history stays. Then the attempt goes on
-        // only if all void changes are this replica's, and none has left it.
-        bool by_itself = false;
-        // A device's user has asked: nothing stays that the giver lacks, and own changes are listed.
-        bool gives_up = false;
-        // With `gives_up`: nobody has asked, so the attempt goes on only as heal_check.hpp allows.
-        bool heals = false;
+        reset_kind kind = reset_kind::ordered;
         std::uint64_t accepted_loss_ms = 0; // as in device_terms
     };
     // Gets what was set aside and its number, under the lock, right after the state was replaced.
@@ -76,6 +71,18 @@ private:
         over
     };
 
+    [[nodiscard]] bool needs_proof() const {
+        return rules_of(order_.kind).voids == reset_rules::voiding::unsent_fork;
+    }
+    [[nodiscard]] bool voids_all_lacked() const {
+        return rules_of(order_.kind).voids == reset_rules::voiding::all_lacked;
+    }
+    [[nodiscard]] bool heals() const {
+        return rules_of(order_.kind).loses == reset_rules::losing::by_heal_check;
+    }
+    void enter(phase next);
+    void check_invariants() const;
+
     [[nodiscard]] result<void> step();
     [[nodiscard]] result<bool>
     read_log(const std::function<result<void>(const shared_bytes&)>& take);
@@ -84,7 +91,6 @@ private:
     void begin_sorting(core& c, version_vector giver_has);
     [[nodiscard]] result<void> sort();
     [[nodiscard]] result<void> decide(core& c);
-    [[nodiscard]] result<void> check_loss() const;
     [[nodiscard]] result<void> obey(std::optional<heal_refusal> verdict);
     void count_void(const core& c);
     [[nodiscard]] std::optional<std::string> why_listed(const core& c, const old_change& old,

@@ -97,8 +97,7 @@ std::optional<fresh_start::order> heal_schedule::find_work(core& c, bool has_set
     tried_ = {tried_.count + 1, {}, offer->accepted_loss_ms, giver->their_applied};
     return fresh_start::order{.link = giver->id,
                               .asked = {.from = giver->name, .write_again = true},
-                              .gives_up = true,
-                              .heals = true,
+                              .kind = reset_kind::healing,
                               .accepted_loss_ms = offer->accepted_loss_ms};
 }
 

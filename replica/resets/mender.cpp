@@ -115,7 +115,7 @@ void mender::tick() {
 std::optional<fresh_start::order> mender::find_work(core& c) {
     for (auto& [id, s] : c.links.sessions) {
         if (!s.open) continue;
-        if (c.links.forks.loses_to(s)) return fresh_start::order{id, {s.name}, false};
+        if (c.links.forks.loses_to(s)) return fresh_start::order{id, {s.name}, reset_kind::ordered};
         if (s.fork.judged) continue;
         bool is_own = std::ranges::any_of(s.fork.origins, [&, &with = s](replica_id origin) {
             bool stays = 1 + verdict_on(c.state(), origin) >
@@ -130,7 +130,7 @@ std::optional<fresh_start::order> mender::find_work(core& c) {
             continue;
         }
         if ((s.greeting.features & feature_forks) != 0)
-            return fresh_start::order{id, {s.name}, true};
+            return fresh_start::order{id, {s.name}, reset_kind::own_fork};
         dot first{c.data.ids.forked(), c.data.ids.doubted_from(c.data.ids.forked()).value_or(0)};
         leave_to_operator(c, s, "its release cannot compare two histories: upgrade weft there",
                           c.data.ids.may_have_left(first, s.name));
@@ -152,7 +152,7 @@ void mender::leave_to_operator(core& c, session& s, const std::string& why, bool
 }
 
 void mender::reset(const reset_options& asked, reset_callback done) {
-    if (attempt_ && attempt_->ordered().heals && !next_reset_) {
+    if (attempt_ && attempt_->ordered().kind == reset_kind::healing && !next_reset_) {
         attempt_->cancel();
         next_reset_ = asked;
         done_ = std::move(done);
@@ -200,7 +200,8 @@ result<fresh_start::order> mender::order_for(core& c, reset_options asked) const
                                                 "' cannot compare two histories: upgrade it first");
         }
         asked.from = s.name;
-        return fresh_start::order{id, std::move(asked), false, is_device};
+        return fresh_start::order{id, std::move(asked),
+                                  is_device ? reset_kind::given_up : reset_kind::ordered};
     }
     if (asked.from.empty()) {
         return fail(errc::unreachable,
@@ -225,7 +226,7 @@ void mender::begin_attempt(fresh_start::order what) {
 void mender::end_attempt(const result<reset_summary>& outcome) {
     std::shared_ptr<fresh_start> over = std::exchange(attempt_, {});
     const fresh_start::order& what = over->ordered();
-    if (what.heals) return end_healing(*over, outcome);
+    if (what.kind == reset_kind::healing) return end_healing(*over, outcome);
     engine_.with_core([&](core& c) {
         if (over->has_replaced()) {
             failures_ = 0;
@@ -238,7 +239,9 @@ void mender::end_attempt(const result<reset_summary>& outcome) {
                     std::to_string(outcome->listed) + " stay listed");
         }
         session* s = c.links.sessions.find(what.link);
-        if (done_ || s == nullptr || (what.by_itself && c.links.forks.loses_to(*s))) return;
+        if (done_ || s == nullptr ||
+            (what.kind == reset_kind::own_fork && c.links.forks.loses_to(*s)))
+            return;
         if (outcome) { // none of our runs is proved to differ
             if (s->fork.doubted) c.links.forks.end_doubt(*s);
             if (s->forked) leave_to_operator(c, *s, "the fork is not in its own changes", true);

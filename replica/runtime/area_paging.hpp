@@ -12,8 +12,8 @@ namespace weft {
 // otherwise.
 class area_paging {
 public:
-    // The common area `closes_folder`. It closes last, because the other areas pack keys into their files there
-    // until they have stopped.
+    // The common area `closes_folder`. It closes last, because the other areas pack keys into their files
+    // there until they have stopped.
     area_paging(std::shared_ptr<block_store> store, bool closes_folder)
         : store_(std::move(store)), closes_folder_(closes_folder) {}
 

@@ -13,8 +13,8 @@ namespace weft {
 class driver;
 
 // Performs the effects of a core on its identity, log, snapshots, staged states, marks and audit trail. Their
-// outcomes go back to the driver as events. Runs and the identity go through write_order, and some effects here
-// wait for those. Loop thread only.
+// outcomes go back to the driver as events. Runs and the identity go through write_order, and some effects
+// here wait for those. Loop thread only.
 class storage_effects {
 public:
     storage_effects(driver& of, const driver_parts& parts, write_order& writes)

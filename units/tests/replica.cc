@@ -1,5 +1,6 @@
 #include "tests/replica/clocks_test.cpp"
 #include "tests/replica/formats_test.cpp"
 #include "tests/replica/read_gate_test.cpp"
+#include "tests/replica/reset_rules_test.cpp"
 #include "tests/replica/step_context_test.cpp"
 #include "tests/replica/subscribers_test.cpp"

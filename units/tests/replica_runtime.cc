@@ -1,4 +1,5 @@
 #include "tests/replica/runtime/checkpointer_test.cpp"
 #include "tests/replica/runtime/connections_test.cpp"
+#include "tests/replica/runtime/driver_test.cpp"
 #include "tests/replica/runtime/loop_first_mutex_test.cpp"
 #include "tests/replica/runtime/write_order_test.cpp"

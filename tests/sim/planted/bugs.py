@@ -357,9 +357,9 @@ AREA_BUGS = [
      "    if (!holds(name)) return fail(",
      "    if (!PLANTED && !holds(name)) return fail("),
     ("digest_counts_what_is_not_held", "replica/api/replica.cpp",
-     "        out->audit_bytes = driver_->audit_bytes();",
+     "        out->audit_bytes = driver_->storage().audits().size_bytes();",
      "        if (PLANTED) out->digest.words[0] += out->areas.objects;\n"
-     "        out->audit_bytes = driver_->audit_bytes();"),
+     "        out->audit_bytes = driver_->storage().audits().size_bytes();"),
 
     # Giving one up.
     ("release_before_the_office_has_all", "replica/areas/area_release.cpp",

@@ -10,13 +10,13 @@ namespace weft {
 // The host of the common area's driver. That driver has the member's links and its list of members. So this
 // host also starts and stops the parts of the local_member that use them, and passes on to those parts and to
 // the other areas what happens on the links.
-class common_host final : public area_host {
+class member_host final : public area_host {
 public:
     // `voted` is the content of the vote file.
-    common_host(const std::shared_ptr<local_member>& of, transport_registry& transports,
+    member_host(const std::shared_ptr<local_member>& of, transport_registry& transports,
                 std::shared_ptr<const archive_environment> archive,
                 std::unique_ptr<vote_store> votes, hard_state voted);
-    ~common_host() override;
+    ~member_host() override;
 
     void attach(driver& engine) override;
 

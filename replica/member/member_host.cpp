@@ -1,4 +1,4 @@
-#include "replica/member/common_host.hpp"
+#include "replica/member/member_host.hpp"
 
 #include "replica/core.hpp"
 #include "replica/member/elector.hpp"
@@ -18,25 +18,25 @@ void report_thrown(const std::shared_ptr<driver>& common, const std::string& wha
 
 } // namespace
 
-common_host::common_host(const std::shared_ptr<local_member>& of, transport_registry& transports,
+member_host::member_host(const std::shared_ptr<local_member>& of, transport_registry& transports,
                          std::shared_ptr<const archive_environment> archive,
                          std::unique_ptr<vote_store> votes, hard_state voted)
     : area_host(of->areas().shared_from_this(), transports, std::move(archive)), member_(*of),
       votes_(std::move(votes)), voted_(std::move(voted)) {}
 
-common_host::~common_host() { member_.detach(); }
+member_host::~member_host() { member_.detach(); }
 
-void common_host::attach(driver& engine) {
+void member_host::attach(driver& engine) {
     area_host::attach(engine);
     member_.attach(engine, std::move(votes_), std::move(voted_));
 }
 
-result<void> common_host::listen() {
+result<void> member_host::listen() {
     start_callbacks();
     return member_.network().listen(engine());
 }
 
-void common_host::start_callbacks() {
+void member_host::start_callbacks() {
     std::weak_ptr<driver> weak = engine().weak_from_this();
     auto threw = [weak](const std::string& what) {
         if (auto common = weak.lock()) report_thrown(common, what);
@@ -51,12 +51,12 @@ void common_host::start_callbacks() {
     engine().calls().start({.threw = threw, .drained = drained});
 }
 
-void common_host::start() {
+void member_host::start() {
     member_.contacts().start();
     member_.election().start();
 }
 
-bool common_host::take(const received& frame) {
+bool member_host::take(const received& frame) {
     driver& common = engine();
     auto& links = common.unlocked_core().links.sessions;
     if (const auto* vote = std::get_if<raft_message>(&frame.what)) {
@@ -73,29 +73,29 @@ bool common_host::take(const received& frame) {
 }
 
 // The elector polls the core if links or members have changed.
-void common_host::after_effects() {
+void member_host::after_effects() {
     const std::uint64_t news = last_glance().member_news;
     if (std::exchange(polled_news_, news) != news) member_.election().refresh_cluster();
     if (engine().options().checks_steps) member_.check_invariants();
 }
 
-void common_host::on_effect(effect& what) {
+void member_host::on_effect(effect& what) {
     if (const auto* asked = std::get_if<dial>(&what))
         return member_.network().connect(engine(), *asked);
     if (std::holds_alternative<append_log>(what)) return all->joints().before_record();
     area_host::on_effect(what);
 }
 
-void common_host::resign(bool cleanly) { member_.election().stop(cleanly); }
+void member_host::resign(bool cleanly) { member_.election().stop(cleanly); }
 
-bool common_host::before_close() {
+bool member_host::before_close() {
     if (all->performs()) return false;
     all->before_close(engine());
     if (!engine().closed()) member_.contacts().save();
     return true;
 }
 
-void common_host::stop() {
+void member_host::stop() {
     member_.contacts().stop();
     member_.network().stop();
     area_host::stop();
