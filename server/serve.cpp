@@ -14,8 +14,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
 
-#include <future>
-
 namespace weft {
 namespace {
 
@@ -170,13 +168,9 @@ result<void> servers::parts::open(const serve_options& options) {
 
 // A program of 'weft primary run' counts as ended with its connection. So it is stopped before that.
 void servers::parts::end_supervised_programs() {
-    if (!http || !http->has_supervisors() || !engine_port::of(node).may_wait()) return;
-    auto left = std::make_shared<std::promise<void>>();
-    auto done = left->get_future();
-    engine_port::begin_awaited(
-        [&] { node.leave_primary([left](const result<void>&) { left->set_value(); }); });
-    left.reset();
-    done.wait();
+    if (!http || !http->has_supervisors()) return;
+    (void)engine_port::of(node).wait_for<void>(
+        [&](auto answer) { node.leave_primary(std::move(answer)); });
 }
 
 void servers::destroy(parts* owned) {

@@ -40,8 +40,8 @@ frozen_range::iterator::iterator(std::shared_ptr<const frozen_part> of, std::str
 }
 
 frozen_range::iterator& frozen_range::iterator::operator++() {
-    while (++at_ && !is_shown(*at_, of_->ruled)) {
-    }
+    ++at_;
+    while (at_ && !is_shown(*at_, of_->ruled)) ++at_;
     return *this;
 }
 

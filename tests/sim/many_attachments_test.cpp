@@ -199,7 +199,7 @@ BOOST_FIXTURE_TEST_CASE(a_device_fetches_the_file_of_a_renamed_record, device_st
         wait_until([&] {
             return guest->area("a").map(key).get("photo").value_or(std::nullopt).has_value();
         });
-        while (must_be(outcome_in<pending_status>(*this, [&](auto done) {
+        while (must_be(outcome_in<pending_status>(*this, [&](const auto& done) {
                    guest->pending(done);
                })).state != sync_state::idle)
             run_ms(5);
