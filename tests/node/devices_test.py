@@ -88,7 +88,7 @@ class Life(DeviceCase):
             return [self.listed(name)[field] // 10**6 for field in ("max_area_bytes", "max_attachment_bytes")]
         self.assertEqual(quotas("add", "a"), [256, 4000])
         self.assertEqual(quotas("set", "a", "--max-area-bytes", "1000000000"), [1000, 4000])
-        self.assertIn("--max-attachment-bytes", self.hub.weft("device set", "a", "--max-area-bytes", "1GB").err)
+        self.assertIn("--max-attachment-bytes", self.hub.weft("device set", "a", "--max-area-bytes", 10**9).err)
         self.assertEqual(quotas("set", "a", "--max-attachment-bytes", "0"), [1000, 0])
         self.assertEqual(quotas("add", "b", "--max-area-bytes", "256000000"), [256, 0])
         self.assertEqual(quotas("set", "b", "--max-attachment-bytes", "9MB"), [256, 9])
