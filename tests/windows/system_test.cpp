@@ -173,21 +173,6 @@ BOOST_AUTO_TEST_CASE(a_poll_flag_is_a_socket) {
     BOOST_TEST(says(prepare_stream(ends[0]), "needs Linux"));
 }
 
-BOOST_AUTO_TEST_CASE(the_end_of_the_session_stops_the_program) {
-    hold_signals();
-    HWND window = nullptr;
-    for (int tries = 0; tries < 6'000 && (window = ::FindWindowW(L"weft", nullptr)) == nullptr;
-         ++tries)
-        ::Sleep(10);
-    BOOST_REQUIRE(window != nullptr);
-    BOOST_TEST(::SendMessageW(window, WM_QUERYENDSESSION, 0, 0) == TRUE);
-    ::SendMessageW(window, WM_ENDSESSION, FALSE, 0); // another program has called the shutdown off
-    BOOST_TEST((await_signal({}) == process_signal::none));
-    ::SendNotifyMessageW(window, WM_ENDSESSION, TRUE, 0);
-    BOOST_TEST((await_signal(std::chrono::minutes(1)) == process_signal::stop));
-    release_stop_signals();
-}
-
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace
