@@ -117,10 +117,11 @@ result<sql_answer> sql(const frozen_state& of, std::string_view query, const sql
 
 result<sql_answer> replica::sql(std::string_view query, const sql_options& how) const {
     if (!how.turns) return ask_now(*this, query, how);
-    auto ask_in = [&](const std::shared_ptr<void>& slots, std::size_t bytes) -> result<sql_answer> {
+    auto ask_in = [&](const std::shared_ptr<void>& slots,
+                      std::size_t budget) -> result<sql_answer> {
         if (!slots) return fail(errc::aborted, "the query was stopped");
         sql_options bounded = how;
-        bounded.memory_bytes_max = std::min(how.memory_bytes_max, bytes);
+        bounded.memory_bytes_max = std::min(how.memory_bytes_max, budget);
         return ask_now(*this, query, bounded);
     };
     sql_limiter& all = *how.turns;

@@ -34,7 +34,9 @@ public:
     [[nodiscard]] std::shared_ptr<void> take(const std::stop_token& stop);
     // The same for all slots. Later callers of `take` wait for it.
     [[nodiscard]] std::shared_ptr<void> take_all(const std::stop_token& stop);
+    // The memory that all queries share.
     [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
+    // The memory of one query that runs beside others.
     [[nodiscard]] std::size_t slot_bytes() const { return memory_bytes_ / at_once_; }
 
 private:
