@@ -2,8 +2,6 @@
 
 #include "replica/state/paging/cold_keys.hpp"
 
-#include <thread>
-
 namespace weft {
 
 scanned_object scanned_object::record_at(const keyspace& state, std::string_view key) {
@@ -16,22 +14,19 @@ scanned_object scanned_object::record_at(const keyspace& state, std::string_view
 }
 
 const map_store& unpacked_record::get(const packed_key& record) const {
-    if (const map_store* there = find()) return *there;
-    auto root = std::make_shared<map_store>();
-    (void)record.decode(*root);
-    if (!is_claimed_.exchange(true)) {
-        root_ = std::move(root);
-        ready_.store(root_.get(), std::memory_order_release);
-    }
-    while (find() == nullptr) std::this_thread::yield(); // another thread is storing its own
-    return *find();
+    const root* there = load();
+    if (there != nullptr) return **there;
+    auto decoded = std::make_shared<map_store>();
+    (void)record.decode(*decoded);
+    auto ours = std::make_unique<const root>(std::move(decoded));
+    // If another thread was faster, its copy counts.
+    if (root_.compare_exchange_strong(there, ours.get())) there = ours.release();
+    return **there;
 }
 
-void unpacked_record::assign(const unpacked_record& other) noexcept {
-    root_ = other.find() != nullptr ? other.root_ : nullptr;
-    is_claimed_.store(root_ != nullptr, std::memory_order_relaxed);
-    ready_.store(root_.get(), std::memory_order_relaxed);
-}
+const unpacked_record::root* unpacked_record::clone(const root& one) { return new root(one); }
+
+void unpacked_record::release(const root* one) noexcept { delete one; }
 
 void scan_cursor::enter(std::string_view first) {
     now_ = {}; // first, so that the next block can have the memory of the last one

@@ -14,24 +14,44 @@ namespace weft {
 class unpacked_record {
 public:
     unpacked_record() = default;
-    unpacked_record(const unpacked_record& other) { *this = other; }
-    unpacked_record& operator=(const unpacked_record& other) noexcept {
-        if (this != &other && (find() != nullptr || other.find() != nullptr)) [[unlikely]]
-            assign(other);
+    unpacked_record(const unpacked_record& other) : root_(copy_of(other.load())) {}
+    unpacked_record(unpacked_record&& other) noexcept : root_(other.replace(nullptr)) {}
+    unpacked_record& operator=(const unpacked_record& other) {
+        if (this != &other) destroy(replace(copy_of(other.load())));
         return *this;
     }
-    ~unpacked_record() = default;
+    unpacked_record& operator=(unpacked_record&& other) noexcept {
+        destroy(replace(other.replace(nullptr)));
+        return *this;
+    }
+    ~unpacked_record() { destroy(load()); }
 
-    // A map with the record as its only child; null before `get`.
-    [[nodiscard]] const map_store* find() const { return ready_.load(std::memory_order_acquire); }
+    [[nodiscard]] bool is_decoded() const { return load() != nullptr; }
+    // A map with the record as its only child.
     [[nodiscard]] const map_store& get(const packed_key& record) const;
 
 private:
-    void assign(const unpacked_record& other) noexcept;
+    using root = std::shared_ptr<const map_store>;
 
-    mutable std::atomic<bool> is_claimed_ = false; // by the one thread that may set `root_`
-    mutable std::atomic<const map_store*> ready_ = nullptr; // `root_` is read only once this is set
-    mutable std::shared_ptr<const map_store> root_;
+    [[nodiscard]] const root* load() const { return root_.load(std::memory_order_acquire); }
+    // No other thread reads an object that is moved or assigned to.
+    const root* replace(const root* fresh) noexcept {
+        const root* old = load();
+        root_.store(fresh, std::memory_order_relaxed);
+        return old;
+    }
+    [[nodiscard]] static const root* copy_of(const root* one) {
+        return one == nullptr ? nullptr : clone(*one);
+    }
+    static void destroy(const root* one) noexcept {
+        if (one != nullptr) [[unlikely]]
+            release(one);
+    }
+    [[nodiscard]] static const root* clone(const root& one);
+    static void release(const root* one) noexcept;
+
+    // Owned. It is a single word, because a scan copies each object, and most are never unpacked.
+    mutable std::atomic<const root*> root_ = nullptr;
 };
 
 // A top-level object of a keyspace that does not change meanwhile. A packed record is decoded only as far as
@@ -65,7 +85,7 @@ public:
     [[nodiscard]] const object& with(const Filter& wanted, std::optional<object>& made) const {
         if (entry_ != nullptr) [[likely]]
             return entry_->value;
-        if (unpacked_.find() != nullptr) return entry().value;
+        if (unpacked_.is_decoded()) return entry().value;
         return made.emplace(record_->decode_fields(std::cref(wanted)));
     }
     // The whole object.
