@@ -140,6 +140,26 @@ inline constexpr std::size_t raft_entry_bytes_max = raft_content_bytes_max + (2U
 inline constexpr std::size_t failovers_kept = 10;            // elections that the status lists
 inline constexpr std::size_t runbook_bytes_max = 12U << 10U; // with its progress
 
+// The map of working links (docs/topologies.md).
+inline constexpr std::int64_t away_ms = 5'000; // then a member that no way leads to is away
+// So long after a member was last heard, all its neighbours have withdrawn their unmetered links with it.
+inline constexpr std::int64_t withdrawal_ms = silence_ms_max + 2 * heartbeat_ms;
+inline constexpr std::int64_t map_batch_ms = 250; // between two frames of the map on a link
+inline constexpr std::int64_t map_forget_ms =
+    60'000; // then the record of an unreached process is dropped
+// A metered member waits this long for its neighbour to say who is reached.
+inline constexpr std::int64_t map_answer_ms_max = 5'000;
+inline constexpr std::size_t map_batch_bytes = 256U << 10U; // of others' records in one frame
+inline constexpr std::size_t map_records_max = 16'384;      // in a map
+inline constexpr std::size_t map_links_max =
+    2 * peers_max * peers_max; // in all its records together
+inline constexpr std::size_t view_members_max =
+    16'384; // that a partial or metered member is told of
+inline constexpr std::size_t record_links_max = 3 * view_members_max; // with recent removals
+static_assert(3 * record_links_max * (name_bytes_max + 10) + 17 * map_records_max +
+                  map_batch_bytes <
+              frame_bytes_max);
+
 // Presence and messages (docs/presence.md).
 inline constexpr std::size_t presence_entries_max = 64;      // of one member
 inline constexpr std::size_t presence_bytes_max = 8U << 10U; // their names and contents together

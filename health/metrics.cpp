@@ -90,6 +90,17 @@ void add_usage(text_format& out, const std::vector<link_usage>& usage) {
     for (const link_usage& one : usage) out.sample(whole(one.month_bytes), {{"peer", one.peer}});
 }
 
+void add_reach(text_format& out, const replica_status& status) {
+    if (status.peers.empty() && status.distant.empty()) return;
+    out.gauge("member_reached", "Whether changes reach a member, over a link or through others.");
+    for (const peer_status& p : status.peers) {
+        const bool linked = p.state == peer_state::active || p.state == peer_state::catching_up;
+        out.sample(linked || !p.via.empty() ? 1 : 0, {{"member", p.name.empty() ? p.url : p.name}});
+    }
+    for (const distant_member& one : status.distant)
+        out.sample(one.state == member_state::away ? 0 : 1, {{"member", one.name}});
+}
+
 void add_peers(text_format& out, const std::vector<peer_status>& peers) {
     auto each = [&](auto sample) {
         for (const peer_status& peer : peers)
@@ -297,6 +308,7 @@ std::string metrics_of(const health_facts& now, const health_report& report, std
     add_devices(out, status);
     add_attachments(out, status.attachments);
     add_peers(out, status.peers);
+    add_reach(out, status);
     add_links(out, status.links);
     add_usage(out, status.usage);
     out.gauge("conflicts", "Conflicts between concurrent writes in the current state.",

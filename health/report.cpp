@@ -127,11 +127,14 @@ health_finding peer_of(const peer_status& peer, const replica_status& status) {
     bool away = (peer.state == peer_state::failed && !peer.stopped && !is_metered) ||
                 peer.state == peer_state::blocked;
     if (away) out.text += ": " + peer.error;
+    if (!peer.via.empty()) out.text += "; changes reach it through '" + peer.via + "'";
     // A peer that is away, and had everything, is not known to lack anything.
     std::uint64_t lag_areas = areas.lacked_by(peer.name);
     std::string lag = std::to_string(peer.lag_ms / 1'000) + " s";
     if (peer.lag != lag_level::normal && peer.lag_ops > 0) {
         out.text += "; it is " + lag + " behind";
+    } else if (peer.lag != lag_level::normal && !peer.via.empty()) {
+        out.text += "; it is behind on that way";
     } else if (peer.lag != lag_level::normal) {
         out.text +=
             areas.held > 0 ? "; it has all of the common area" : "; it has all that is here";
@@ -147,6 +150,28 @@ health_finding peer_of(const peer_status& peer, const replica_status& status) {
     if (away || (peer.lag != lag_level::normal && lacks) || peer.digest_mismatch)
         out.level = health_level::warn;
     return out;
+}
+
+// The members behind relays. Nothing if all is well with them.
+std::optional<health_finding> distant_of(const std::vector<distant_member>& all) {
+    constexpr std::size_t names_max = 10;
+    std::string text;
+    std::size_t troubled = 0;
+    for (const distant_member& one : all) {
+        const bool is_away = one.state == member_state::away;
+        if (one.stopped || one.metered || (!is_away && one.lag == lag_level::normal)) continue;
+        if (++troubled > names_max) continue;
+        text += (text.empty() ? "'" : "; '") + one.name +
+                (is_away ? "' is away" : "' is behind on the way through '" + one.via + "'");
+    }
+    if (troubled == 0) return std::nullopt;
+    if (troubled > names_max) text += "; and " + std::to_string(troubled - names_max) + " more";
+    return health_finding{"members",
+                          health_level::warn,
+                          false,
+                          text + ": see 'weft members'",
+                          static_cast<double>(troubled),
+                          "members"};
 }
 
 template <class Status> // of the archive, or of the newest backup
@@ -333,6 +358,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     for (const peer_status& peer : status.peers) {
         if (peer.state != peer_state::paused) out.push_back(peer_of(peer, status));
     }
+    if (auto found = distant_of(status.distant)) out.push_back(*std::move(found));
     if (!status.devices.listening.empty() || status.devices.paused)
         out.push_back(devices_of(status.devices));
     if (status.device) out.push_back(waits_of(*status.device));

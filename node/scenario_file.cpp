@@ -165,15 +165,47 @@ public:
                               {"break_s", count(one.break_s, 0)}});
             if (!done) return done;
             if (one.member.empty()) return fail(at(table, "a line needs a member"));
-            auto group = groups_.find(one.member);
-            for (const std::string& name :
-                 group == groups_.end() ? std::vector{one.member} : group->second)
+            for (const std::string& name : names_of(one.member))
                 into.lines.emplace_back(one).member = name;
         }
         return {};
     }
 
+    // After the members, too. Either side may name a table with `count`.
+    result<void> read_reach(const toml::node& there, scenario& into) const {
+        constexpr std::size_t pairs_max = sim::spread_members_max * sim::spread_members_max;
+        if (!there.is_array_of_tables())
+            return fail(at(there, "write [[reach]], with two brackets"));
+        for (const toml::node& table : *there.as_array()) {
+            sim::scenario_reach one;
+            auto done = read(*table.as_table(), "part of a reach",
+                             {{"member", text(one.member)},
+                              {"to", text(one.to)},
+                              {"one_way", flag(one.one_way)},
+                              {"from_s", count(one.from_s, 0)},
+                              {"until_s", count(one.until_s, 1)}});
+            if (!done) return done;
+            if (one.member.empty() || one.to.empty())
+                return fail(at(table, "a reach needs both `member` and `to`"));
+            const std::vector<std::string> members = names_of(one.member);
+            const std::vector<std::string> others = names_of(one.to);
+            if (into.reach.size() + (members.size() * others.size()) > pairs_max)
+                return fail(
+                    at(table, "more than " + std::to_string(pairs_max) + " pairs in reach"));
+            for (const std::string& member : members) {
+                for (const std::string& to : others)
+                    into.reach.push_back({member, to, one.one_way, one.from_s, one.until_s});
+            }
+        }
+        return {};
+    }
+
 private:
+    [[nodiscard]] std::vector<std::string> names_of(const std::string& member_or_table) const {
+        auto group = groups_.find(member_or_table);
+        return group == groups_.end() ? std::vector{member_or_table} : group->second;
+    }
+
     std::map<std::string, std::vector<std::string>> groups_; // the members of each table
 };
 
@@ -190,15 +222,20 @@ result<scenario> parse_scenario(std::string_view text, const std::string& file_n
          {"simulation",
           [&](const toml::node& there) { return reader.read_simulation(there, out); }},
          {"member", [&](const toml::node& there) { return reader.read_members(there, out); }},
-         {"line", [](const toml::node&) { return result<void>(); }}});
+         {"line", [](const toml::node&) { return result<void>(); }},
+         {"reach", [](const toml::node&) { return result<void>(); }}});
     if (const toml::node* lines = parsed->get("line"); done && lines != nullptr)
         done = reader.read_lines(*lines, out);
+    if (const toml::node* reach = parsed->get("reach"); done && reach != nullptr)
+        done = reader.read_reach(*reach, out);
     if (!done) return fail(done.error());
     if (out.members.empty())
         return fail(errc::invalid_argument, file_name + ": it has no [[member]]");
     bool has_breaks =
         std::ranges::any_of(out.lines, [](const auto& one) { return one.break_every_s > 0; });
-    if (out.seconds == 0 && (has_breaks || !out.writers.empty())) out.seconds = 600;
+    bool moves = std::ranges::any_of(
+        out.reach, [](const auto& one) { return one.from_s > 0 || one.until_s > 0; });
+    if (out.seconds == 0 && (has_breaks || moves || !out.writers.empty())) out.seconds = 600;
     return out;
 }
 

@@ -92,7 +92,10 @@ void core::dispatch(const What& what) {
     // clang-format off
     if constexpr (same_as<What, link_up>) links.handshake.on_link_up(what);
     if constexpr (same_as<What, dial_failed>) links.handshake.on_dial_failed(what);
-    if constexpr (same_as<What, received>) links.inbox.on_received(what);
+    if constexpr (same_as<What, received>) {
+        links.inbox.on_received(what);
+        if (common) common->map_exchange.on_received(what);
+    }
     if constexpr (same_as<What, link_down>) links.session_teardown.forget(what.session, what.why);
     if constexpr (same_as<What, peer_command>) common->neighbours.on_peer_command(what);
     if constexpr (same_as<What, peer_change>) common->neighbours.on_peer_change(what);
@@ -154,6 +157,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         links.old_members.tick();
         common->neighbours.tick();
         links.lags.tick();
+        common->map_exchange.tick();
         links.peers.check_initial_sync();
         links.handshake.greet_newcomers_again();
     }
@@ -194,10 +198,10 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 }
 
 instant core::deadline() const {
-    instant of_members =
-        area ? area->area_holders.due()
-             : std::min({links.handshake.due(), links.old_members.due(),
-                         common->member_registration.due(), common->neighbours.due()});
+    instant of_members = area ? area->area_holders.due()
+                              : std::min({links.handshake.due(), links.old_members.due(),
+                                          common->member_registration.due(),
+                                          common->neighbours.due(), common->map_exchange.due()});
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
                      data.snapshots.due(),
@@ -228,6 +232,7 @@ void core::cancel_waits(const error& closed) {
     links.digests.cancel(closed);
     links.progress.cancel(basics.step, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
+    if (common) common->map_exchange.cancel(closed);
 }
 
 std::vector<effect> core::abandon(const error& why) {
@@ -314,6 +319,7 @@ void core::on_compared(const compare_log& asked, std::vector<finding> findings,
 void core::check_invariants() const {
     links.sessions.check_invariants();
     if (links.devices) links.devices->check_invariants();
+    if (common) common->map_exchange.check_invariants();
     for (const peer_entry& p : links.peers)
         WEFT_CHECK(!p.session || links.sessions.at(*p.session).peer == links.peers.id_of(p));
 }

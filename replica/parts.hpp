@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/afresh/rejoin_replay.hpp"
 #include "replica/cluster/area_holders.hpp"
+#include "replica/cluster/map_exchange.hpp"
 #include "replica/cluster/neighbours.hpp"
 #include "replica/history/indexes.hpp"
 #include "replica/history/pager.hpp"
@@ -66,6 +67,7 @@ struct link_parts {
     device_sessions& serve_devices(basic_parts& basics, history_parts& data);
 
     weft::membership membership;
+    member_reach reach;
     weft::peers peers;
     weft::sessions sessions;
     weft::expiry expiry;
@@ -104,6 +106,7 @@ struct common_parts {
 
     weft::member_registration member_registration;
     weft::neighbours neighbours;
+    weft::map_exchange map_exchange;
     weft::election_state election_state;
 };
 

@@ -38,7 +38,8 @@ version_vector confirmed_unlinked(const peer_entry& p, const last_contact* befor
 void add_last_contact(peer_status& peer, const peer_entry& p, const last_contact& before,
                       instant now) {
     constexpr std::int64_t returns_ms = 2 * std::int64_t{limits::backoff_ms_max};
-    if (p.lag.vouched == instant{}) peer.lag_ms = std::max(peer.lag_ms, now.ms_since(before.heard));
+    if (p.lag.vouched == instant{} && p.lag.relayed == instant{})
+        peer.lag_ms = std::max(peer.lag_ms, now.ms_since(before.heard));
     peer.stopped = before.stopped && !p.blocked && !p.paused && !is_refused(p);
     if (!before.stopped && now.ms_since(p.plan.should_link_since) < returns_ms) return;
     peer.state = peer_state::failed;
@@ -69,6 +70,8 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     peer.lag_ops = lacks.operations;
     peer.lag_changes = lacks.changes;
     peer.lag_bytes = lacks.bytes;
+    if (links.lags.unmeasured_way(p, now) != nullptr)
+        peer.lag_ops = peer.lag_changes = peer.lag_bytes = 0;
     peer.lag = p.lag.level;
     peer.lag_minute = p.lag.history.over(lag_history::span::minute, now);
     peer.lag_hour = p.lag.history.over(lag_history::span::hour, now);
@@ -97,6 +100,10 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         if (p.last_error) peer.error = to_string(*p.last_error);
         peer.stopped = p.stopped && !p.blocked && !p.paused;
         if (before != nullptr) add_last_contact(peer, p, *before, now);
+        if (const member_way* way = links.reach.relayed(p.name)) {
+            peer.via = way->via;
+            peer.stopped = peer.stopped && links.reach.find(p.name)->stopped;
+        }
     }
     if (p.blocked) {
         peer.state = peer_state::blocked;
@@ -104,6 +111,47 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     }
     if (p.paused && !p.blocked) peer.state = peer_state::paused;
     return peer;
+}
+
+// Of a listed member without a link. `planned` is its entry if the plan has that link; else null.
+distant_member distant_of(const member& one, const peer_entry* planned, const member_reach& reach,
+                          instant now) {
+    distant_member out{.name = one.name, .state = member_state::relayed, .metered = one.metered};
+    const member_reach::known_member* known = reach.find(one.name);
+    if (const member_way* way = reach.relayed(one.name)) {
+        out.via = way->via;
+        out.lag = static_cast<lag_level>(way->lag);
+        return out;
+    }
+    // A broken way is often replaced at once, so a relayed member keeps its state for a moment. One that was
+    // linked until then does not.
+    const bool was_linked = planned != nullptr && planned->ever_open &&
+                            now.ms_since(planned->heard) <
+                                limits::withdrawal_ms + limits::away_ms + limits::heartbeat_ms;
+    if (known != nullptr && known->way.hops > 1 && now < known->away_from && !was_linked &&
+        reach.is_complete()) {
+        out.via = known->way.via;
+    } else if (planned != nullptr || reach.is_away(one.name, now)) {
+        out.state = member_state::away;
+        out.stopped =
+            (known != nullptr && known->stopped) || (planned != nullptr && planned->stopped);
+    }
+    return out;
+}
+
+std::vector<distant_member> distant_members(const replica_status& status, const basic_parts& basics,
+                                            const link_parts& links, instant now) {
+    std::set<std::string_view> shown{status.name};
+    for (const peer_status& peer : status.peers) shown.insert(peer.name);
+    std::vector<distant_member> out;
+    for (const listed_member& one : links.membership.listed().members) {
+        if (shown.contains(one.what.name)) continue;
+        distant_member found = distant_of(one.what, nullptr, links.reach, now);
+        found.metered = found.metered || basics.options.line == line_kind::metered;
+        if (found.state == member_state::away || !found.via.empty())
+            out.push_back(std::move(found));
+    }
+    return out;
 }
 
 std::map<std::string, std::string> sole_servers_in(const catalogue& all) {
@@ -114,6 +162,32 @@ std::map<std::string, std::string> sole_servers_in(const catalogue& all) {
     auto made = plan(members, all.shape, 0);
     if (!made) return {};
     return sole_servers(members, *made);
+}
+
+void add_state(member_status& m, const member& listed, const history_parts& data,
+               const link_parts& links, instant now) {
+    const auto found = links.peers.named(listed.name);
+    const peer_entry* p = found ? &links.peers[*found] : nullptr;
+    const peer_entry* planned = p != nullptr && p->plan.should_link ? p : nullptr;
+    if (planned != nullptr)
+        m.kept_bytes =
+            data.history.lacked_by(data.durability.of_members().seen_by(p->counted_as)).bytes;
+    if (p != nullptr && p->session) {
+        const session& s = links.sessions.at(*p->session);
+        m.state = member_state::linked;
+        m.heard_ms = now.ms_since(s.last_heard);
+        m.lag_ops = data.history.applied().operations_beyond(s.their_applied);
+        return;
+    }
+    distant_member distant = distant_of(listed, planned, links.reach, now);
+    m.state = distant.state;
+    m.via = std::move(distant.via);
+    m.lag = distant.lag;
+    m.stopped = distant.stopped;
+    if (planned == nullptr) return;
+    if (p->ever_open) m.heard_ms = now.ms_since(p->heard);
+    if (const last_contact* before = links.peers.recalled(*p))
+        m.heard_ms = now.ms_since(before->heard);
 }
 
 // The releases that know areas know presence. So the format levels also tell of members without a link.
@@ -240,6 +314,9 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         if (p.metered && !is_refused(p)) out.metered_peers.push_back(p.name);
         out.peers.push_back(status_of(p, data, links, now));
     }
+    if (basics.options.is_common()) out.distant = distant_members(out, basics, links, now);
+    if (links.membership.listed().members.size() > links.sessions.size() + 1)
+        out.unmapped.assign(links.reach.older().begin(), links.reach.older().end());
     return out;
 }
 
@@ -248,6 +325,10 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
     const catalogue all =
         read_catalogue(data.history.objects()); // also what no step has looked at yet
     cluster_status out{all.id, all.shape, {}, basics.formats.unable_to_read(types_level)};
+    out.open_links = common.map_exchange.map().open_links();
+    out.knows_links = common.map_exchange.wants_records();
+    out.knows_reach = links.reach.is_complete();
+    out.unmapped.assign(links.reach.older().begin(), links.reach.older().end());
     std::map<std::string_view, std::vector<replica_id>> ids;
     for (const auto& [id, known] : data.history.origins()) ids[known.who.member].push_back(id);
     const std::set<std::string> relaying = common.neighbours.relays();
@@ -263,7 +344,6 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
         m.observer = one.observer;
         m.votes = one.what.votes;
         m.http = one.http;
-        m.state = member_state::relayed;
         m.ids = ids[name];
         m.relays = relaying.contains(name);
         m.partial = one.what.partial;
@@ -272,23 +352,8 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
             m.depends_on = server->second;
         if (one.what.name == basics.options.name) {
             m.state = member_state::self;
-        } else if (auto found = links.peers.named(one.what.name)) {
-            const peer_entry& p = links.peers[*found];
-            if (p.plan.should_link)
-                m.kept_bytes =
-                    data.history.lacked_by(data.durability.of_members().seen_by(p.counted_as))
-                        .bytes;
-            if (p.session) {
-                const session& s = links.sessions.at(*p.session);
-                m.state = member_state::linked;
-                m.heard_ms = now.ms_since(s.last_heard);
-                m.lag_ops = data.history.applied().operations_beyond(s.their_applied);
-            } else if (p.plan.should_link) {
-                m.state = member_state::away;
-                if (p.ever_open) m.heard_ms = now.ms_since(p.heard);
-                if (const last_contact* before = links.peers.recalled(p))
-                    m.heard_ms = now.ms_since(before->heard);
-            }
+        } else {
+            add_state(m, one.what, data, links, now);
         }
         out.members.push_back(std::move(m));
     }

@@ -22,6 +22,7 @@ struct sim_network::direction {
     std::optional<sim_partition> partition;
     std::vector<std::function<void()>> stalled; // deliveries, in order
     std::int64_t bytes_per_ms = 0;              // 0: each link has its own speed
+    sim_reach reach = sim_reach::open;
 };
 
 struct sim_network::port {
@@ -53,6 +54,21 @@ public:
     static void pair(const std::shared_ptr<sim_end>& a, const std::shared_ptr<sim_end>& b) {
         a->other_ = b;
         b->other_ = a;
+        a->has_dialed_ = true;
+    }
+    // Ends the link if this end has dialed it.
+    void lose_reach(sim_reach how) {
+        if (!has_dialed_) return;
+        for (const auto& end : {shared_from_this(), other_.lock()}) {
+            if (end) how == sim_reach::refused ? end->cut() : end->silence();
+        }
+    }
+    [[nodiscard]] bool carries() const {
+        auto sends = [](const sim_end& end) {
+            return end.open_ && !end.hung_up_ && !end.silent_ && !end.way_->partition;
+        };
+        auto there = other_.lock();
+        return there && sends(*this) && sends(*there);
     }
     void counts_as(std::shared_ptr<void> slot) { slot_ = std::move(slot); }
 
@@ -362,6 +378,7 @@ private:
     // From the other end to this one.
     std::deque<bytes> inbox_;
     std::optional<error> lost_;
+    bool has_dialed_ = false;
     bool started_ = false;
     bool open_ = true;
 };
@@ -410,7 +427,8 @@ public:
         std::string there = port == net_.ports_.end() ? name : port->second->host;
         bool reachable = !net_.way_of(host_, there).partition &&
                          !net_.way_of(there, host_).partition &&
-                         !net_.without_power_.contains(there);
+                         !net_.without_power_.contains(there) &&
+                         net_.way_of(host_, there).reach != sim_reach::silent;
         if (!reachable) {
             instant given_up = net_.all_.now().after_ms(timeout_ms);
             return answer(given_up, std::move(done),
@@ -453,6 +471,9 @@ private:
                           {errc::unreachable, "sim:" + name + ": nobody listens there"});
         }
         auto port = found->second;
+        if (net_.way_of(host_, port->host).reach != sim_reach::open)
+            return answer(back, std::move(done),
+                          {errc::unreachable, "sim:" + name + ": it is out of reach"});
         auto near = std::make_shared<sim_end>(net_, host_, port->host, "sim:" + name, run_);
         auto far = std::make_shared<sim_end>(net_, port->host, host_, "sim:" + host_, *port->run);
         sim_end::pair(near, far);
@@ -530,6 +551,11 @@ void sim_network::for_each_end(const std::string& at, const std::string& to, con
     }
 }
 
+void sim_network::set_reach(const std::string& from, const std::string& to, sim_reach how) {
+    if (std::exchange(way_of(from, to).reach, how) == sim_reach::open && how != sim_reach::open)
+        for_each_end(from, to, [how](sim_end& end) { end.lose_reach(how); });
+}
+
 void sim_network::cut(const std::string& a, const std::string& b) {
     for_each_end(a, b, [](sim_end& end) { end.cut(); });
     for_each_end(b, a, [](sim_end& end) { end.cut(); });
@@ -565,6 +591,16 @@ std::size_t sim_network::links() const {
         open += end && end->open() && !end->lost() ? 1 : 0;
     }
     return open / 2;
+}
+
+std::set<std::pair<std::string, std::string>> sim_network::linked_hosts() const {
+    std::set<std::pair<std::string, std::string>> out;
+    for (const auto& weak : ends_) {
+        auto end = weak.lock();
+        if (end && end->host() < end->peer_host() && end->carries())
+            out.emplace(end->host(), end->peer_host());
+    }
+    return out;
 }
 
 void sim_network::forget_closed() {

@@ -33,6 +33,13 @@ enum class sim_partition : std::uint8_t {
     lose,  // the frame is lost, and its link stays silent in that direction for ever (half-open)
 };
 
+// What happens when one host dials another.
+enum class sim_reach : std::uint8_t {
+    open,    // the dial arrives
+    refused, // it fails after a round trip, as at a firewall that rejects it
+    silent,  // nothing comes back, as from a radio that is out of range
+};
+
 // A network of named hosts in one timeline. `sim:name` is where a host listens.
 //
 // A link is an ordered stream, so a frame is lost only together with its link: links are cut, fall silent or
@@ -61,6 +68,10 @@ public:
     void heal(const std::string& from, const std::string& to);
     // Ends all partitions.
     void heal_all();
+    // Says whether `from` can dial `to`; at first all can dial all. This is the shape of the network and no
+    // fault, so heal_all leaves it. A link carries both directions, whoever has dialed it. When `from` loses
+    // its reach, the links that it has dialed are cut (`refused`) or fall silent.
+    void set_reach(const std::string& from, const std::string& to, sim_reach how);
     // Ends every link between the two; what is in progress is lost, and both sides are notified.
     void cut(const std::string& a, const std::string& b);
     // Ends every link between the two. `a` is notified at once, and may dial again. Frames that `a` had in
@@ -92,6 +103,8 @@ public:
     std::function<void(const std::string& from, const std::string& to, byte_view body)> on_frame;
     // How many links are open.
     [[nodiscard]] std::size_t links() const;
+    // The pairs of hosts between which a link carries frames in both directions. Each has the lower name first.
+    [[nodiscard]] std::set<std::pair<std::string, std::string>> linked_hosts() const;
 
 private:
     friend class sim_end;

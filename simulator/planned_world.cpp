@@ -42,6 +42,12 @@ result<void> planned_world::check() const {
     }
     std::erase(names, "");
     for (const scenario_writer& one : what_.writers) names.push_back(one.member);
+    for (const scenario_reach& one : what_.reach) {
+        names.insert(names.end(), {one.member, one.to});
+        if (one.until_s > 0 && one.until_s <= one.from_s)
+            return fail(errc::invalid_argument,
+                        "the reach of '" + one.member + "' needs an until_s above its from_s");
+    }
     for (const std::string& name : names) {
         if (!by_name_.contains(name))
             return fail(errc::invalid_argument, "no member is named '" + name + "'");
@@ -111,7 +117,21 @@ result<std::size_t> planned_world::start_all(const link_plan& made) {
         if (attempt == 0) world_.run_ms(settling_ms);
     }
     if (!linked) return fail(errc::timed_out, "the members did not link as planned");
+    if (what_.reach.empty()) return origin;
+    follow_reach(0);
+    world_.run_ms(4 * settling_ms); // the members lose links, and try others
     return origin;
+}
+
+void planned_world::follow_reach(std::uint32_t second) {
+    if (what_.reach.empty()) return;
+    std::vector<planned_link> dials;
+    for (const scenario_reach& one : what_.reach) {
+        if (second < one.from_s || (one.until_s > 0 && second >= one.until_s)) continue;
+        dials.push_back({one.member, one.to});
+        if (!one.one_way) dials.push_back({one.to, one.member});
+    }
+    if (std::exchange(dials_, dials) != dials) world_.set_reach(dials);
 }
 
 result<void> planned_world::all_joined() {

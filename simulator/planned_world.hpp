@@ -20,6 +20,8 @@ public:
 
     // Gives the place of the member that began the cluster. Errors are those of simulate_spread.
     [[nodiscard]] result<std::size_t> start();
+    // Gives the network the reach that the scenario has in that second, if it has changed.
+    void follow_reach(std::uint32_t second);
     [[nodiscard]] simulation& world() { return world_; }
     [[nodiscard]] std::string area_of(const std::string& partial) const;
 
@@ -38,6 +40,7 @@ private:
     std::int64_t patience_ms_;
     std::map<std::string, const member*> by_name_;
     simulation world_;
+    std::optional<std::vector<planned_link>> dials_; // that arrive now
     std::size_t joined_ = 0; // how many hosts, from the first on, have joined
     std::size_t linked_ = 0; // how many, from the first on, have their planned links
 };

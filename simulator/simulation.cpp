@@ -74,6 +74,18 @@ void simulation::partition(std::span<const std::string> group, sim_partition how
     }
 }
 
+void simulation::set_reach(const std::vector<planned_link>& dials, sim_reach others) {
+    const std::set<planned_link> open(dials.begin(), dials.end());
+    for (const auto& from : hosts_) {
+        for (const auto& to : hosts_) {
+            if (from == to) continue;
+            network_.set_reach(from->name(), to->name(),
+                               open.contains({from->name(), to->name()}) ? sim_reach::open
+                                                                         : others);
+        }
+    }
+}
+
 void simulation::isolate(const host& one) { partition({&one.name(), 1}, sim_partition::lose); }
 
 bool simulation::equal() const {

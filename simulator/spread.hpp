@@ -28,6 +28,15 @@ struct scenario_line {
     }
 };
 
+// Two members that can reach each other.
+struct scenario_reach {
+    std::string member = {};
+    std::string to = {};
+    bool one_way = false;      // only `member` can dial
+    std::uint32_t from_s = 0;  // from this second of simulate_traffic on
+    std::uint32_t until_s = 0; // 0: for ever
+};
+
 // A member that writes random bytes all the time: a partial one into an area of its own, others into the
 // common one.
 struct scenario_writer {
@@ -51,6 +60,8 @@ struct spread_scenario {
     std::vector<scenario_line> lines = {};
     std::vector<scenario_writer> writers = {}; // for simulate_traffic, like the next
     std::uint32_t seconds = 0;
+    // If not empty, no other members can dial each other. That holds once all have joined.
+    std::vector<scenario_reach> reach = {};
 };
 
 // How one change reached all members. It is measured with real replicas over simulated links.

@@ -22,6 +22,8 @@ public:
         prepare();
         for (; now_ms_ < end_ms; now_ms_ += traffic_tick_ms) {
             if (now_ms_ % out_.sample_ms == 0) begin_sample();
+            if (now_ms_ % 1'000 == 0)
+                planned_.follow_reach(static_cast<std::uint32_t>(now_ms_ / 1'000));
             for (breaking_line& one : lines_) break_or_mend(one);
             for (flow& one : flows_) {
                 if (auto written = write(one); !written) return fail(written.error());

@@ -57,6 +57,8 @@ inline constexpr std::uint64_t feature_many_parts = 1'048'576;
 inline constexpr std::uint64_t feature_rare_pings = 2'097'152;
 // Bit 22: it answers the question whether it has compared all areas.
 inline constexpr std::uint64_t feature_comparisons = 4'194'304;
+// Bit 23: it knows the map of links.
+inline constexpr std::uint64_t feature_link_map = 8'388'608;
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -272,6 +274,11 @@ struct presence_message {
     std::uint64_t taken = 0; // `sent` of the reader's newest frame that the sender took
 };
 
+// About the map of working links. replica/cluster/map_frame.hpp reads the content.
+struct link_map_message {
+    shared_bytes content;
+};
+
 // Whether a replica's history has a run with that end and hash.
 enum class finding : std::uint8_t {
     same,
@@ -330,11 +337,12 @@ struct unknown_message {
 };
 
 // Any message of the protocol.
-using message = std::variant<hello_message, interest_message, runs_message, ack_message,
-                             heartbeat_message, notice_message, digests_message, check_message,
-                             state_request, state_chunk, relay_message, removals_message,
-                             raft_message, address_message, area_message, presence_message,
-                             fork_message, difference_message, preface_message, unknown_message>;
+using message =
+    std::variant<hello_message, interest_message, runs_message, ack_message, heartbeat_message,
+                 notice_message, digests_message, check_message, state_request, state_chunk,
+                 relay_message, removals_message, raft_message, address_message, area_message,
+                 presence_message, fork_message, difference_message, preface_message,
+                 unknown_message, link_map_message>;
 
 // Whether it carries changes or parts of a state.
 [[nodiscard]] inline bool carries_data(const message& what) {

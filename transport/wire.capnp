@@ -58,6 +58,10 @@ struct Message {
     fork @17 :Fork;
     difference @18 :Difference;
     preface @19 :Preface;
+
+    linkMap @20 :Data;
+    # docs/internals/protocol.md, "The map of links".  Only a member whose Hello has bit 23 of `features`
+    # gets this.
   }
 }
 

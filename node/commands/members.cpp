@@ -5,6 +5,8 @@
 #include "node/terminal.hpp"
 #include "server/http/members_json.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace json = boost::json;
 namespace {
@@ -38,9 +40,17 @@ void print_no_list(client& node) {
     for (const std::string& one : unreached) print_line("  " + one);
 }
 
+std::string via_of(const member_status& m) {
+    if (m.via.empty()) return "-";
+    return m.lag == lag_level::normal ? m.via : m.via + " (behind)";
+}
+
 void print(const cluster_status& now, bool all) {
     std::vector<std::vector<std::string>> table{
         {"MEMBER", "STATE", "ROLE", "REGION", "URL", "COST", "HEARD", "LAG ops", "KEPT B", "IDS"}};
+    const bool has_ways =
+        std::ranges::any_of(now.members, [](const member_status& m) { return !m.via.empty(); });
+    if (has_ways) table.front().emplace_back("VIA");
     std::size_t hidden = 0;
     std::map<std::string, std::string> servers;
     for (const member_status& m : now.members) {
@@ -57,8 +67,9 @@ void print(const cluster_status& now, bool all) {
                          heard(m), linked ? std::to_string(m.lag_ops) : "-",
                          removed ? "-" : std::to_string(m.kept_bytes),
                          std::to_string(m.ids.size())});
+        if (has_ways) table.back().push_back(via_of(m));
     }
-    print_table(table, 5);
+    print_table(table, {false, false, false, false, false, true, true, true, true, true, false});
     report_sole_servers(servers);
     if (hidden > 0) print_line(counted(hidden, "removed member") + " left out: --all shows all");
 }

@@ -306,6 +306,32 @@ bool is_unreachable(const json::object& peer) {
     return state_of_peer(peer) == "failed" || state_of_peer(peer) == "blocked";
 }
 
+// The first member on the way to a peer whose link is down; else empty.
+std::string way_to(const json::object& peer) {
+    const json::value* via = peer.if_contains("via"); // an older node does not say it
+    return via == nullptr ? "" : plain(*via);
+}
+
+void add_distant(const json::object& status,
+                 std::vector<std::pair<std::string, std::string>>& lines) {
+    constexpr std::size_t names_max = 10;
+    const json::value* all = status.if_contains("distant"); // an older node has none
+    if (all == nullptr) return;
+    std::vector<std::string> excused; // health warns of the others
+    for (const json::value& one : all->as_array()) {
+        if (one.at("state") != "away" || (one.at("stopped") == false && one.at("metered") == false))
+            continue;
+        excused.push_back(plain(one.at("name")) +
+                          (one.at("stopped") == true ? " (stopped)" : " (metered)"));
+    }
+    if (!excused.empty()) lines.emplace_back("away", comma_list(excused, names_max));
+    auto older = json::value_to<std::vector<std::string>>(status.at("unmapped"));
+    if (older.empty()) return;
+    lines.emplace_back("older",
+                       "a member that is gone may be shown as relayed until these are upgraded: " +
+                           comma_list(older, names_max));
+}
+
 constexpr std::string_view all_is_well = "all is well";
 
 std::string verdict_of(const json::object& status,
@@ -313,11 +339,13 @@ std::string verdict_of(const json::object& status,
     auto warnings = static_cast<std::uint64_t>(
         std::ranges::count_if(lines, [](const auto& one) { return one.first == "WARNING"; }));
     std::uint64_t away = 0;
+    std::uint64_t unlinked = 0;
     std::uint64_t behind = 0;
     for (const json::value& one : status.at("peers").as_array()) {
         const json::object& peer = one.as_object();
         bool has_all = state_of_peer(peer) == "stopped" && peer.at("lag_ops") == 0;
-        away += is_unreachable(peer) ? 1 : 0;
+        if (is_unreachable(peer))
+            ++(state_of_peer(peer) == "failed" && !way_to(peer).empty() ? unlinked : away);
         behind += !is_unreachable(peer) && !has_all && peer.at("lag") != "normal" ? 1 : 0;
     }
     std::string out;
@@ -325,6 +353,7 @@ std::string verdict_of(const json::object& status,
         out += ", the state is not here yet";
     if (warnings > 0) out += ", " + counted(warnings, "warning");
     if (away > 0) out += ", " + counted(away, "peer") + " away or blocked";
+    if (unlinked > 0) out += ", " + counted(unlinked, "planned link") + " down";
     if (behind > 0) out += ", " + counted(behind, "peer") + " far behind";
     return out.empty() ? std::string(all_is_well) : "see below: " + out.substr(2);
 }
@@ -484,6 +513,7 @@ void print_status(const json::object& status, const json::object& checks) {
         if (auto lost = presence->at("messages_dropped").to_number<std::uint64_t>(); lost > 0)
             lines.emplace_back("dropped", counted(lost, "message") + ": a link was too slow");
     }
+    add_distant(status, lines);
     warn_of_clocks(status, lines);
     for (const json::value& one : status.at("peers").as_array()) {
         const json::object& p = one.as_object();
@@ -521,6 +551,8 @@ void print_status(const json::object& status, const json::object& checks) {
         if (is_unreachable(p) && !p.at("error").is_null()) {
             print_line(table[at + 1][0] + ": " + plain_or_dash(p.at("error")));
         }
+        if (is_unreachable(p) && !way_to(p).empty())
+            print_line(table[at + 1][0] + ": changes reach it through " + way_to(p));
     }
     print_links(peers);
     print_usage(status);

@@ -113,6 +113,22 @@ result<std::vector<member>> members_to_be(client& node) {
     return out;
 }
 
+// The members with which this node should have a link, but has none.
+std::vector<std::string> unlinked_by_plan(const cluster_status& now,
+                                          const std::vector<member>& members) {
+    std::vector<std::string> out;
+    auto self = std::ranges::find(now.members, member_state::self, &member_status::state);
+    if (self == now.members.end()) return out;
+    auto made = plan(members, now.shape, 0); // if it fails, a mesh stands in
+    for (const member_status& m : now.members) {
+        const bool is_unlinked = m.state == member_state::away || m.state == member_state::relayed;
+        if (is_unlinked &&
+            (made ? made->linked(self->name, m.name) : m.state == member_state::away))
+            out.push_back(m.name);
+    }
+    return out;
+}
+
 } // namespace
 
 int run(const scenario_command& args) {
@@ -138,12 +154,10 @@ int run(const topology_command& args) {
         if (!now) return complain(now.error());
     }
     std::vector<member> members;
-    std::string away;
     for (const member_status& m : now->members) {
-        if (m.state == member_state::removed) continue;
-        members.push_back(m.planned());
-        if (m.state == member_state::away) away += (away.empty() ? "" : ", ") + m.name;
+        if (m.state != member_state::removed) members.push_back(m.planned());
     }
+    const std::string away = comma_list(unlinked_by_plan(*now, members));
     if (args.set && args.dry_run) {
         if (members.empty()) {
             auto to_be = members_to_be(*node);

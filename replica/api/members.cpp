@@ -15,8 +15,29 @@ void replica::network_changed() {
 
 result<cluster_status> replica::cluster() const {
     if (auto common = member(); common != driver_) return view_of(common)->cluster();
-    return driver_->with_open_core(
-        [&](core& c) -> result<cluster_status> { return c.cluster(driver_->now()); });
+    return driver_->with_open_core([&](core& c) -> result<cluster_status> {
+        (void)c.common->map_exchange.ask_if_outdated(driver_->now());
+        return c.cluster(driver_->now());
+    });
+}
+
+void replica::ask_cluster(std::function<void(result<cluster_status>)> done) const {
+    if (auto common = member(); common != driver_)
+        return view_of(common)->ask_cluster(std::move(done));
+    auto answer = [weak = std::weak_ptr(driver_),
+                   done = driver_->outward(done)](const result<void>& how) {
+        auto self = weak.lock();
+        if (!how || !self)
+            return done(fail(how ? error{errc::closed, "the replica is closed"} : how.error()));
+        done(self->with_open_core(
+            [&](core& c) -> result<cluster_status> { return c.cluster(self->now()); }));
+    };
+    auto waits = driver_->with_open_core([&](core& c) -> result<bool> {
+        if (!c.common->map_exchange.ask_if_outdated(driver_->now())) return false;
+        c.common->map_exchange.wait_for_answers(driver_->now(), std::move(answer));
+        return true;
+    });
+    if (!waits || !*waits) done(cluster());
 }
 
 result<commit> replica::change_members(

@@ -416,7 +416,13 @@ public:
     // The members of the cluster, and the plan that links them. All members have the same list. The list
     // begins when the first member joins (replica_options::join), or when a plan is set. Then every member
     // adds itself.
+    //
+    // Over a metered link, this member is not told who else is reached. So the call asks the neighbour, at
+    // most once for each keep-alive, and later calls show the answer.
     [[nodiscard]] result<cluster_status> cluster() const;
+    // The same, but it waits up to limits::map_answer_ms_max for that answer. If none is needed, `done` is
+    // called at once.
+    void ask_cluster(std::function<void(result<cluster_status>)> done) const;
     // Links all members by another plan, while everything goes on. invalid_argument if the members cannot
     // be linked so.
     result<commit> set_topology(const plan_shape& shape);

@@ -125,6 +125,7 @@ public:
         return closes("a question for its address");
     }
     verdict operator()(const presence_message&) const { return closes("presence"); }
+    verdict operator()(const link_map_message&) const { return closes("the map of links"); }
     verdict operator()(const preface_message&) const { return closes("a preface"); }
     verdict operator()(const unknown_message&) const {
         return closes("a message of an unknown kind");
@@ -213,6 +214,7 @@ struct outward_gate {
     verdict operator()(address_message&) const { return {}; }
     verdict operator()(area_message&) const { return {}; }
     verdict operator()(presence_message&) const { return {}; }
+    verdict operator()(link_map_message&) const { return {}; }
     verdict operator()(preface_message&) const { return {}; }
     verdict operator()(unknown_message&) const { return {}; }
 };

@@ -107,6 +107,7 @@ hello_message handshake::make_hello() const {
                      feature_attachments | feature_many_parts |
                      (options_.is_common() ? feature_comparisons : 0) | stated_features_ |
                      (options_.is_partial() ? 0 : feature_full);
+    if (options_.is_common() && !options_.is_device()) hello.features |= feature_link_map;
     if (options_.is_common() && initial_sync_.polls()) hello.features |= feature_is_new;
     if (options_.is_common() && initial_sync_.is_on_its_way())
         hello.features |= feature_state_comes;

@@ -61,6 +61,8 @@ public:
 
     [[nodiscard]] hello_message make_hello() const;
 
+    [[nodiscard]] std::uint64_t nonce() const { return nonce_; }
+
 private:
     void greet(session& s);
     void refuse(session& s, const error& why);

@@ -67,7 +67,7 @@ void inbox::deliver(session& s, const Message& incoming) {
 
 void inbox::on_notice(session& s, const notice_message& notice) {
     peer_entry* entry = sessions_.entry_of(s);
-    if (notice.code == errc::closed && notice.detail == stop_notice) {
+    if (is_stop(notice)) {
         if (entry != nullptr) entry->stopped = true;
         return;
     }

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace weft {
 namespace {
@@ -13,9 +14,19 @@ constexpr std::int64_t silent_ms_min = 3 * std::int64_t{limits::heartbeat_ms};
 } // namespace
 
 lags::lags(const replica_options& options, step_context& step, const own_ids& ids,
-           const history& history, const membership& membership, peers& peers, sessions& sessions)
+           const history& history, const membership& membership, const member_reach& reach,
+           peers& peers, sessions& sessions)
     : options_(options), step_(step), ids_(ids), history_(history), membership_(membership),
-      peers_(peers), sessions_(sessions) {}
+      reach_(reach), peers_(peers), sessions_(sessions) {}
+
+// Just after a link is lost, a way may rest on links with a dead member that others have yet to withdraw.
+// In a complete mesh, a common neighbour is asked about the member.
+const member_way* lags::unmeasured_way(const peer_entry& p, instant now) const {
+    const member_way* way = p.session ? nullptr : reach_.relayed(p.name);
+    if (way == nullptr || (p.ever_open && now.ms_since(p.heard) < limits::withdrawal_ms))
+        return nullptr;
+    return membership_.complete_mesh() && way->hops == 2 ? nullptr : way;
+}
 
 std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
     if (p.session) {
@@ -26,7 +37,12 @@ std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
             options_.is_common() && !s.is_quiet() ? now.ms_since(s.last_heard) : 0;
         return silent >= silent_ms_min ? std::max(lag, silent) : lag;
     }
-    instant known = std::max(p.plan.should_link_since, p.lag.vouched);
+    if (const member_way* way = unmeasured_way(p, now)) {
+        const std::array bounds_ms{std::uint64_t{0}, options_.lag_warning_ms,
+                                   options_.lag_critical_ms};
+        return static_cast<std::int64_t>(bounds_ms.at(way->lag));
+    }
+    instant known = std::max({p.plan.should_link_since, p.lag.vouched, p.lag.relayed});
     bool lacks = p.lag.lacks_since && !peers_.had_all(p);
     std::int64_t lag = lacks ? now.ms_since(std::max(*p.lag.lacks_since, known)) : 0;
     return std::max(lag, now.ms_since(std::max(p.heard, known)));
@@ -47,13 +63,17 @@ void lags::probe(session& s) {
 }
 
 // A member without a working link to this replica may still get its changes through others. So a linked peer
-// is asked about it: the peer that answered last, otherwise each in turn. The question names the same
+// is asked about it: the first one on the way, or the one that answered last, or each in turn. The question names the same
 // operation until it is answered, so that constant writes here do not keep it open. One message asks about
 // all members; `asked` holds the sessions that got one.
 void lags::ask_about_unlinked(peer_entry& p, std::set<session_id>& asked) {
     auto& [callback, upto, at, answered] = p.lag.asked;
     auto next =
         answered ? sessions_.all().lower_bound(callback) : sessions_.all().upper_bound(callback);
+    if (const member_way* way = reach_.relayed(p.name)) {
+        if (auto via = peers_.named(way->via); via && peers_[*via].session)
+            next = sessions_.all().find(*peers_[*via].session);
+    }
     if (next == sessions_.end()) next = sessions_.begin();
     if (next == sessions_.end()) return;
     callback = next->first;
@@ -83,6 +103,8 @@ void lags::tick() {
         if (!counts || step_.now < p.lag.next_sample) continue;
         p.lag.next_sample = step_.now.after_ms(sample_ms);
         if (membership_.complete_mesh() && !p.session && p.listed) ask_about_unlinked(p, asked);
+        if (const member_way* way = unmeasured_way(p, step_.now); way != nullptr && way->lag == 0)
+            p.lag.relayed = step_.now;
         std::int64_t lag = lag_ms(p, step_.now);
         if (auto in_areas = area_lags_ms_.find(p.name); in_areas != area_lags_ms_.end())
             lag = std::max(lag, in_areas->second);
@@ -122,6 +144,10 @@ void lags::judge_lag(peer_entry& p, std::int64_t lag) {
     std::string ms = std::to_string(lag) + " ms";
     std::string text = p.shown_name() + (lacks || lag == 0 ? " is " + ms + " behind this replica"
                                                            : " was last heard " + ms + " ago");
+    if (const member_way* way = unmeasured_way(p, step_.now)) {
+        text = p.shown_name() + (way->lag > 0 ? " is behind on the way" : " is reached") +
+               " through '" + way->via + "'";
+    }
     step_.report(p.lag.level > before ? severity::warning : severity::info,
                  "lag." + std::string(to_string(p.lag.level)), std::move(text));
 }

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/links/member_reach.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
@@ -18,12 +19,16 @@ namespace weft {
 class lags {
 public:
     lags(const replica_options& options, step_context& step, const own_ids& ids,
-         const history& history, const membership& membership, peers& peers, sessions& sessions);
+         const history& history, const membership& membership, const member_reach& reach,
+         peers& peers, sessions& sessions);
 
     // For how long a peer has lacked something. A peer that is away or silent counts as behind at least since
     // it was last heard. For a peer without a link, another member may confirm that it has this replica's
     // changes; then the lag counts from that confirmation.
     [[nodiscard]] std::int64_t lag_ms(const peer_entry& p, instant now) const;
+    // The way to a peer without a link, if its lag cannot be measured from here. Then the peer has the level
+    // of that way, and lag_ms is the bound of that level.
+    [[nodiscard]] const member_way* unmeasured_way(const peer_entry& p, instant now) const;
     // Notes since when there has been something here that the peer did not acknowledge.
     void probe(session& s);
     // The peer on that link says what a member without a link has.
@@ -45,6 +50,7 @@ private:
     const own_ids& ids_;
     const history& history_;
     const membership& membership_;
+    const member_reach& reach_;
     peers& peers_;
     sessions& sessions_;
     std::map<std::string, std::int64_t> area_lags_ms_;

@@ -12,6 +12,9 @@ namespace weft {
 
 // The text of the Notice by which a member says that it stops cleanly.
 inline constexpr std::string_view stop_notice = "it stops";
+[[nodiscard]] inline bool is_stop(const notice_message& notice) {
+    return notice.code == errc::closed && notice.detail == stop_notice;
+}
 // Part of the Notice by which it says that it sends no more, because of damage.
 inline constexpr std::string_view unreadable_log_notice = "cannot read its log: ";
 
@@ -95,6 +98,7 @@ struct peer_lag {
     std::optional<instant> lacks_since; // since when it lacks something, if it is away
     // When the peer had all of this replica's own changes, as another member says.
     instant vouched;
+    instant relayed; // when a way without lag last led to the peer
     asked_about_unlinked asked;
     instant next_sample;
     lag_history history;

@@ -1,5 +1,6 @@
 #include "replica/links/rights_claims.hpp"
 
+#include "base/limits.hpp"
 #include "base/plain_text.hpp"
 
 namespace weft {
@@ -7,11 +8,11 @@ namespace weft {
 rights_claims::rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                              const durability& durability, history& history,
                              const initial_sync& initial_sync, local_changes& changes,
-                             membership& membership, const peers& peers, const sessions& sessions,
-                             session_teardown& session_teardown)
+                             membership& membership, member_reach& reach, const peers& peers,
+                             const sessions& sessions, session_teardown& session_teardown)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
-      initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
-      sessions_(sessions), teardown_(session_teardown) {}
+      initial_sync_(initial_sync), changes_(changes), membership_(membership), reach_(reach),
+      peers_(peers), sessions_(sessions), teardown_(session_teardown) {}
 
 void rights_claims::claim(std::vector<std::string> gone, instant deadline,
                           std::function<void(result<void>)> callback) {
@@ -44,7 +45,7 @@ void rights_claims::tick() {
     result<void> outcome;
     if (!claim_->announced) {
         // A replica that started empty learns from the state of its peers which ids and counters there are.
-        if (initial_sync_.awaits() && !late) return;
+        if ((initial_sync_.awaits() || awaits_withdrawals()) && !late) return;
         outcome =
             initial_sync_.awaits()
                 ? fail(errc::timed_out, "nothing was claimed: this replica started empty and still "
@@ -52,7 +53,11 @@ void rights_claims::tick() {
                 : announce_claim();
     }
     std::string waits = outcome ? claim_waits_for() : std::string();
+    if (!waits.empty()) claim_->question = 0;
+    if (outcome && waits.empty() && awaits_answers())
+        waits = "members to say whom they are linked with";
     if (!waits.empty() && !late) return;
+    if (outcome && waits.empty()) outcome = check_gone(claim_->gone);
     if (!waits.empty()) {
         outcome =
             fail(errc::timed_out, "nothing was claimed: it waits for " + waits +
@@ -89,7 +94,38 @@ result<void> rights_claims::check_gone(std::span<const std::string> gone) const 
                                  [&](const auto& e) { return e.second.who.member == name; });
         if (!known) return fail(errc::not_found, "there was never a member '" + name + "'");
     }
+    return check_unreached();
+}
+
+result<void> rights_claims::check_unreached() const {
+    for (const std::string& name : claim_->gone) {
+        auto way = reach_.alive().find(name);
+        if (way == reach_.alive().end()) continue;
+        return fail(errc::invalid_argument,
+                    "member '" + name + "' is not gone: it runs, and is reached through '" +
+                        way->second +
+                        "'. Nothing was claimed. To move its rights, run 'weft transfer' there");
+    }
     return {};
+}
+
+// The members notice a death at different times, so one that is still reached gets some time to vanish.
+bool rights_claims::awaits_withdrawals() {
+    const bool is_here = std::ranges::any_of(sessions_, [this](const auto& e) {
+        return e.second.open && claim_->is_gone(e.second.name);
+    });
+    if (is_here || check_unreached()) return false;
+    claim_->refuses_at = std::min(claim_->refuses_at, step_.now.after_ms(limits::withdrawal_ms));
+    return step_.now < claim_->refuses_at;
+}
+
+bool rights_claims::awaits_answers() {
+    if (claim_->gone.empty()) return false;
+    if (claim_->question == 0) {
+        claim_->question = reach_.ask();
+        step_.again();
+    }
+    return !reach_.is_answered(claim_->question);
 }
 
 // Finds out which ids the claim is for, and has all links tell of it.

@@ -4,6 +4,7 @@
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/links/member_reach.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
@@ -30,12 +31,15 @@ namespace weft {
 // changes of the claimed ids it has.
 // Of two concurrent claims at most one succeeds: each would need the other member's Interest from before that
 // member began its own claim.
+//
+// A member that any other one is linked with is not gone. That is checked before the links are closed, and
+// again in the end, with the answers of all members.
 class rights_claims {
 public:
     rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                   const durability& durability, history& history, const initial_sync& initial_sync,
-                  local_changes& changes, membership& membership, const peers& peers,
-                  const sessions& sessions, session_teardown& session_teardown);
+                  local_changes& changes, membership& membership, member_reach& reach,
+                  const peers& peers, const sessions& sessions, session_teardown& session_teardown);
 
     // Claims the rights of all ids that this member had before, and of the members that are `gone` for good;
     // see replica::claim_rights. Calls back, through an effect.
@@ -47,7 +51,11 @@ public:
     // Makes this replica known to all members once it was sent rights.
     void answer_sent_rights();
     void tick();
-    [[nodiscard]] instant due() const { return claim_ ? claim_->deadline : instant::never(); }
+    [[nodiscard]] instant due() const {
+        if (!claim_) return instant::never();
+        return claim_->announced ? claim_->deadline
+                                 : std::min(claim_->deadline, claim_->refuses_at);
+    }
     void cancel(const error& why);
 
 private:
@@ -56,6 +64,9 @@ private:
         std::set<replica_id> ids;      // their rights are claimed
         bool announced = false;        // all links were closed, so that new ones tell of the claim
         instant deadline;
+        instant refuses_at =
+            instant::never();       // if a member that is called gone is still reached then
+        std::uint64_t question = 0; // to all members about their links; 0: not asked yet
         std::function<void(result<void>)> callback;
 
         [[nodiscard]] bool is_gone(std::string_view member) const {
@@ -64,6 +75,9 @@ private:
     };
 
     [[nodiscard]] result<void> check_gone(std::span<const std::string> gone) const;
+    [[nodiscard]] result<void> check_unreached() const;
+    [[nodiscard]] bool awaits_withdrawals();
+    [[nodiscard]] bool awaits_answers();
     [[nodiscard]] result<void> announce_claim();
     [[nodiscard]] std::string_view holder_of(replica_id which) const;
     [[nodiscard]] std::string claim_waits_for();
@@ -78,6 +92,7 @@ private:
     const initial_sync& initial_sync_;
     local_changes& changes_;
     membership& membership_;
+    member_reach& reach_;
     const peers& peers_;
     const sessions& sessions_;
     session_teardown& teardown_;

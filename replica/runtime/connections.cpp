@@ -233,7 +233,7 @@ void connections::send_frame(session_id id, open_link& over, const message& what
     if (over.own_line) { // it counts the bytes as they leave
         const auto* step = std::get_if<difference_message>(&what);
         bool is_long = step != nullptr && step->data.view.size() > over.own_line->piece_bytes();
-        if (!is_data && !is_long && !is_message_of<presence_message>(what))
+        if (!is_data && !is_long && !is_message_of<presence_message, link_map_message>(what))
             return over.own_line->send_urgent(encode_message(what));
         return over.own_line->send({parts_of_message(what), is_data ? queued_frame::kind::data
                                                                     : queued_frame::kind::control});

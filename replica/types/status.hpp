@@ -113,6 +113,8 @@ struct peer_status {
     std::uint64_t state_bytes_sent = 0;  // of a state transfer to it that is in progress
     std::uint64_t state_bytes_total = 0; // the size of that state; 0 if there is none
     bool stopped = false; // the state is `failed` because the peer has stopped cleanly
+    // If its link is down, but changes reach it through others: the first member on the way.
+    std::string via = {};
 };
 
 // The outcome of comparing two states at one version vector.
@@ -184,8 +186,10 @@ struct member_settings {
 enum class member_state : std::uint8_t {
     self,
     linked,
-    relayed, // the plan has no link with it: its changes come through others
-    away,    // it should be linked, and is not
+    // There is no link with it, and changes go through others. Where cluster_status::knows_reach is false, it
+    // may only be so by the plan: then `via` is empty.
+    relayed,
+    away,    // no working way leads to it
     removed, // for good
 };
 [[nodiscard]] std::string_view to_string(member_state state);
@@ -210,7 +214,10 @@ struct member_status {
     bool partial = false; // it holds only some areas
     // If the plan links this partial member with a single full member: the name of that full member.
     std::string depends_on = {};
-    bool metered = false; // its line
+    bool metered = false;              // its line
+    std::string via = {};              // of a relayed one: the first member on the way
+    lag_level lag = lag_level::normal; // of a relayed one: the worst on the way
+    bool stopped = false;              // it is away because it has stopped cleanly
 
     // What a plan needs to know about it.
     [[nodiscard]] member planned() const {
@@ -225,6 +232,25 @@ struct cluster_status {
     plan_shape shape;
     std::vector<member_status> members; // by name; empty before anybody joined, or a plan was set
     std::vector<std::string> older_members = {}; // as in replica_status
+    // The links over which changes pass now, by the names of their ends in order. They need not be planned.
+    std::vector<planned_link> open_links = {};
+    // Whether `open_links` has the links between others. A partial or metered member usually knows only its own.
+    bool knows_links = false;
+    // Whether every member that is gone is `away`. False while a member of `unmapped` is reached, and on a
+    // metered member that has not asked its neighbour lately (replica::ask_cluster).
+    bool knows_reach = false;
+    // Reached members whose release does not say with whom they are linked.
+    std::vector<std::string> unmapped = {};
+};
+
+// A member that this replica has no link with: replica_status::distant.
+struct distant_member {
+    std::string name;
+    member_state state{}; // relayed or away; this field and the next three are as in member_status
+    std::string via = {};
+    lag_level lag = lag_level::normal;
+    bool stopped = false;
+    bool metered = false; // its line or this member's, so that its absence is no warning
 };
 
 // How far the archive has come with what is here.
@@ -372,6 +398,9 @@ struct replica_status {
     // Damage in a file that was found after the start, with its place and the remedy; else empty.
     std::string damage = {};
     std::optional<cache_status> cache = {}; // nothing with `unlimited_cache`
+    // The listed members that are not in `peers`, as far as it is known whether they are reached.
+    std::vector<distant_member> distant = {};
+    std::vector<std::string> unmapped = {}; // as in cluster_status; empty if all members are linked
 };
 
 } // namespace weft

@@ -238,7 +238,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
     if (path[1] == "claim") return claim(request, reply);
     if (path[1] == "reset") return answer_reset(area_of(request), request, reply);
     if (path[1] == "void") return answer_void(area_of(request), request, reply);
-    if (path[1] == "members" && path.size() == 2) return reply(members());
+    if (path[1] == "members" && path.size() == 2) return list_members(reply);
     if (path[1] == "members") return change_member(request, reply);
     if (path[1] == "topology") return set_topology(request, reply);
     if (path[1] == "health") return reply(health_now());

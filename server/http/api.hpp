@@ -189,6 +189,7 @@ private:
     void verify(const http_request& request, const reply_function& reply);
     void claim(const http_request& request, const reply_function& reply);
     [[nodiscard]] http_response members() const;
+    void list_members(const reply_function& reply) const;
     [[nodiscard]] http_response primary() const;
     [[nodiscard]] result<http_request> at_primary(const http_request& asked) const;
     [[nodiscard]] http_response redirect_to_primary(const http_request& asked,

@@ -10,6 +10,12 @@ http_response api::members() const {
     return now ? ok(json_of(*now)) : refusal(now.error());
 }
 
+void api::list_members(const reply_function& reply) const {
+    node_.ask_cluster([reply](const result<cluster_status>& now) {
+        reply(now ? ok(json_of(*now)) : refusal(now.error()));
+    });
+}
+
 // Answers with the list of members, once the change is on the disk.
 void api::answer_with_members(const result<commit>& done, const reply_function& reply) {
     if (!done) return reply(refusal(done.error()));

@@ -82,6 +82,9 @@ json::object json_of(const cluster_status& now) {
                                        {"depends_on", m.depends_on},
                                        {"http", m.http},
                                        {"state", to_string(m.state)},
+                                       {"via", m.via},
+                                       {"lag", to_string(m.lag)},
+                                       {"stopped", m.stopped},
                                        {"replica_ids", std::move(ids)},
                                        {"role", m.relays ? "relay" : "leaf"},
                                        {"heard_ms", m.heard_ms},
@@ -89,10 +92,17 @@ json::object json_of(const cluster_status& now) {
                                        {"kept_bytes", m.kept_bytes}});
     }
     json::array older(now.older_members.begin(), now.older_members.end());
+    json::array open;
+    for (const planned_link& one : now.open_links)
+        open.push_back(json::array{one.dialer, one.acceptor});
     json::object out{{"cluster_id", to_string(replica_id{now.id})},
                      {"plan", json_of(now.shape)},
                      {"members", std::move(members)},
-                     {"older_members", std::move(older)}};
+                     {"older_members", std::move(older)},
+                     {"open_links", std::move(open)},
+                     {"knows_links", now.knows_links},
+                     {"knows_reach", now.knows_reach},
+                     {"unmapped", json::array(now.unmapped.begin(), now.unmapped.end())}};
     // A mesh of full members links all of them, so its links are not listed.
     bool partial = std::any_of(now.members.begin(), now.members.end(),
                                [](const member_status& m) { return m.partial; });
@@ -126,6 +136,13 @@ result<cluster_status> read_cluster(const json::value& answer) {
             m.partial = partial->as_bool();
             m.depends_on = json::value_to<std::string>(one.at("depends_on"));
         }
+        if (const json::value* via = one.as_object().if_contains("via")) { // 0.5.0 does not say it
+            m.via = json::value_to<std::string>(*via);
+            m.stopped = one.at("stopped").as_bool();
+            for (lag_level level : {lag_level::warning, lag_level::critical}) {
+                if (json::value_to<std::string>(one.at("lag")) == to_string(level)) m.lag = level;
+            }
+        }
         for (member_state state : states) {
             if (json::value_to<std::string>(one.at("state")) == to_string(state)) m.state = state;
         }
@@ -142,6 +159,12 @@ result<cluster_status> read_cluster(const json::value& answer) {
     if (const json::value* older = answer.as_object().if_contains("older_members")) {
         for (const json::value& name : older->as_array())
             out.older_members.push_back(json::value_to<std::string>(name));
+    }
+    if (const json::value* open = answer.as_object().if_contains("open_links")) {
+        if (auto read = links(out.open_links)(*open); !read) return fail(read.error());
+        out.knows_links = answer.at("knows_links").as_bool();
+        out.knows_reach = answer.at("knows_reach").as_bool();
+        out.unmapped = json::value_to<std::vector<std::string>>(answer.at("unmapped"));
     }
     return out;
 }

@@ -63,6 +63,7 @@ json::object json_of(const peer_status& peer, bool is_metered, std::uint64_t lag
         {"lag_changes", peer.lag_changes},
         {"lag_areas", lag_areas},
         {"stopped", peer.stopped},
+        {"via", peer.via},
         {"metered", is_metered},
         {"lag_bytes", peer.lag_bytes},
         {"lag", to_string(peer.lag)},
@@ -227,6 +228,15 @@ json::object json_of(const replica_status& status) {
     for (const peer_status& peer : status.peers)
         peers.push_back(json_of(peer, std::ranges::count(status.metered_peers, peer.name) > 0,
                                 status.areas.lacked_by(peer.name)));
+    json::array distant;
+    for (const distant_member& one : status.distant) {
+        distant.push_back(json::object{{"name", one.name},
+                                       {"state", to_string(one.state)},
+                                       {"via", one.via},
+                                       {"lag", to_string(one.lag)},
+                                       {"stopped", one.stopped},
+                                       {"metered", one.metered}});
+    }
     json::array clocks;
     for (const clock_ahead& one : status.clocks_ahead)
         clocks.push_back(json::object{{"member", one.member}, {"ahead_ms", one.ahead_ms}});
@@ -303,6 +313,8 @@ json::object json_of(const replica_status& status) {
         {"backup", status.backup ? json::value(json_of(*status.backup)) : nullptr},
         {"links", json_of(status.links)},
         {"peers", std::move(peers)},
+        {"distant", std::move(distant)},
+        {"unmapped", json::array(status.unmapped.begin(), status.unmapped.end())},
         {"older_members", json::array(status.older_members.begin(), status.older_members.end())},
         {"presence", json_of(status.presence)},
         {"indexes", json_of(status.indexes)},

@@ -6,6 +6,7 @@ const width = 620;     // the picture is not scaled where there is room for it
 const side = 110;      // from the middle to the members at the left and right: leaves room for their names
 const row_height = 23; // of a name
 const letters_max = 23;
+const far_kinds = ["planned", "down", "open"]; // as sortLinks names them
 const members_max = 100; // a picture of more members is unreadable
 
 // Who is planned to have a link with whom, as pairs of names.
@@ -14,6 +15,22 @@ function linksOf(members, cluster) {
     if (cluster.links) return cluster.links;
     return members.flatMap((one, at) => members.slice(at + 1)
         .filter(other => !one.only_dials || !other.only_dials).map(other => [one.name, other.name]));
+}
+
+// The links that no line of this node's own peers stands for: those that work, planned ones that do not, and planned
+// ones of which nothing is known.
+function sortLinks(members, planned, cluster) {
+    const byName = new Map(members.map(one => [one.name, one]));
+    const key = ends => JSON.stringify([...ends].sort());
+    const open = cluster?.open_links ?? [];
+    const works = new Set(open.map(key));
+    const reports = one => one.self || (cluster.knows_links && (one.via || one.link?.state === "active") &&
+        !cluster.unmapped.includes(one.name));
+    const isDrawn = ends => ends.every(end => byName.has(end)) &&
+        !(ends.some(end => byName.get(end).self) && ends.some(end => byName.get(end).link));
+    const others = planned.filter(ends => isDrawn(ends) && !works.has(key(ends)));
+    const isDown = ends => ends.some(end => reports(byName.get(end)));
+    return {open: open.filter(isDrawn), down: others.filter(isDown), planned: others.filter(ends => !isDown(ends))};
 }
 
 // Members of one relay, then of one region, stand side by side. Each has a height of its own, so that names do not
@@ -51,7 +68,7 @@ function place(members, links) {
 
 function label(member) {
     const late = member.link?.lag !== "normal" && member.link?.lag_ms > 0;
-    const more = member.self ? "this node" : member.level === "bad" || member.link?.stopped ? member.state :
+    const more = member.self ? "this node" : member.level === "bad" || member.stopped ? member.state :
         late ? `${duration(member.link.lag_ms)} behind` : member.level === "warn" ? member.state : "";
     const letters = [...name(member.name)];
     const room = letters_max - (more && more.length + 1);
@@ -61,12 +78,12 @@ function label(member) {
 // What the lines mean, as far as they are there.
 const meanings = {
     good: "linked with this node", busy: "linked, and changes are on their way", warn: "behind, paused or not ready",
-    bad: "away", planned: "a link between others",
+    bad: "away", open: "a link between others", down: "planned, but down", planned: "planned between others",
 };
 
 function showLegend(drawn) {
     keep(byId("legend"), Object.keys(meanings).filter(kind => drawn.has(kind)), kind => kind, kind => {
-        const line = draw("path", {d: "M0 5H34", class: kind === "planned" ? kind : `link ${kind}`});
+        const line = draw("path", {d: "M0 5H34", class: far_kinds.includes(kind) ? kind : `link ${kind}`});
         const picture = draw("svg", {class: "lines", viewBox: "0 0 34 10", "aria-hidden": true}, line);
         return make("li", {}, picture, meanings[kind]);
     }, () => {});
@@ -80,15 +97,18 @@ export function show(members, cluster) {
     const {places, tall} = place(members, links);
     const svg = byId("links");
     svg.setAttribute("viewBox", `${-width / 2} ${-tall - 24} ${width} ${2 * tall + 48}`);
-    if (!svg.firstChild) svg.append(draw("path", {class: "planned"}), draw("g"), draw("g"));
-    const [planned, own, dots] = svg.children;
+    if (!svg.firstChild) svg.append(...far_kinds.map(kind => draw("path", {class: kind})), draw("g"), draw("g"));
+    const [own, dots] = [...svg.children].slice(far_kinds.length);
 
     const here = members.find(one => one.self);
     const line = (a, b) => `M${a.x.toFixed()} ${a.y.toFixed()}L${b.x.toFixed()} ${b.y.toFixed()}`;
-    planned.setAttribute("d", links.filter(ends => !ends.includes(here.name) && ends.every(end => places.has(end)))
-        .map(([one, other]) => line(places.get(one), places.get(other))).join(""));
-    planned.style.opacity = Math.min(1, 0.2 + 60 / links.length);
-    const drawn = new Set(planned.getAttribute("d") ? ["planned"] : []);
+    const far = sortLinks(members, links, cluster);
+    far_kinds.forEach((kind, at) => {
+        const path = svg.children[at];
+        path.setAttribute("d", far[kind].map(([one, other]) => line(places.get(one), places.get(other))).join(""));
+        path.style.opacity = Math.min(1, 0.2 + 60 / far[kind].length);
+    });
+    const drawn = new Set(far_kinds.filter(kind => far[kind].length > 0));
     keep(own, members.filter(one => one.link && !one.link.stopped), one => one.name, () => draw("path"), (path, one) => {
         path.setAttribute("d", line(places.get(here.name), places.get(one.name)));
         const busy = one.link.changes_in_per_s + one.link.changes_out_per_s > 0;

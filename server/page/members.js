@@ -28,14 +28,17 @@ export function membersOf(status, cluster, primary) {
     const names = new Set([status.name, ...listed.keys(), ...links.keys()]);
     return [...names].filter(each => listed.get(each)?.state !== "removed").map(each => {
         const member = listed.get(each);
-        // A link that the plan does not want any more is no trouble.
+        // A relayed member is shown by its way, also if the plan has a link with it.
         const link = member?.state === "relayed" ? undefined : links.get(each);
         const self = each === status.name;
-        const named = self ? "self" : link?.stopped ? "stopped" : link?.state ?? member?.state;
+        const stopped = link?.stopped || member?.stopped;
+        const named = self ? "self" : stopped ? "stopped" : link?.state ?? member?.state;
         const [state, level] = states[named] ?? [link?.state, "warn"];
-        const late = level === "good" && link && link.lag !== "normal";
+        const via = member?.via;
+        const late = via ? member.lag !== "normal" : level === "good" && link && link.lag !== "normal";
         return {
-            name: each, self, state, level: late ? "warn" : level, link, primary: each === primary?.primary,
+            name: each, self, via, stopped, link, primary: each === primary?.primary,
+            state: via ? `${late ? "behind, " : ""}through ${name(via)}` : state, level: late ? "warn" : level,
             region: (self ? status.region : member?.region) ?? "", relays: member?.role === "relay",
             only_dials: member?.url === "",
         };

@@ -11,6 +11,7 @@ const remedies = {
     disk: () => ["Make space on its disk. It takes writes again by itself."],
     memory: () => [
         "Delete what is not needed, or restart the node with a larger ", command("--state-bytes-max"), "."],
+    members: () => ["They are behind other members: ", link("members", "see the members"), "."],
     state: () => ["It is ready once a peer has sent its state: ", link("members", "see the members"), "."],
     areas: () => ["The other areas work. ", link("areas", "See the areas"), "."],
     archive: () => ["Writers go on, and the log is kept for it. Check the place, and the rights to write there."],

@@ -20,6 +20,7 @@ std::span<const target> targets() {
         target{"packed", packed},     target{"difference", difference},
         target{"mdns", mdns},         target{"admitted", admitted},
         target{"yjs", yjs},           target{"blocks", blocks},
+        target{"links", links},
     };
     return all;
 }

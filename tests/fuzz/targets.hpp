@@ -34,6 +34,7 @@ void difference(byte_view data); // the questions and answers of a difference
 void packed(byte_view data);     // compressed frames of a link
 void blocks(byte_view data);     // a block of packed keys, a checkpoint, or a state that is packed
 void mdns(byte_view data);       // a packet from the local network
+void links(byte_view data);      // a frame of the map of links
 void yjs(byte_view data);        // an update of an editor
 void admitted(
     byte_view data); // well-formed runs of devices, and the state that the admitted ones make

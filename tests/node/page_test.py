@@ -251,9 +251,11 @@ class Page(Case):
         self.linked(node, "oslo")
         status, cluster = node.status(), node.http("GET", "/v1/members")[1]
         oslo = cluster["members"][1]
-        cluster["members"] += [{**oslo, "name": f"shop-{n}", "state": "relayed"} for n in range(48)]
+        cluster["members"] += [{**oslo, "name": f"shop-{n}", "state": "relayed", "via": "oslo"} for n in range(48)]
         cluster["plan"]["kind"] = "tree"
         cluster["links"] = [["oslo", one["name"]] for one in cluster["members"] if one is not oslo]
+        cluster["open_links"] = cluster["links"][:-1]
+        cluster["members"][-1].update(state="away", via="")
         oslo["role"] = "relay"
         return StandIn(self, node, {"/v1/status": status, "/v1/members": cluster})
 
@@ -382,15 +384,18 @@ class Look(Page):
         self.browser.open(shown.url)
         self.reads("#figures", "Members\n50")
         self.reads("#graph", "shop-0", "shop-47")
-        drawn = self.browser.run("return document.querySelector('#links .planned').getAttribute('d')")
-        self.assertEqual(drawn.count("M"), 48)
+        drawn = "return document.querySelector(arguments[0]).getAttribute('d')"
+        lines = [self.browser.run(drawn, f"#links .{kind}").count("M") for kind in ("open", "down", "planned")]
+        self.assertEqual(lines, [47, 1, 0])
+        self.reads("#legend", "a link between others", "planned, but down")
+        self.reads("#members-table", "shop-47", "away", "through oslo")
         overlaps = """const all = [...document.querySelectorAll('#links text')].map(one => one.getBoundingClientRect());
             return all.filter((a, at) => all.slice(at + 1).some(b =>
                 a.left < b.right && b.left < a.right && a.top + 3 < b.bottom - 3 && b.top + 3 < a.bottom - 3)).length"""
         self.assertEqual(self.browser.run(overlaps), 0)
-        self.assertNotIn("shop-47", self.browser.text("#members-table"))
+        self.assertNotIn("shop-46", self.browser.text("#members-table"))
         self.browser.click("button", "Show all 50 members")
-        self.reads("#members-table", "shop-47")
+        self.reads("#members-table", "shop-46")
         self.clean()
         self.browser.open(shown.url, width=375)
         self.reads("#members-table", "oslo", "shop-0")

@@ -183,6 +183,7 @@ std::vector<lie> messages_of_members() {
         address_message{"sim:liar", "", ""},
         presence_message{},
         preface_message{1, 2},
+        link_map_message{},
         unknown_message{999, true}};
     std::vector<lie> out;
     for (const message& what : all) {

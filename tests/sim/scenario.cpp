@@ -158,6 +158,7 @@ std::string command_line(const world_options& options) {
     if (options.plans) out += " --plans";
     if (options.values) out += " --values";
     if (options.devices) out += " --devices";
+    if (options.reach) out += " --reach";
     if (options.encrypted) out += " --encrypted";
     if (options.presence) out += " --presence";
     if (options.areas) out += options.one_disk_lost ? " --one-disk-lost" : " --areas";

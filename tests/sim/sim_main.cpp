@@ -1,6 +1,7 @@
 #include "tests/sim/area_world.hpp"
 #include "tests/sim/device_world.hpp"
 #include "tests/sim/shrink.hpp"
+#include "tests/sim/sparse_world.hpp"
 #include "tests/sim/speed.hpp"
 #include "tests/sim/value_world.hpp"
 #include "tests/sim/world.hpp"
@@ -59,6 +60,10 @@ outcome run_here(const world_options& options) {
         device_world world(options);
         return run_and_tell(world);
     }
+    if (options.reach) {
+        sparse_world world(options);
+        return run_and_tell(world);
+    }
     if (options.values) {
         value_world world(options);
         return run_and_tell(world);
@@ -106,7 +111,7 @@ void write_trace(world_options options, const std::string& ending) {
 
 void shrink_and_tell(const world_options& failing, const outcome& how) {
     // These end with their first problem, and --verbose tells each change.
-    if (failing.values || failing.devices) return;
+    if (failing.values || failing.devices || failing.reach) return;
     auto fails = [&how](const world_options& smaller) {
         outcome now = run_apart(smaller, "/dev/null");
         return !now.good && now.failure == how.failure;
@@ -126,7 +131,8 @@ void choose_kind(world_options& options) {
     options.areas = turn % 8 == 0 || !options.features.empty();
     options.values = turn == 4 || turn == 11;
     options.devices = turn == 6;
-    options.encrypted = options.seed % 5 == 0 && !options.values;
+    options.reach = turn == 2;
+    options.encrypted = options.seed % 5 == 0 && !options.values && !options.reach;
 }
 
 int usage(const char* wrong) {
@@ -153,11 +159,12 @@ int usage(const char* wrong) {
         "                   outage\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --devices        honest devices and a liar, with changing grants\n"
+        "  --reach          a sparse network under all plans; 4 to 12 members, or --replicas\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --encrypted      directories have keys; not with --values\n"
-        "  --mixed          of 16 seeds two have areas, two values, one devices, and one all "
-        "features;\n"
-        "                   every fifth is encrypted. The default\n"
+        "  --mixed          of 16 seeds two have areas, two values, one devices, one all "
+        "features,\n"
+        "                   and one --reach; every fifth is encrypted. The default\n"
         "  --verbose        prints what replicas report\n"
         "  --cache-bytes N  every replica packs the keys beyond that budget\n"
         "  --shrink         after a failure and its trace, finds a smaller world that fails so\n"
@@ -191,6 +198,7 @@ int main(int count, char** words) {
                                              {"--conflicts", &options.conflicts},
                                              {"--values", &options.values},
                                              {"--devices", &options.devices},
+                                             {"--reach", &options.reach},
                                              {"--mixed", &mixed},
                                              {"--shrink", &shrinks},
                                              {"--no-fork", &stays_here}};

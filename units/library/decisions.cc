@@ -12,6 +12,8 @@
 #include "topology/cost.cpp"
 #include "topology/ends.cpp"
 #include "topology/link_graph.cpp"
+#include "topology/link_map.cpp"
+#include "topology/link_record.cpp"
 #include "topology/listed.cpp"
 #include "topology/picture.cpp"
 #include "topology/plan.cpp"

@@ -1,4 +1,6 @@
 #include "replica/cluster/area_holders.cpp"
+#include "replica/cluster/map_exchange.cpp"
+#include "replica/cluster/map_frame.cpp"
 #include "replica/cluster/member_registration.cpp"
 #include "replica/cluster/neighbours.cpp"
 #include "replica/presence/earlier_writes.cpp"

@@ -25,6 +25,7 @@
 #include "replica/links/join_addresses.cpp"
 #include "replica/links/lag_history.cpp"
 #include "replica/links/lags.cpp"
+#include "replica/links/member_reach.cpp"
 #include "replica/links/membership.cpp"
 #include "replica/links/old_members.cpp"
 #include "replica/links/own_address.cpp"

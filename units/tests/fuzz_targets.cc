@@ -5,6 +5,7 @@
 #include "tests/fuzz/http.cpp"
 #include "tests/fuzz/http_node.cpp"
 #include "tests/fuzz/lan.cpp"
+#include "tests/fuzz/link_maps.cpp"
 #include "tests/fuzz/logs.cpp"
 #include "tests/fuzz/nodes.cpp"
 #include "tests/fuzz/packed.cpp"

@@ -1,4 +1,5 @@
 #include "tests/topology/cost_test.cpp"
 #include "tests/topology/ends_test.cpp"
+#include "tests/topology/link_map_test.cpp"
 #include "tests/topology/mesh_test.cpp"
 #include "tests/topology/plans_test.cpp"

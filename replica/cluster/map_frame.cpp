@@ -1,0 +1,141 @@
+#include "replica/cluster/map_frame.hpp"
+
+#include "base/codec.hpp"
+#include "base/limits.hpp"
+
+namespace weft {
+namespace {
+
+// The first byte of a frame.
+constexpr unsigned wants_records_bit = 1;
+constexpr unsigned needs_bridge_bit = 2;
+constexpr unsigned lists_all_bit = 4;
+constexpr unsigned has_own_bit = 8;
+constexpr unsigned has_view_bit = 16;
+// The byte of a statement: the state in three bits, the lag in two, and then these.
+constexpr unsigned relays_bit = 32;
+constexpr unsigned edge_bit = 64;
+constexpr unsigned older_bit = 128;
+
+constexpr std::uint64_t record_number_max = std::uint64_t{1} << 62U; // so that it can always rise
+
+unsigned bit_if(bool is_set, unsigned bit) { return is_set ? bit : 0; }
+
+void write_update(byte_writer& out, const record_update& update) {
+    out.varint(update.from);
+    out.varint(update.number);
+    out.varint(update.links.size());
+    for (const stated_link& link : update.links) {
+        out.text(link.peer);
+        out.u8(static_cast<std::uint8_t>(
+            static_cast<unsigned>(link.state) | unsigned{link.lag} << 3U |
+            bit_if(link.relays, relays_bit) | bit_if(link.is_edge, edge_bit) |
+            bit_if(link.is_older, older_bit)));
+        if (link.state != link_state::none) out.u64(link.nonce);
+    }
+}
+
+std::uint64_t read_update_number(byte_reader& in) {
+    const std::uint64_t out = in.varint();
+    if (out > record_number_max) in.reject("the number of a record is too high");
+    return out;
+}
+
+std::size_t read_bounded_count(byte_reader& in, std::size_t bytes_each, std::size_t most) {
+    const std::size_t out = in.count(bytes_each);
+    if (out <= most) return out;
+    in.reject("a list is too long");
+    return 0;
+}
+
+stated_link read_statement(byte_reader& in) {
+    stated_link out{std::string(in.text(limits::name_bytes_max))};
+    const unsigned bits = in.u8();
+    if ((bits & 7U) > static_cast<unsigned>(link_state::lost)) in.reject("an unknown state");
+    out.state = static_cast<link_state>(bits & 7U);
+    out.lag = static_cast<std::uint8_t>(bits >> 3U & 3U);
+    out.relays = (bits & relays_bit) != 0;
+    out.is_edge = (bits & edge_bit) != 0;
+    out.is_older = (bits & older_bit) != 0;
+    if (out.peer.empty() || out.lag > 2) in.reject("a statement without a name or a known lag");
+    if (out.relays && !out.is_linked()) in.reject("a relay without a link");
+    if (out.state != link_state::none) out.nonce = in.u64();
+    return out;
+}
+
+record_update read_update(byte_reader& in) {
+    record_update out;
+    out.from = read_update_number(in);
+    out.number = read_update_number(in);
+    if (out.from >= out.number) in.reject("an update that does not raise the number");
+    for (std::size_t left = read_bounded_count(in, 3, limits::record_links_max);
+         left > 0 && in.good(); --left) {
+        stated_link next = read_statement(in);
+        if (!out.links.empty() && out.links.back().peer >= next.peer)
+            in.reject("statements are not strictly sorted");
+        out.links.push_back(std::move(next));
+    }
+    return out;
+}
+
+} // namespace
+
+std::size_t encoded_bytes_max(const record_update& update) {
+    std::size_t out = 40 + limits::name_bytes_max;
+    for (const stated_link& link : update.links) out += 10 + link.peer.size();
+    return out;
+}
+
+bytes encode_map_frame(const map_frame& what) {
+    byte_writer out;
+    out.u8(static_cast<std::uint8_t>(
+        bit_if(what.wants_records, wants_records_bit) |
+        bit_if(what.needs_bridge, needs_bridge_bit) | bit_if(what.lists_all, lists_all_bit) |
+        bit_if(what.own.has_value(), has_own_bit) | bit_if(what.view.has_value(), has_view_bit)));
+    out.varint(what.question);
+    out.varint(what.answer);
+    out.varint(what.held.size());
+    for (const map_frame::held_record& one : what.held) {
+        out.u64(one.nonce);
+        out.varint(one.number);
+    }
+    if (what.own) write_update(out, *what.own);
+    if (what.view) write_update(out, *what.view);
+    out.varint(what.passed.size());
+    for (const map_frame::passed_record& one : what.passed) {
+        out.text(one.name);
+        out.u64(one.nonce);
+        write_update(out, one.update);
+    }
+    return out.take();
+}
+
+// Further bits of the first byte, and bytes behind the last record, are left for later releases.
+result<map_frame> decode_map_frame(byte_view data) {
+    byte_reader in(data);
+    map_frame out;
+    const unsigned bits = in.u8();
+    out.wants_records = (bits & wants_records_bit) != 0;
+    out.needs_bridge = (bits & needs_bridge_bit) != 0;
+    out.lists_all = (bits & lists_all_bit) != 0;
+    out.question = in.varint();
+    out.answer = in.varint();
+    out.held.resize(read_bounded_count(in, 9, limits::map_records_max));
+    for (map_frame::held_record& one : out.held) {
+        one.nonce = in.u64();
+        one.number = read_update_number(in);
+    }
+    if ((bits & has_own_bit) != 0) out.own = read_update(in);
+    if ((bits & has_view_bit) != 0) out.view = read_update(in);
+    out.passed.resize(read_bounded_count(in, 13, limits::map_records_max));
+    for (map_frame::passed_record& one : out.passed) {
+        one.name = in.text(limits::name_bytes_max);
+        if (one.name.empty()) in.reject("a record without a name");
+        one.nonce = in.u64();
+        one.update = read_update(in);
+    }
+    if (!in.good()) return fail(errc::bad_message, "a frame of the map of links: " + in.problem());
+    return out;
+}
+
+} // namespace weft

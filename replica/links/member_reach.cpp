@@ -1,0 +1,62 @@
+#include "replica/links/member_reach.hpp"
+
+#include "base/limits.hpp"
+
+#include <algorithm>
+
+namespace weft {
+
+void member_reach::follow(findings found, instant now) {
+    const map_reach& working = found.working;
+    std::erase_if(members_, [&](const auto& e) {
+        return !found.listed.contains(e.first) && !working.members.contains(e.first);
+    });
+    for (const std::string& name : found.listed) members_.try_emplace(name);
+    for (const auto& [name, way] : working.members) {
+        known_member& one = members_[name];
+        // The news of a stop may come before the last link of that process is withdrawn.
+        one = {way, true, one.stopped && one.way.nonce == way.nonce};
+    }
+    for (auto& [name, one] : members_) {
+        one.is_reached = working.members.contains(name);
+        if (found.lost.contains(name)) {
+            one.away_from = instant::never();
+        } else if (!one.is_reached) {
+            one.away_from =
+                std::min(one.away_from, now.after_ms(found.is_second_hand ? 0 : limits::away_ms));
+        }
+        // The stop of an earlier process does not excuse the one that was reached last.
+        for (auto [at, end] = working.stopped.equal_range(name); at != end; ++at) {
+            one.stopped = one.stopped || at->second == one.way.nonce ||
+                          (!one.is_reached && (one.way.nonce == 0 || found.is_second_hand));
+        }
+    }
+    alive_ = std::move(found.alive);
+    older_ = std::move(found.working.older);
+    is_complete_ = found.is_complete && older_.empty();
+}
+
+const member_reach::known_member* member_reach::find(std::string_view name) const {
+    auto found = members_.find(name);
+    return found == members_.end() ? nullptr : &found->second;
+}
+
+const member_way* member_reach::relayed(std::string_view name) const {
+    const known_member* one = find(name);
+    return one != nullptr && one->is_reached && one->way.hops > 1 ? &one->way : nullptr;
+}
+
+bool member_reach::is_away(std::string_view name, instant now) const {
+    const known_member* one = find(name);
+    return is_complete_ && one != nullptr && now >= one->away_from;
+}
+
+instant member_reach::next_away(instant now) const {
+    instant out = instant::never();
+    for (const auto& [name, one] : members_) {
+        if (one.away_from > now) out = std::min(out, one.away_from);
+    }
+    return out;
+}
+
+} // namespace weft

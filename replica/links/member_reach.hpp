@@ -1,0 +1,68 @@
+#pragma once
+#include "base/env.hpp"
+#include "topology/link_map.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Owns what the map of links says about each member, and decides from when a member counts as away.
+// `map_exchange` feeds it. In a named area and on a device it knows nothing.
+class member_reach {
+public:
+    // What the map shows at one moment.
+    struct findings {
+        map_reach working;
+        std::map<std::string, std::string>
+            alive;                    // also behind blocked links; with the first on the way
+        std::set<std::string> listed; // the other members
+        bool is_complete = true;      // nobody else can be linked with those that are reached
+        // All is known from the views of neighbours. They have waited for a member to come back already,
+        // unless they call it `lost`.
+        bool is_second_hand = false;
+        std::set<std::string> lost;
+    };
+    void follow(findings found, instant now);
+
+    struct known_member {
+        member_way way; // the last one
+        bool is_reached = false;
+        bool stopped = false; // cleanly, and it was not reached since
+        instant away_from = instant::never();
+    };
+    [[nodiscard]] const std::map<std::string, known_member, std::less<>>& members() const {
+        return members_;
+    }
+    // Null if the member is neither listed nor reached.
+    [[nodiscard]] const known_member* find(std::string_view name) const;
+    // The way to a member that is reached through others; else null.
+    [[nodiscard]] const member_way* relayed(std::string_view name) const;
+    // Whether no way has led to the member for limits::away_ms, and none can be hidden.
+    [[nodiscard]] bool is_away(std::string_view name, instant now) const;
+    // When the next member begins to count as away.
+    [[nodiscard]] instant next_away(instant now) const;
+    // The members that some reached member has a link with, and the first on the way to each.
+    [[nodiscard]] const std::map<std::string, std::string>& alive() const { return alive_; }
+    [[nodiscard]] bool is_complete() const { return is_complete_; }
+    // Reached members whose release does not say with whom they are linked.
+    [[nodiscard]] const std::set<std::string>& older() const { return older_; }
+
+    // Has all neighbours send what they know now. Gives the number of that question. A step has to follow.
+    std::uint64_t ask() { return ++asked_; }
+    [[nodiscard]] std::uint64_t asked() const { return asked_; }
+    [[nodiscard]] bool is_answered(std::uint64_t question) const { return answered_ >= question; }
+    void note_answers() { answered_ = asked_; }
+
+private:
+    std::map<std::string, known_member, std::less<>> members_;
+    std::map<std::string, std::string> alive_;
+    std::set<std::string> older_;
+    bool is_complete_ = false;
+    std::uint64_t asked_ = 0;
+    std::uint64_t answered_ = 0;
+};
+
+} // namespace weft
