@@ -319,7 +319,6 @@ void core::on_compared(const compare_log& asked, std::vector<finding> findings,
 void core::check_invariants() const {
     links.sessions.check_invariants();
     if (links.devices) links.devices->check_invariants();
-    if (common) common->map_exchange.check_invariants();
     for (const peer_entry& p : links.peers)
         WEFT_CHECK(!p.session || links.sessions.at(*p.session).peer == links.peers.id_of(p));
 }

@@ -111,6 +111,7 @@ void map_exchange::refresh() {
     state_view();
     for (auto& [id, n] : neighbours_) send(sessions_.at(id), n, alive);
     answer_callers();
+    if (options_.checks_steps) check_invariants(); // not in each step: it visits every link
 }
 
 void map_exchange::follow_sessions() {

@@ -3,6 +3,7 @@
 #include "tests/sim/scenario.hpp"
 #include "tests/sim/sparse_network.hpp"
 
+#include <map>
 #include <set>
 #include <string>
 
@@ -50,8 +51,8 @@ private:
     std::int64_t keep_alive_ms_;
     simulation world_;
     plan_kind plan_ = plan_kind::mesh;
-    host_pairs sampled_;
-    host_pairs links_;            // that were in the last two samples
+    std::map<std::pair<std::string, std::string>, std::int64_t> linked_since_ms_;
+    host_pairs links_;            // that have lasted
     std::int64_t settled_ms_ = 0; // from then on, all must know of them
     std::uint64_t link_changes_ = 0;
     std::uint64_t map_frames_ = 0;
