@@ -95,7 +95,8 @@ void add_reach(text_format& out, const replica_status& status) {
     out.gauge("member_reached", "Whether changes reach a member, over a link or through others.");
     for (const peer_status& p : status.peers) {
         const bool linked = p.state == peer_state::active || p.state == peer_state::catching_up;
-        out.sample(linked || !p.via.empty() ? 1 : 0, {{"member", p.name.empty() ? p.url : p.name}});
+        if (!status.way_to(p.name).empty()) continue;
+        out.sample(linked ? 1 : 0, {{"member", p.name.empty() ? p.url : p.name}});
     }
     for (const distant_member& one : status.distant)
         out.sample(one.state == member_state::away ? 0 : 1, {{"member", one.name}});

@@ -127,13 +127,14 @@ health_finding peer_of(const peer_status& peer, const replica_status& status) {
     bool away = (peer.state == peer_state::failed && !peer.stopped && !is_metered) ||
                 peer.state == peer_state::blocked;
     if (away) out.text += ": " + peer.error;
-    if (!peer.via.empty()) out.text += "; changes reach it through '" + peer.via + "'";
+    const std::string via = status.way_to(peer.name);
+    if (!via.empty()) out.text += "; it is reached through '" + via + "'";
     // A peer that is away, and had everything, is not known to lack anything.
     std::uint64_t lag_areas = areas.lacked_by(peer.name);
     std::string lag = std::to_string(peer.lag_ms / 1'000) + " s";
     if (peer.lag != lag_level::normal && peer.lag_ops > 0) {
         out.text += "; it is " + lag + " behind";
-    } else if (peer.lag != lag_level::normal && !peer.via.empty()) {
+    } else if (peer.lag != lag_level::normal && !via.empty()) {
         out.text += "; it is behind on that way";
     } else if (peer.lag != lag_level::normal) {
         out.text +=

@@ -158,6 +158,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         common->neighbours.tick();
         links.lags.tick();
         common->map_exchange.tick();
+        common->absence_checks.tick();
         links.peers.check_initial_sync();
         links.handshake.greet_newcomers_again();
     }
@@ -198,10 +199,11 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 }
 
 instant core::deadline() const {
-    instant of_members = area ? area->area_holders.due()
-                              : std::min({links.handshake.due(), links.old_members.due(),
-                                          common->member_registration.due(),
-                                          common->neighbours.due(), common->map_exchange.due()});
+    instant of_members =
+        area ? area->area_holders.due()
+             : std::min({links.handshake.due(), links.old_members.due(),
+                         common->member_registration.due(), common->neighbours.due(),
+                         common->map_exchange.due(), common->absence_checks.due()});
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
                      data.snapshots.due(),
@@ -232,7 +234,9 @@ void core::cancel_waits(const error& closed) {
     links.digests.cancel(closed);
     links.progress.cancel(basics.step, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
-    if (common) common->map_exchange.cancel(closed);
+    if (!common) return;
+    common->map_exchange.cancel(closed);
+    common->absence_checks.cancel(closed);
 }
 
 std::vector<effect> core::abandon(const error& why) {

@@ -47,7 +47,7 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
                        interests, addresses, digests),
       presence_channel(basics.options, basics.step, data.durability, basics.presence,
                        basics.messages, data.history, membership, sessions, session_teardown),
-      lags(basics.options, basics.step, data.ids, data.history, membership, reach, peers, sessions),
+      lags(basics.options, basics.step, data.ids, data.history, membership, peers, sessions),
       acks(basics.options, basics.step, data.ids, data.durability, data.history, membership,
            sessions, interests, lags),
       forks(basics.options, basics.step, data.ids, data.durability, data.history, sessions,
@@ -71,7 +71,7 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       watchdog(basics.options, basics.step, data.history, sessions, interests, session_teardown,
                lags, heartbeats, giver),
       claims(basics.options, basics.step, data.ids, data.durability, data.history,
-             data.initial_sync, data.changes, membership, reach, peers, sessions, session_teardown),
+             data.initial_sync, data.changes, membership, peers, sessions, session_teardown),
       removals(basics.options, data.ids, membership, peers, sessions, session_teardown),
       rejoin_replay(basics.options, data.ids, data.history, data.changes),
       handshake(basics.options, basics.random, basics.step, basics.clocks, basics.formats, data.ids,
@@ -102,7 +102,8 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
                  links.peers, links.sessions, links.interests, links.addresses,
                  links.session_teardown, links.claims, links.removals),
       map_exchange(basics.options, basics.step, links.membership, links.peers, links.sessions,
-                   links.session_teardown, links.reach, links.handshake.nonce()),
+                   links.session_teardown, links.handshake.nonce()),
+      absence_checks(basics.options, basics.step, links.peers, links.sessions),
       election_state(basics.options, data.history, data.changes, links.membership, links.peers,
                      links.sessions, links.lags, member_registration) {}
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/afresh/rejoin_replay.hpp"
+#include "replica/cluster/absence_checks.hpp"
 #include "replica/cluster/area_holders.hpp"
 #include "replica/cluster/map_exchange.hpp"
 #include "replica/cluster/neighbours.hpp"
@@ -67,7 +68,6 @@ struct link_parts {
     device_sessions& serve_devices(basic_parts& basics, history_parts& data);
 
     weft::membership membership;
-    member_reach reach;
     weft::peers peers;
     weft::sessions sessions;
     weft::expiry expiry;
@@ -107,6 +107,7 @@ struct common_parts {
     weft::member_registration member_registration;
     weft::neighbours neighbours;
     weft::map_exchange map_exchange;
+    weft::absence_checks absence_checks;
     weft::election_state election_state;
 };
 

@@ -70,7 +70,7 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     peer.lag_ops = lacks.operations;
     peer.lag_changes = lacks.changes;
     peer.lag_bytes = lacks.bytes;
-    if (links.lags.unmeasured_way(p, now) != nullptr)
+    if (links.lags.unmeasured_way(p, now) != nullptr || links.lags.stopped_afar(p))
         peer.lag_ops = peer.lag_changes = peer.lag_bytes = 0;
     peer.lag = p.lag.level;
     peer.lag_minute = p.lag.history.over(lag_history::span::minute, now);
@@ -100,10 +100,8 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         if (p.last_error) peer.error = to_string(*p.last_error);
         peer.stopped = p.stopped && !p.blocked && !p.paused;
         if (before != nullptr) add_last_contact(peer, p, *before, now);
-        if (const member_way* way = links.reach.relayed(p.name)) {
-            peer.via = way->via;
-            peer.stopped = peer.stopped && links.reach.find(p.name)->stopped;
-        }
+        if (links.peers.reach.has_stopped(p.name) && !p.blocked && !p.paused && !is_refused(p))
+            peer.stopped = true;
     }
     if (p.blocked) {
         peer.state = peer_state::blocked;
@@ -133,8 +131,7 @@ distant_member distant_of(const member& one, const peer_entry* planned, const me
         out.via = known->way.via;
     } else if (planned != nullptr || reach.is_away(one.name, now)) {
         out.state = member_state::away;
-        out.stopped =
-            (known != nullptr && known->stopped) || (planned != nullptr && planned->stopped);
+        out.stopped = reach.has_stopped(one.name) || (planned != nullptr && planned->stopped);
     }
     return out;
 }
@@ -142,11 +139,15 @@ distant_member distant_of(const member& one, const peer_entry* planned, const me
 std::vector<distant_member> distant_members(const replica_status& status, const basic_parts& basics,
                                             const link_parts& links, instant now) {
     std::set<std::string_view> shown{status.name};
-    for (const peer_status& peer : status.peers) shown.insert(peer.name);
+    for (const peer_status& peer : status.peers) {
+        const bool is_linked =
+            peer.state == peer_state::active || peer.state == peer_state::catching_up;
+        if (is_linked || links.peers.reach.relayed(peer.name) == nullptr) shown.insert(peer.name);
+    }
     std::vector<distant_member> out;
     for (const listed_member& one : links.membership.listed().members) {
         if (shown.contains(one.what.name)) continue;
-        distant_member found = distant_of(one.what, nullptr, links.reach, now);
+        distant_member found = distant_of(one.what, nullptr, links.peers.reach, now);
         found.metered = found.metered || basics.options.line == line_kind::metered;
         if (found.state == member_state::away || !found.via.empty())
             out.push_back(std::move(found));
@@ -179,7 +180,7 @@ void add_state(member_status& m, const member& listed, const history_parts& data
         m.lag_ops = data.history.applied().operations_beyond(s.their_applied);
         return;
     }
-    distant_member distant = distant_of(listed, planned, links.reach, now);
+    distant_member distant = distant_of(listed, planned, links.peers.reach, now);
     m.state = distant.state;
     m.via = std::move(distant.via);
     m.lag = distant.lag;
@@ -316,7 +317,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     }
     if (basics.options.is_common()) out.distant = distant_members(out, basics, links, now);
     if (links.membership.listed().members.size() > links.sessions.size() + 1)
-        out.unmapped.assign(links.reach.older().begin(), links.reach.older().end());
+        out.unmapped.assign(links.peers.reach.older().begin(), links.peers.reach.older().end());
     return out;
 }
 
@@ -327,8 +328,8 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
     cluster_status out{all.id, all.shape, {}, basics.formats.unable_to_read(types_level)};
     out.open_links = common.map_exchange.map().open_links();
     out.knows_links = common.map_exchange.wants_records();
-    out.knows_reach = links.reach.is_complete();
-    out.unmapped.assign(links.reach.older().begin(), links.reach.older().end());
+    out.knows_reach = links.peers.reach.is_complete();
+    out.unmapped.assign(links.peers.reach.older().begin(), links.peers.reach.older().end());
     std::map<std::string_view, std::vector<replica_id>> ids;
     for (const auto& [id, known] : data.history.origins()) ids[known.who.member].push_back(id);
     const std::set<std::string> relaying = common.neighbours.relays();

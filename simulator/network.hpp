@@ -103,7 +103,7 @@ public:
     std::function<void(const std::string& from, const std::string& to, byte_view body)> on_frame;
     // How many links are open.
     [[nodiscard]] std::size_t links() const;
-    // The pairs of hosts between which a link carries frames in both directions. Each has the lower name first.
+    // The pairs of hosts with a link that carries frames both ways. Each has the lower name first.
     [[nodiscard]] std::set<std::pair<std::string, std::string>> linked_hosts() const;
 
 private:

@@ -72,9 +72,9 @@ public:
     void partition(std::span<const std::string> group, sim_partition how);
     // Separates one host from all others, as a lost signal does. `heal` ends that.
     void isolate(const host& one);
-    // Makes the network sparse: among the hosts that were added so far, only these dials arrive, and all others
-    // end as `others` says. List a pair in both orders if each can dial the other. A later call replaces this
-    // one, as when radios move; `heal` does not.
+    // Makes the network sparse: among the hosts that were added so far, only these dials arrive, and all
+    // others end as `others` says. List a pair in both orders if each can dial the other. A later call
+    // replaces this one, as when radios move; `heal` does not.
     //
     //   world.set_reach({{"till", "office"}, {"van", "office"}});
     void set_reach(const std::vector<planned_link>& dials, sim_reach others = sim_reach::silent);

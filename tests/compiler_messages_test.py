@@ -95,8 +95,9 @@ class Mistakes(unittest.TestCase):
             header = pathlib.Path(place, "transport/message.hpp")
             header.parent.mkdir()
             text = (ROOT / "transport/message.hpp").read_text()
-            header.write_text(text.replace("using message = std::variant<",
-                                           "struct new_message {};\nusing message = std::variant<new_message, "))
+            before, after = text.split("using message =")
+            header.write_text(before + "struct new_message {};\nusing message =" +
+                              after.replace("std::variant<", "std::variant<new_message, ", 1))
             command = [self.options[0], "-std=c++20", f"-I{place}", f"-I{ROOT}", "-fsyntax-only",
                        ROOT / "replica/links/device_gate.cpp"]
             outcome = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)

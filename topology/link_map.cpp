@@ -34,7 +34,12 @@ struct reached_process {
     std::string_view via = {};
     std::uint32_t hops = 0;
     std::uint8_t lag = 0;
+    std::uint32_t edges = 0; // on the way, with this one
     bool is_followed = false;
+
+    [[nodiscard]] bool is_better_than(const reached_process& other) const {
+        return hops == other.hops && std::pair(edges, lag) < std::pair(other.edges, other.lag);
+    }
 };
 
 } // namespace
@@ -107,14 +112,17 @@ map_reach link_map::reach(way_over links) const {
         for (const stated_link& link : record->links()) {
             if (link.state == link_state::stopped) out.stopped.emplace(link.peer, link.nonce);
             out.meets_blocked = out.meets_blocked || link.state == link_state::blocked;
-            const reached_process way{link.peer, link.nonce, place == 0 ? link.peer : from.via,
-                                      from.hops + 1, std::max(from.lag, link.lag)};
+            const reached_process way{link.peer,
+                                      link.nonce,
+                                      place == 0 ? link.peer : from.via,
+                                      from.hops + 1,
+                                      std::max(from.lag, link.lag),
+                                      from.edges + (link.is_edge ? 1 : 0)};
             const bool leads_on = link.relays && !(links == way_over::no_edges && link.is_edge);
             auto known = places.find(link.nonce);
             if (known != places.end()) {
                 const reached_process& before = all[known->second];
-                const bool is_better = way.hops == before.hops && way.lag < before.lag;
-                if (!is_better && (before.is_followed || !leads_on)) continue;
+                if (!way.is_better_than(before) && (before.is_followed || !leads_on)) continue;
             }
             if (!counts(from.name, from.nonce, link, links)) continue;
             if (known == places.end()) {
@@ -122,7 +130,8 @@ map_reach link_map::reach(way_over links) const {
                 all.push_back(way);
             }
             reached_process& to = all[known->second];
-            if (way.hops == to.hops && way.lag < to.lag) {
+            if (way.is_better_than(to)) {
+                to.edges = way.edges;
                 to.via = way.via;
                 to.lag = way.lag;
             }

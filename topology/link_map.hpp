@@ -39,8 +39,8 @@ struct map_reach {
     bool meets_blocked = false; // some link is blocked
 };
 
-// The links that work in a cluster, as one process knows them: its own record, and the newest records of other
-// processes. A process is named by its nonce, so a restart needs no clock.
+// The links that work in a cluster, as one process knows them: its own record, and the newest records of
+// other processes. A process is named by its nonce, so a restart needs no clock.
 //
 // A way starts at this process, and follows only the records of processes that it has reached. So the last
 // record of a dead member does no harm: its living neighbours withdraw their links with it.
@@ -74,7 +74,8 @@ public:
     std::vector<std::uint64_t> forget_unused(const std::set<std::uint64_t>& used,
                                              std::int64_t now_ms);
 
-    // The shortest ways to all members. Of equally short ones, the way with the least lag counts.
+    // The shortest ways to all members. Of equally short ones, that with the fewest partial or metered
+    // members counts, and then that with the least lag.
     [[nodiscard]] map_reach reach(way_over links) const;
     // The working links among this process and the members that it reaches. Each is sorted, and so are all.
     [[nodiscard]] std::vector<planned_link> open_links() const;

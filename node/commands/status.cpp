@@ -552,7 +552,7 @@ void print_status(const json::object& status, const json::object& checks) {
             print_line(table[at + 1][0] + ": " + plain_or_dash(p.at("error")));
         }
         if (is_unreachable(p) && !way_to(p).empty())
-            print_line(table[at + 1][0] + ": changes reach it through " + way_to(p));
+            print_line(table[at + 1][0] + ": it is reached through " + way_to(p));
     }
     print_links(peers);
     print_usage(status);

@@ -401,21 +401,52 @@ void replica::verify_now(std::string_view peer,
     if (!asked) done(fail(asked.error()));
 }
 
+namespace {
+
+// Has the member's common area check, for a claim in `area`, that those members are not reached.
+rights_claims::absence_check absence_check_of(std::weak_ptr<driver> area,
+                                              std::weak_ptr<driver> member,
+                                              std::vector<std::string> gone, instant deadline) {
+    return [area = std::move(area), member = std::move(member), gone = std::move(gone),
+            deadline](std::uint64_t number) {
+        auto answer = [area, number](const result<void>& outcome) {
+            auto claiming = area.lock();
+            if (!claiming) return;
+            (void)claiming->with_open_core([&](core& c) -> result<void> {
+                c.links.claims.on_absence(number, outcome);
+                return {};
+            });
+        };
+        auto common = member.lock();
+        if (!common) return answer(fail(errc::closed, "the replica is closed"));
+        auto begun = common->with_open_core([&](core& c) -> result<void> {
+            if (!c.common) return fail(errc::closed, "the member of this area is closed");
+            c.common->absence_checks.begin(gone, common->now(), deadline, answer);
+            return {};
+        });
+        if (!begun) answer(begun);
+    };
+}
+
+} // namespace
+
 result<void> replica::claim_rights(const std::vector<std::string>& gone) {
     return blocking_call<void>(*driver_,
                                [&](auto answer) { claim_rights(gone, std::move(answer)); });
 }
 
 void replica::claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done) {
-    once_linked(
-        [gone = std::move(gone), done = driver_->outward(std::move(done))](replica& linked) {
-            driver& engine = linked.engine();
-            auto asked = engine.with_open_core([&](core& c) -> result<void> {
-                c.links.claims.claim(gone, engine.now().after_ms(limits::check_ms_max), done);
-                return {};
-            });
-            if (!asked) done(asked);
+    once_linked([gone = std::move(gone),
+                 done = driver_->outward(std::move(done))](replica& linked) {
+        driver& engine = linked.engine();
+        const instant deadline = engine.now().after_ms(limits::check_ms_max);
+        auto asked = engine.with_open_core([&](core& c) -> result<void> {
+            c.links.claims.claim(gone, deadline, done,
+                                 absence_check_of(linked.driver_, linked.member(), gone, deadline));
+            return {};
         });
+        if (!asked) done(asked);
+    });
 }
 
 void replica::snapshot(std::function<void(result<snapshot_info>)> done) {

@@ -20,16 +20,18 @@ constexpr std::int64_t quiet_burst_frames = 8;
 
 bool is_edge(const session& s) { return s.is_partial() || s.has(feature_metered); }
 
-bool knows_map(const session& s) { return s.open && s.has(feature_link_map); }
+// The side that reads the second Hello may still refuse the link, such as when it is paused.
+bool is_accepted(const session& s) { return s.open && (s.greeting.is_accepted || s.blocked); }
+
+bool knows_map(const session& s) { return is_accepted(s) && s.has(feature_link_map); }
 
 } // namespace
 
 map_exchange::map_exchange(const replica_options& options, step_context& step,
-                           const membership& membership, const peers& peers, sessions& sessions,
-                           session_teardown& session_teardown, member_reach& reach,
-                           std::uint64_t nonce)
+                           const membership& membership, peers& peers, sessions& sessions,
+                           session_teardown& session_teardown, std::uint64_t nonce)
     : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions),
-      teardown_(session_teardown), reach_(reach), nonce_(nonce), map_(options.name, nonce) {
+      teardown_(session_teardown), reach_(peers.reach), nonce_(nonce), map_(options.name, nonce) {
     if (options_.is_device()) next_poll_ = next_batch_ = instant::never();
 }
 
@@ -120,7 +122,8 @@ void map_exchange::follow_sessions() {
     std::size_t links = 0;
     bool is_bridge = false;
     for (const auto& [id, s] : sessions_) {
-        links += s.open ? 1 : 0;
+        links += is_accepted(s) ? 1 : 0;
+        if (s.open && !is_accepted(s)) wake_at(step_.now.after_ms(limits::map_batch_ms));
         if (!knows_map(s)) continue;
         auto [at, is_new] = neighbours_.try_emplace(id);
         if (is_new) { // both sides take this from the Hellos, so a metered link begins with no frame
@@ -141,7 +144,7 @@ const link_record* map_exchange::record_of(const session& s, const neighbour& n)
 std::vector<stated_link> map_exchange::own_links() {
     std::map<std::string_view, stated_link> all;
     for (const auto& [id, s] : sessions_) {
-        if (!s.open) continue;
+        if (!is_accepted(s)) continue;
         const auto n = neighbours_.find(id);
         const bool carries = n != neighbours_.end() && wants_records_ && n->second.wants_records;
         const link_record* theirs = carries ? record_of(s, n->second) : nullptr;
@@ -211,7 +214,7 @@ void map_exchange::report(const map_reach& alive) {
         const session& s = sessions_.at(id);
         if (!wants_records_) add_view(s, n, found);
         // An edge may be about to become a bridge, or may have been one until its neighbour stopped.
-        const link_record* theirs = is_edge(s) ? record_of(s, n) : nullptr;
+        const link_record* theirs = wants_records_ && is_edge(s) ? record_of(s, n) : nullptr;
         if (theirs == nullptr) continue;
         for (const stated_link& link : theirs->links()) {
             if (link.is_linked()) found.alive.emplace(link.peer, s.name);
@@ -220,8 +223,21 @@ void map_exchange::report(const map_reach& alive) {
     }
     found.listed.erase(options_.name);
     found.alive.erase(options_.name);
+    adopt_stops(found.working);
     reach_.follow(std::move(found), step_.now);
+    peers_.forget_stops();
     wake_at(reach_.next_away(step_.now));
+}
+
+// When those that have seen a member stop are gone themselves, relays say it in their place.
+void map_exchange::adopt_stops(const map_reach& working) {
+    if (is_own_edge() || !map_.own().states_others()) return;
+    for (const auto& [name, one] : reach_.members()) {
+        if (reach_.has_stopped(name) && !working.stopped.contains(name) &&
+            !working.members.contains(name) && membership_.listed().find(name) != nullptr &&
+            stopped_.emplace(name, one.way.nonce).second)
+            is_stale_ = true;
+    }
 }
 
 void map_exchange::add_view(const session& s, const neighbour& n, member_reach::findings& to) {
@@ -370,7 +386,7 @@ bool map_exchange::ask_if_outdated(instant now) {
     if (wants_records_ || options_.is_device()) return false;
     const bool is_outdated = std::ranges::any_of(sessions_, [&](const auto& e) {
         const session& s = e.second;
-        if (!knows_map(s) || !s.is_quiet()) return false;
+        if (!s.open || !s.has(feature_link_map) || !s.is_quiet()) return false;
         const auto n = neighbours_.find(s.id);
         return n == neighbours_.end() || !n->second.view_at ||
                now.ms_since(*n->second.view_at) >= s.beats.keep_alive_ms;
@@ -389,8 +405,11 @@ void map_exchange::wait_for_answers(instant now, std::function<void(result<void>
 }
 
 void map_exchange::answer_callers() {
-    const bool have_all_answered = std::ranges::all_of(
-        neighbours_, [this](const auto& e) { return e.second.answered >= reach_.asked(); });
+    const bool have_all_answered = std::ranges::all_of(sessions_, [this](const auto& e) {
+        const auto n = neighbours_.find(e.first);
+        if (n != neighbours_.end()) return n->second.answered >= reach_.asked();
+        return !e.second.open || !e.second.has(feature_link_map);
+    });
     if (have_all_answered) reach_.note_answers();
     for (auto& [deadline, callback] : std::exchange(callers_, {})) {
         if (reach_.is_answered(reach_.asked()) || step_.now >= deadline) {

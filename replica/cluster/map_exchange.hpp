@@ -1,6 +1,5 @@
 #pragma once
 #include "replica/cluster/map_frame.hpp"
-#include "replica/links/member_reach.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
@@ -26,8 +25,8 @@ namespace weft {
 class map_exchange {
 public:
     map_exchange(const replica_options& options, step_context& step, const membership& membership,
-                 const peers& peers, sessions& sessions, session_teardown& session_teardown,
-                 member_reach& reach, std::uint64_t nonce);
+                 peers& peers, sessions& sessions, session_teardown& session_teardown,
+                 std::uint64_t nonce);
 
     // Takes frames of the map, and the notice that a neighbour stops.
     void on_received(const received& got);
@@ -84,6 +83,7 @@ private:
     [[nodiscard]] const link_record* record_of(const session& s, const neighbour& n) const;
     void forget_and_miss(const map_reach& alive);
     void report(const map_reach& alive);
+    void adopt_stops(const map_reach& working);
     void add_view(const session& s, const neighbour& n, member_reach::findings& to);
     void find_bridges();
     void state_view();
@@ -99,7 +99,7 @@ private:
     const replica_options& options_;
     step_context& step_;
     const membership& membership_;
-    const peers& peers_;
+    peers& peers_;
     sessions& sessions_;
     session_teardown& teardown_;
     member_reach& reach_;

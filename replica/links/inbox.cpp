@@ -34,6 +34,7 @@ void inbox::on_received(const received& got) {
         teardown_.drop(s->id, {errc::bad_message, s->url + ": a message before Hello"}, true);
         return;
     }
+    s->greeting.is_accepted = s->greeting.is_accepted || (s->open && !notice && !of_removals);
     if (!forks_.check_message(*s, got)) return;
     std::visit([&](const auto& what) { deliver(*s, what); }, got.what);
     if (session* still = sessions_.find(got.session)) {

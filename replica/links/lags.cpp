@@ -14,15 +14,14 @@ constexpr std::int64_t silent_ms_min = 3 * std::int64_t{limits::heartbeat_ms};
 } // namespace
 
 lags::lags(const replica_options& options, step_context& step, const own_ids& ids,
-           const history& history, const membership& membership, const member_reach& reach,
-           peers& peers, sessions& sessions)
+           const history& history, const membership& membership, peers& peers, sessions& sessions)
     : options_(options), step_(step), ids_(ids), history_(history), membership_(membership),
-      reach_(reach), peers_(peers), sessions_(sessions) {}
+      peers_(peers), sessions_(sessions) {}
 
 // Just after a link is lost, a way may rest on links with a dead member that others have yet to withdraw.
 // In a complete mesh, a common neighbour is asked about the member.
 const member_way* lags::unmeasured_way(const peer_entry& p, instant now) const {
-    const member_way* way = p.session ? nullptr : reach_.relayed(p.name);
+    const member_way* way = p.session ? nullptr : peers_.reach.relayed(p.name);
     if (way == nullptr || (p.ever_open && now.ms_since(p.heard) < limits::withdrawal_ms))
         return nullptr;
     return membership_.complete_mesh() && way->hops == 2 ? nullptr : way;
@@ -42,6 +41,7 @@ std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
                                    options_.lag_critical_ms};
         return static_cast<std::int64_t>(bounds_ms.at(way->lag));
     }
+    if (stopped_afar(p)) return 0;
     instant known = std::max({p.plan.should_link_since, p.lag.vouched, p.lag.relayed});
     bool lacks = p.lag.lacks_since && !peers_.had_all(p);
     std::int64_t lag = lacks ? now.ms_since(std::max(*p.lag.lacks_since, known)) : 0;
@@ -63,14 +63,14 @@ void lags::probe(session& s) {
 }
 
 // A member without a working link to this replica may still get its changes through others. So a linked peer
-// is asked about it: the first one on the way, or the one that answered last, or each in turn. The question names the same
-// operation until it is answered, so that constant writes here do not keep it open. One message asks about
-// all members; `asked` holds the sessions that got one.
+// is asked about it: the first one on the way, or the one that answered last, or each in turn. The question
+// names the same operation until it is answered, so that constant writes here do not keep it open. One
+// message asks about all members; `asked` holds the sessions that got one.
 void lags::ask_about_unlinked(peer_entry& p, std::set<session_id>& asked) {
     auto& [callback, upto, at, answered] = p.lag.asked;
     auto next =
         answered ? sessions_.all().lower_bound(callback) : sessions_.all().upper_bound(callback);
-    if (const member_way* way = reach_.relayed(p.name)) {
+    if (const member_way* way = peers_.reach.relayed(p.name)) {
         if (auto via = peers_.named(way->via); via && peers_[*via].session)
             next = sessions_.all().find(*peers_[*via].session);
     }

@@ -1,7 +1,6 @@
 #pragma once
 #include "replica/history/history.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/links/member_reach.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
@@ -19,8 +18,7 @@ namespace weft {
 class lags {
 public:
     lags(const replica_options& options, step_context& step, const own_ids& ids,
-         const history& history, const membership& membership, const member_reach& reach,
-         peers& peers, sessions& sessions);
+         const history& history, const membership& membership, peers& peers, sessions& sessions);
 
     // For how long a peer has lacked something. A peer that is away or silent counts as behind at least since
     // it was last heard. For a peer without a link, another member may confirm that it has this replica's
@@ -29,6 +27,11 @@ public:
     // The way to a peer without a link, if its lag cannot be measured from here. Then the peer has the level
     // of that way, and lag_ms is the bound of that level.
     [[nodiscard]] const member_way* unmeasured_way(const peer_entry& p, instant now) const;
+    // Whether the peer has stopped cleanly while its lag could not be measured. Then it has no lag.
+    [[nodiscard]] bool stopped_afar(const peer_entry& p) const {
+        return !p.session && p.lag.relayed > std::max(p.heard, p.lag.vouched) &&
+               peers_.reach.has_stopped(p.name);
+    }
     // Notes since when there has been something here that the peer did not acknowledge.
     void probe(session& s);
     // The peer on that link says what a member without a link has.
@@ -50,7 +53,6 @@ private:
     const own_ids& ids_;
     const history& history_;
     const membership& membership_;
-    const member_reach& reach_;
     peers& peers_;
     sessions& sessions_;
     std::map<std::string, std::int64_t> area_lags_ms_;

@@ -9,7 +9,8 @@ namespace weft {
 void member_reach::follow(findings found, instant now) {
     const map_reach& working = found.working;
     std::erase_if(members_, [&](const auto& e) {
-        return !found.listed.contains(e.first) && !working.members.contains(e.first);
+        return !found.listed.contains(e.first) && !working.members.contains(e.first) &&
+               now >= e.second.away_from;
     });
     for (const std::string& name : found.listed) members_.try_emplace(name);
     for (const auto& [name, way] : working.members) {

@@ -36,12 +36,17 @@ public:
     [[nodiscard]] const std::map<std::string, known_member, std::less<>>& members() const {
         return members_;
     }
-    // Null if the member is neither listed nor reached.
+    // Null if the member is not listed, and was not reached lately.
     [[nodiscard]] const known_member* find(std::string_view name) const;
     // The way to a member that is reached through others; else null.
     [[nodiscard]] const member_way* relayed(std::string_view name) const;
     // Whether no way has led to the member for limits::away_ms, and none can be hidden.
     [[nodiscard]] bool is_away(std::string_view name, instant now) const;
+    // Whether the member is not reached, and its last process has stopped cleanly.
+    [[nodiscard]] bool has_stopped(std::string_view name) const {
+        const known_member* one = find(name);
+        return one != nullptr && !one->is_reached && one->stopped;
+    }
     // When the next member begins to count as away.
     [[nodiscard]] instant next_away(instant now) const;
     // The members that some reached member has a link with, and the first on the way to each.

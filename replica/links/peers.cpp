@@ -136,6 +136,15 @@ const last_contact* peers::recalled(const peer_entry& p) const {
     return found == contacts_.end() ? nullptr : &found->second;
 }
 
+void peers::forget_stops() {
+    for (peer_entry& p : *this) {
+        const member_way* way = p.stopped ? reach.relayed(p.name) : nullptr;
+        if (way != nullptr && way->nonce != p.dialing.idle.nonce) p.stopped = false;
+    }
+    for (auto& [name, before] : contacts_)
+        before.stopped = before.stopped && reach.relayed(name) == nullptr;
+}
+
 bool peers::had_all(const peer_entry& p) const {
     if (p.has.covers(history_.applied())) return true;
     const last_contact* before = recalled(p);

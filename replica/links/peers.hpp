@@ -3,6 +3,7 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
+#include "replica/links/member_reach.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peer_table.hpp"
 #include "replica/step/step_context.hpp"
@@ -56,6 +57,8 @@ public:
     void recall(last_contacts all) { contacts_ = std::move(all); }
     [[nodiscard]] const last_contacts& recalled() const { return contacts_; }
     [[nodiscard]] const last_contact* recalled(const peer_entry& p) const; // or null
+    // A peer that had stopped may run again, and be linked only with others.
+    void forget_stops();
     // Whether a peer without a link is known to have all that is here.
     [[nodiscard]] bool had_all(const peer_entry& p) const;
 
@@ -93,6 +96,7 @@ public:
         return private_urls_.contains(url);
     }
 
+    member_reach reach;            // also of members that have no entry
     std::string discovery_warning; // from the transport `lan:`, for the status; may be empty
 
 private:

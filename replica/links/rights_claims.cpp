@@ -1,6 +1,5 @@
 #include "replica/links/rights_claims.hpp"
 
-#include "base/limits.hpp"
 #include "base/plain_text.hpp"
 
 namespace weft {
@@ -8,14 +7,14 @@ namespace weft {
 rights_claims::rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                              const durability& durability, history& history,
                              const initial_sync& initial_sync, local_changes& changes,
-                             membership& membership, member_reach& reach, const peers& peers,
-                             const sessions& sessions, session_teardown& session_teardown)
+                             membership& membership, const peers& peers, const sessions& sessions,
+                             session_teardown& session_teardown)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
-      initial_sync_(initial_sync), changes_(changes), membership_(membership), reach_(reach),
-      peers_(peers), sessions_(sessions), teardown_(session_teardown) {}
+      initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
+      sessions_(sessions), teardown_(session_teardown) {}
 
 void rights_claims::claim(std::vector<std::string> gone, instant deadline,
-                          std::function<void(result<void>)> callback) {
+                          std::function<void(result<void>)> callback, absence_check check_absence) {
     step_.again();
     if (claim_) {
         step_.ask(
@@ -26,6 +25,38 @@ void rights_claims::claim(std::vector<std::string> gone, instant deadline,
     claim_->gone = std::move(gone);
     claim_->deadline = deadline;
     claim_->callback = std::move(callback);
+    claim_->first_check = checks_ + 1;
+    if (claim_->gone.empty() || !check_absence) return;
+    claim_->check_absence = std::move(check_absence);
+    begin_check();
+}
+
+std::uint64_t rights_claims::begin_check() {
+    auto begin = [check = claim_->check_absence, number = ++checks_](const result<void>&) {
+        check(number);
+    };
+    step_.ask(answer{std::move(begin), {}});
+    return checks_;
+}
+
+void rights_claims::on_absence(std::uint64_t number, result<void> outcome) {
+    if (!claim_ || number < claim_->first_check) return;
+    step_.again();
+    if (number == claim_->final_check) claim_->is_absence_known = true;
+    if (!outcome && (number == claim_->final_check || outcome.error().code != errc::timed_out))
+        claim_->refused = std::move(outcome).error();
+}
+
+// A member that answers late may be the one that a member which is called gone is linked with.
+bool rights_claims::awaits_final_check(bool have_all_answered) {
+    if (!claim_->check_absence) return false;
+    if (!have_all_answered) {
+        claim_->final_check = 0;
+        claim_->is_absence_known = false;
+    } else if (claim_->final_check == 0) {
+        claim_->final_check = begin_check();
+    }
+    return have_all_answered && !claim_->is_absence_known;
 }
 
 std::vector<replica_id> rights_claims::claimed_ids() const {
@@ -45,16 +76,17 @@ void rights_claims::tick() {
     result<void> outcome;
     if (!claim_->announced) {
         // A replica that started empty learns from the state of its peers which ids and counters there are.
-        if ((initial_sync_.awaits() || awaits_withdrawals()) && !late) return;
+        if (initial_sync_.awaits() && !late) return;
         outcome =
             initial_sync_.awaits()
                 ? fail(errc::timed_out, "nothing was claimed: this replica started empty and still "
                                         "awaits the state of its peers. Link it with one of them")
                 : announce_claim();
     }
+    if (outcome && claim_->refused) outcome = fail(*claim_->refused);
     std::string waits = outcome ? claim_waits_for() : std::string();
-    if (!waits.empty()) claim_->question = 0;
-    if (outcome && waits.empty() && awaits_answers())
+    if (outcome && !late && awaits_final_check(waits.empty())) return;
+    if (outcome && waits.empty() && claim_->check_absence && !claim_->is_absence_known)
         waits = "members to say whom they are linked with";
     if (!waits.empty() && !late) return;
     if (outcome && waits.empty()) outcome = check_gone(claim_->gone);
@@ -94,38 +126,7 @@ result<void> rights_claims::check_gone(std::span<const std::string> gone) const 
                                  [&](const auto& e) { return e.second.who.member == name; });
         if (!known) return fail(errc::not_found, "there was never a member '" + name + "'");
     }
-    return check_unreached();
-}
-
-result<void> rights_claims::check_unreached() const {
-    for (const std::string& name : claim_->gone) {
-        auto way = reach_.alive().find(name);
-        if (way == reach_.alive().end()) continue;
-        return fail(errc::invalid_argument,
-                    "member '" + name + "' is not gone: it runs, and is reached through '" +
-                        way->second +
-                        "'. Nothing was claimed. To move its rights, run 'weft transfer' there");
-    }
     return {};
-}
-
-// The members notice a death at different times, so one that is still reached gets some time to vanish.
-bool rights_claims::awaits_withdrawals() {
-    const bool is_here = std::ranges::any_of(sessions_, [this](const auto& e) {
-        return e.second.open && claim_->is_gone(e.second.name);
-    });
-    if (is_here || check_unreached()) return false;
-    claim_->refuses_at = std::min(claim_->refuses_at, step_.now.after_ms(limits::withdrawal_ms));
-    return step_.now < claim_->refuses_at;
-}
-
-bool rights_claims::awaits_answers() {
-    if (claim_->gone.empty()) return false;
-    if (claim_->question == 0) {
-        claim_->question = reach_.ask();
-        step_.again();
-    }
-    return !reach_.is_answered(claim_->question);
 }
 
 // Finds out which ids the claim is for, and has all links tell of it.

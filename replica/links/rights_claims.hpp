@@ -4,7 +4,6 @@
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
-#include "replica/links/member_reach.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
@@ -32,30 +31,29 @@ namespace weft {
 // Of two concurrent claims at most one succeeds: each would need the other member's Interest from before that
 // member began its own claim.
 //
-// A member that any other one is linked with is not gone. That is checked before the links are closed, and
-// again in the end, with the answers of all members.
+// A member that others are linked with is not gone. Only the common area can find that out, so the caller
+// provides the check. It runs when the claim begins, to refuse early, and again once all have answered.
 class rights_claims {
 public:
     rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                   const durability& durability, history& history, const initial_sync& initial_sync,
-                  local_changes& changes, membership& membership, member_reach& reach,
-                  const peers& peers, const sessions& sessions, session_teardown& session_teardown);
+                  local_changes& changes, membership& membership, const peers& peers,
+                  const sessions& sessions, session_teardown& session_teardown);
 
+    // Begins a check that the members are gone. Its result is to go to on_absence, with that number.
+    using absence_check = std::function<void(std::uint64_t number)>;
     // Claims the rights of all ids that this member had before, and of the members that are `gone` for good;
     // see replica::claim_rights. Calls back, through an effect.
     void claim(std::vector<std::string> gone, instant deadline,
-               std::function<void(result<void>)> callback);
+               std::function<void(result<void>)> callback, absence_check check_absence = {});
+    void on_absence(std::uint64_t number, result<void> outcome);
     [[nodiscard]] bool in_progress() const { return claim_.has_value(); }
     // The ids whose rights are being claimed.
     [[nodiscard]] std::vector<replica_id> claimed_ids() const;
     // Makes this replica known to all members once it was sent rights.
     void answer_sent_rights();
     void tick();
-    [[nodiscard]] instant due() const {
-        if (!claim_) return instant::never();
-        return claim_->announced ? claim_->deadline
-                                 : std::min(claim_->deadline, claim_->refuses_at);
-    }
+    [[nodiscard]] instant due() const { return claim_ ? claim_->deadline : instant::never(); }
     void cancel(const error& why);
 
 private:
@@ -64,10 +62,12 @@ private:
         std::set<replica_id> ids;      // their rights are claimed
         bool announced = false;        // all links were closed, so that new ones tell of the claim
         instant deadline;
-        instant refuses_at =
-            instant::never();       // if a member that is called gone is still reached then
-        std::uint64_t question = 0; // to all members about their links; 0: not asked yet
         std::function<void(result<void>)> callback;
+        absence_check check_absence;   // empty if nobody is called gone
+        std::uint64_t first_check = 0; // checks below it are of earlier claims
+        std::uint64_t final_check = 0; // 0 while members have yet to answer
+        bool is_absence_known = false;
+        std::optional<error> refused;
 
         [[nodiscard]] bool is_gone(std::string_view member) const {
             return std::find(gone.begin(), gone.end(), member) != gone.end();
@@ -75,9 +75,8 @@ private:
     };
 
     [[nodiscard]] result<void> check_gone(std::span<const std::string> gone) const;
-    [[nodiscard]] result<void> check_unreached() const;
-    [[nodiscard]] bool awaits_withdrawals();
-    [[nodiscard]] bool awaits_answers();
+    std::uint64_t begin_check();
+    [[nodiscard]] bool awaits_final_check(bool have_all_answered);
     [[nodiscard]] result<void> announce_claim();
     [[nodiscard]] std::string_view holder_of(replica_id which) const;
     [[nodiscard]] std::string claim_waits_for();
@@ -92,12 +91,12 @@ private:
     const initial_sync& initial_sync_;
     local_changes& changes_;
     membership& membership_;
-    member_reach& reach_;
     const peers& peers_;
     const sessions& sessions_;
     session_teardown& teardown_;
 
     std::optional<rights_claim> claim_;
+    std::uint64_t checks_ = 0;
 };
 
 } // namespace weft

@@ -35,6 +35,7 @@ struct session_greeting {
     bool by_join = false;                 // it was dialed at an address to join by
 
     // What the peer said.
+    bool is_accepted = false; // something other than a refusal has followed its Hello
     std::uint64_t nonce = 0;
     replica_id claimed_id{};            // of a device, which does not choose `their_id`
     std::uint64_t rules_version = 0;    // of what settles conflicts there

@@ -2,6 +2,8 @@
 
 #include "replica/types/options.hpp"
 
+#include <algorithm>
+
 namespace weft {
 
 std::string_view to_string(peer_state state) {
@@ -34,6 +36,11 @@ std::string_view to_string(lag_level level) {
         case lag_level::critical: return "critical";
     }
     return "unknown";
+}
+
+std::string replica_status::way_to(std::string_view member) const {
+    auto found = std::ranges::lower_bound(distant, member, {}, &distant_member::name);
+    return found != distant.end() && found->name == member ? found->via : "";
 }
 
 std::string_view to_string(member_state state) {

@@ -113,8 +113,6 @@ struct peer_status {
     std::uint64_t state_bytes_sent = 0;  // of a state transfer to it that is in progress
     std::uint64_t state_bytes_total = 0; // the size of that state; 0 if there is none
     bool stopped = false; // the state is `failed` because the peer has stopped cleanly
-    // If its link is down, but changes reach it through others: the first member on the way.
-    std::string via = {};
 };
 
 // The outcome of comparing two states at one version vector.
@@ -234,7 +232,7 @@ struct cluster_status {
     std::vector<std::string> older_members = {}; // as in replica_status
     // The links over which changes pass now, by the names of their ends in order. They need not be planned.
     std::vector<planned_link> open_links = {};
-    // Whether `open_links` has the links between others. A partial or metered member usually knows only its own.
+    // Whether `open_links` has the links between others. A partial or metered member usually lacks them.
     bool knows_links = false;
     // Whether every member that is gone is `away`. False while a member of `unmapped` is reached, and on a
     // metered member that has not asked its neighbour lately (replica::ask_cluster).
@@ -398,9 +396,13 @@ struct replica_status {
     // Damage in a file that was found after the start, with its place and the remedy; else empty.
     std::string damage = {};
     std::optional<cache_status> cache = {}; // nothing with `unlimited_cache`
-    // The listed members that are not in `peers`, as far as it is known whether they are reached.
+    // By name: the listed members that are relayed, and those that are away and not in `peers`. It lacks
+    // those that are only relayed by the plan.
     std::vector<distant_member> distant = {};
     std::vector<std::string> unmapped = {}; // as in cluster_status; empty if all members are linked
+
+    // The first member on the way to a relayed one; else empty.
+    [[nodiscard]] std::string way_to(std::string_view member) const;
 };
 
 } // namespace weft

@@ -63,7 +63,6 @@ json::object json_of(const peer_status& peer, bool is_metered, std::uint64_t lag
         {"lag_changes", peer.lag_changes},
         {"lag_areas", lag_areas},
         {"stopped", peer.stopped},
-        {"via", peer.via},
         {"metered", is_metered},
         {"lag_bytes", peer.lag_bytes},
         {"lag", to_string(peer.lag)},
@@ -225,9 +224,11 @@ json::object json_of(const replica_status& status) {
                                    {"why", part.why}});
     }
     json::array peers;
-    for (const peer_status& peer : status.peers)
+    for (const peer_status& peer : status.peers) {
         peers.push_back(json_of(peer, std::ranges::count(status.metered_peers, peer.name) > 0,
                                 status.areas.lacked_by(peer.name)));
+        peers.back().as_object()["via"] = status.way_to(peer.name);
+    }
     json::array distant;
     for (const distant_member& one : status.distant) {
         distant.push_back(json::object{{"name", one.name},

@@ -28,8 +28,9 @@ export function membersOf(status, cluster, primary) {
     const names = new Set([status.name, ...listed.keys(), ...links.keys()]);
     return [...names].filter(each => listed.get(each)?.state !== "removed").map(each => {
         const member = listed.get(each);
-        // A relayed member is shown by its way, also if the plan has a link with it.
-        const link = member?.state === "relayed" ? undefined : links.get(each);
+        // A relayed member is shown by its way, also if the plan has a link with it, unless that link is held up.
+        const isHeld = ["paused", "blocked"].includes(links.get(each)?.state);
+        const link = member?.state === "relayed" && !isHeld ? undefined : links.get(each);
         const self = each === status.name;
         const stopped = link?.stopped || member?.stopped;
         const named = self ? "self" : stopped ? "stopped" : link?.state ?? member?.state;
@@ -38,7 +39,7 @@ export function membersOf(status, cluster, primary) {
         const late = via ? member.lag !== "normal" : level === "good" && link && link.lag !== "normal";
         return {
             name: each, self, via, stopped, link, primary: each === primary?.primary,
-            state: via ? `${late ? "behind, " : ""}through ${name(via)}` : state, level: late ? "warn" : level,
+            state: via && !link ? `${late ? "behind, " : ""}through ${name(via)}` : state, level: late ? "warn" : level,
             region: (self ? status.region : member?.region) ?? "", relays: member?.role === "relay",
             only_dials: member?.url === "",
         };

@@ -2,11 +2,12 @@
 """Plans of links: for members that need not exist, and for running nodes that joined each other.
 
 usage: tests/node/topology_test.py PATH_TO_WEFT [unittest arguments]"""
+import contextlib
 import json
 import pathlib
 import xml.etree.ElementTree
 
-from program import DATA, DONE, USAGE, Case, Node, eventually, main, run
+from program import DATA, DONE, USAGE, Case, Node, UnixConnection, eventually, main, run
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples" / "topologies"
 
@@ -50,6 +51,20 @@ class Plan(Case):
                     self.assertEqual(answer["duplicates"], 0)
                 drawn = xml.etree.ElementTree.parse(picture).getroot()
                 self.assertIn("members that have the change", "".join(drawn.itertext()))
+
+    def test_a_scenario_says_who_reaches_whom(self):
+        text = '[[member]]\nname = "depot"\n[[member]]\nname = "robot"\ncount = 3\n{}[[reach]]\nmember = "robot"\n'
+
+        def simulate(reach, writes="", *words):
+            return run("topology", "simulate", self.scenario(text.format(writes) + reach), "--json", *words)
+        spread = json.loads(simulate('to = "depot"\none_way = true\n', "", "--from", "robot-1").out)
+        self.assertEqual((spread["sent"]["robot-1"]["messages"], spread["sent"]["depot"]["messages"]), (1, 2))
+        self.refused(simulate('to = "robot"\n'), DATA, "1 of 4 members")
+        moving = simulate('to = "depot"\nfrom_s = 100\n', "changes_per_minute = 6\n")
+        self.assertEqual(moving.returncode, DONE, moving.err)
+        self.assertTrue(85_000 < max(json.loads(moving.out)["members"]["depot"]["lag_ms"]) < 120_000)
+        self.refused(simulate('to = "nobody"\n'), DATA, "nobody")
+        self.refused(simulate(""), DATA, ":6: ", "`to`")
 
     def test_plans_are_compared_in_a_table(self):
         text = '[plan]\nkind = "star"\nhub = "b"\n' + "".join(f'[[member]]\nname = "{name}"\n' for name in "abc")
@@ -156,6 +171,27 @@ class Live(Case):
         self.assertEqual(json.loads(gw1.do("members", "--json"))["links"], [["gw1", "office"], ["gw2", "office"]])
         self.refused(office.weft("topology set", "star", "--hub", "gw1"), DATA, "'gw1' cannot be the hub")
         self.refused(gw1.weft("primary enable"), DATA, "'gw1' is a partial member")
+
+    def test_a_member_behind_a_relay_is_reported_as_it_is(self):
+        office = Node(self, "office")
+        here, there = (Node(self, name, "--join", office.url, "--hold", "site") for name in ("here", "there"))
+        eventually("it is reached", lambda: self.members(here).get("there", {}).get("via") == "office")
+        self.assertRegex(here.do("members"), r"(?m)^there +relayed .* office$")
+        self.assertEqual(json.loads(office.do("members", "--json"))["open_links"],
+                         [["here", "office"], ["office", "there"]])
+        self.refused(here.run("claim", "--gone", "there"), DATA, "reached through 'office'")
+        there.stop()
+        eventually("it has stopped", lambda: "there (stopped)" in here.do("status"))
+        self.assertIn("all is well", here.do("status"))
+        there.start()
+        eventually("it is back", lambda: self.members(here)["there"]["via"] == "office")
+        there.kill()
+        eventually("a warning", lambda: "members: 'there' is away" in here.do("status"))
+        self.assertEqual(self.members(here)["there"]["state"], "away")
+        with contextlib.closing(UnixConnection(here.dir / "control.sock")) as connection:
+            connection.request("GET", "/metrics")
+            metrics = connection.getresponse().read().decode()
+        self.assertIn('weft_member_reached{member="there"} 0', metrics)
 
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")

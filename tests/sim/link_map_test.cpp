@@ -77,9 +77,10 @@ struct relay_story : member_story {
         }
         return out;
     }
-    result<void> claim(const std::string& by, const std::string& gone) {
+    result<void> claim(const std::string& by, const std::string& gone,
+                       const std::string& area = "") {
         std::optional<result<void>> out;
-        at(by)->claim_rights({gone}, [&](const result<void>& how) { out = how; });
+        at(by)->area(area).claim_rights({gone}, [&](const result<void>& how) { out = how; });
         wait_until([&] { return out.has_value(); }, 70'000);
         return out.value_or(result<void>());
     }
@@ -173,11 +174,29 @@ BOOST_AUTO_TEST_CASE(a_planned_link_that_is_down_is_no_lag) {
         run_ms(120'000);
         const peer_status far = peer_of(at("a"), "d");
         BOOST_TEST((far.state == peer_state::failed && far.lag == lag_level::normal));
-        BOOST_TEST((far.via == "b" && far.lag_ms == 0 && far.lag_ops == 0));
+        BOOST_TEST((at("a")->status()->way_to("d") == "b" && far.lag_ms == 0 && far.lag_ops == 0));
         BOOST_TEST(seen("a", "d") == "relayed via b");
-        BOOST_TEST(warnings("a").find("changes reach it through 'b'") != std::string::npos);
+        BOOST_TEST(warnings("a").find("it is reached through 'b'") != std::string::npos);
         BOOST_TEST(!reported(at("a"), "lag.warning"));
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_planned_peer_stops_and_runs_again_behind_others) {
+    chain({"a", "b", "c", "d"});
+    set_plan(at("a"), {});
+    run_ms(30'000);
+    auto warns_of = [&](const char* peer) { return warnings("a").find(peer) != std::string::npos; };
+    BOOST_REQUIRE(at("d").stop());
+    run_ms(30'000);
+    BOOST_TEST((seen("a", "d") == "away, stopped" && !warns_of("peer:d")));
+
+    BOOST_REQUIRE(at("b").stop());
+    set_reach({{"a", "c"}, {"b", "c"}}, sim_reach::refused);
+    start(at("b"));
+    run_ms(30'000);
+    at("b").kill(false);
+    run_ms(30'000);
+    BOOST_TEST((seen("a", "b") == "away" && !peer_of(at("a"), "b").stopped));
 }
 
 BOOST_AUTO_TEST_CASE(a_relayed_member_has_the_lag_of_its_way) {
@@ -199,9 +218,58 @@ BOOST_AUTO_TEST_CASE(the_rights_of_a_living_member_are_not_claimed) {
         BOOST_REQUIRE(!refused);
         BOOST_TEST(refused.error().detail.find("reached through 'office'") != std::string::npos);
         s.at("till").kill(true); // the office has yet to notice
-        s.run_ms(kind == "metered" ? 60'000 : 0);
         BOOST_TEST(s.claim(kind, "till").has_value());
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_claim_in_a_named_area_follows_the_map_too) {
+    chain({"a", "office", "till"});
+    BOOST_REQUIRE(at("till")->area("shop").counter("n").increment());
+    run_ms(5'000);
+    const result<void> refused = claim("a", "till", "shop");
+    BOOST_TEST((!refused && refused.error().code == errc::invalid_argument));
+    at("till").kill(false);
+    BOOST_TEST(claim("a", "till", "shop").has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_break_at_any_moment_of_a_claim_is_no_death) {
+    chain({"a", "office", "till"});
+    auto let_till_reach = [&](sim_reach how) {
+        network().set_reach("till", "office", how);
+        network().set_reach("office", "till", how);
+    };
+    for (std::int64_t break_at_ms = 0; break_at_ms < 9'000; break_at_ms += 500) {
+        std::optional<result<void>> outcome;
+        at("a")->claim_rights({"till"}, [&](const result<void>& how) { outcome = how; });
+        run_ms(break_at_ms);
+        let_till_reach(sim_reach::refused);
+        run_ms(1'500);
+        let_till_reach(sim_reach::open);
+        wait_until([&] { return outcome.has_value(); });
+        BOOST_TEST((outcome && !*outcome && outcome->error().code == errc::invalid_argument));
+        run_ms(30'000);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_link_that_the_other_side_refuses_is_no_way) {
+    chain({"a", "b", "c"});
+    BOOST_REQUIRE(at("c")->pause_peer("b"));
+    run_ms(6'000);
+    for (int tenths = 0; tenths < 300; ++tenths) {
+        run_ms(100);
+        BOOST_REQUIRE(seen("a", "c") == "away");
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_stop_is_remembered_when_its_witness_stops_too) {
+    chain({"a", "b", "c", "d"});
+    for (const char* name : {"d", "c", "a"}) {
+        BOOST_REQUIRE(at(name).stop());
+        run_ms(10'000);
+    }
+    start(at("a"));
+    run_ms(20'000);
+    BOOST_TEST(seen("a", "d") == "away, stopped");
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_comes_back_during_a_claim_keeps_its_rights) {
@@ -212,9 +280,12 @@ BOOST_AUTO_TEST_CASE(a_member_that_comes_back_during_a_claim_keeps_its_rights) {
     network().set_reach("office", "a", sim_reach::refused);
     std::optional<result<void>> outcome;
     at("a")->claim_rights({"till"}, [&](const result<void>& how) { outcome = how; });
-    for (const char* name : {"till", "office"}) start(at(name));
     run_ms(10'000);
+    start(at("office"));
     network().set_reach("a", "office", sim_reach::open);
+    wait_until([&] { return linked(at("a")) == "office"; });
+    run_ms(4'000); // a running till dials again within that time
+    start(at("till"));
     wait_until([&] { return outcome.has_value(); });
     BOOST_TEST((outcome && !*outcome && outcome->error().code == errc::invalid_argument));
 }
@@ -297,8 +368,9 @@ BOOST_AUTO_TEST_CASE(sparse_worlds) {
     for (const std::uint64_t seed : seeds::ci) {
         sparse_world world({.seed = seed});
         world.run();
-        BOOST_TEST(world.converged(), "./dev sim " << seed << " --reach: "
-                                                   << (world.converged() ? "" : world.found().front()));
+        BOOST_TEST(world.converged(), "./dev sim "
+                                          << seed << " --reach: "
+                                          << (world.converged() ? "" : world.found().front()));
     }
 }
 

@@ -175,7 +175,8 @@ void sparse_world::run_ms(std::int64_t ms) {
         std::erase_if(linked_since_ms_, [&](const auto& e) { return !sampled.contains(e.first); });
         host_pairs lasting;
         for (const auto& link : sampled) {
-            if (virtual_ms() - linked_since_ms_.emplace(link, virtual_ms()).first->second >= lasting_ms)
+            if (virtual_ms() - linked_since_ms_.emplace(link, virtual_ms()).first->second >=
+                lasting_ms)
                 lasting.insert(link);
         }
         host_pairs changed;

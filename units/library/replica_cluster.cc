@@ -1,3 +1,4 @@
+#include "replica/cluster/absence_checks.cpp"
 #include "replica/cluster/area_holders.cpp"
 #include "replica/cluster/map_exchange.cpp"
 #include "replica/cluster/map_frame.cpp"

@@ -1,3 +1,4 @@
+#include "tests/replica/cluster/map_exchange_test.cpp"
 #include "tests/replica/cluster/member_registration_test.cpp"
 #include "tests/replica/cluster/membership_test.cpp"
 #include "tests/replica/cluster/neighbours_test.cpp"

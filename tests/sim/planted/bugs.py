@@ -478,6 +478,26 @@ OUTAGE_BUGS = [
      "older = PLANTED ? c.basics.formats.unable_to_read(areas_level) : c.basics.formats.known_below(areas_level);"),
 ]
 
+# In the rules by which a device heals. They are looked for in worlds with `--features all`.
+HEALING_BUGS = [
+    ("heals_without_all_holders", "replica/resets/heal_check.cpp",
+     "    if (!found.knows_all_holders)", "    if (!PLANTED && !found.knows_all_holders)"),
+    ("heals_beside_an_admissible_run", "replica/resets/heal_check.cpp",
+     "(has_admissible_run(all) ||", "((!PLANTED && has_admissible_run(all)) ||"),
+    ("healing_drops_work_of_others", "replica/resets/heal_check.cpp",
+     "    if (is_loss_accepted(found))", "    if (PLANTED || is_loss_accepted(found))"),
+]
+
+# In the map of links. They are looked for in sparse worlds.
+MAP_BUGS = [
+    ("lost_link_is_not_withdrawn", "topology/link_record.cpp",
+     "if (!is_removal(*old)) changed", "if (!PLANTED && !is_removal(*old)) changed"),
+    ("common_neighbours_rely_on_each_other", "topology/link_map.cpp",
+     "return first->nonce == nonce_;", "return !PLANTED && first->nonce == nonce_;"),
+    ("edge_is_never_a_bridge", "replica/cluster/map_exchange.cpp",
+     "is_needed = true;", "is_needed = !PLANTED;"),
+]
+
 # Where two features meet. They are looked for in worlds with `--features all`.
 FEATURE_BUGS = [
     ("new_member_does_not_wait_for_offers", "replica/links/handshake.cpp",

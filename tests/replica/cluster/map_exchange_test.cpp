@@ -1,0 +1,108 @@
+#include "replica/cluster/map_frame.hpp"
+#include "tests/replica/engine.hpp"
+
+#include <algorithm>
+
+// What a member sends of the map of links, and what it makes of a neighbour's frames.
+using namespace weft;
+using namespace weft::tests;
+
+namespace {
+
+// The member a, in a star around b. The member c is behind b.
+struct leaf_of_b : engine {
+    static constexpr std::uint64_t nonce_of_b = 77;
+    static constexpr std::uint64_t nonce_of_c = 78;
+
+    leaf_of_b() {
+        has_url();
+        lists_member("b");
+        lists_member("c");
+        lists(writes_of(plan_shape{.kind = plan_kind::star, .hub = "b"}));
+    }
+    void meets_b(std::uint64_t features) {
+        hello_message hello = hello_of("b", replica_id{20});
+        hello.formats = {{"b", format_level, 1}};
+        hello.features = feature_areas | feature_full | features;
+        opens(wire, hello);
+    }
+    void hears(const map_frame& frame) {
+        happens(received{wire, link_map_message{shared_bytes(encode_map_frame(frame))}, 100});
+    }
+    // Lets the time pass while b answers, and gives the frames that were sent meanwhile.
+    std::vector<map_frame> frames_within(std::int64_t ms) {
+        std::vector<map_frame> out;
+        for (; ms > 0; ms -= limits::map_batch_ms) {
+            now = now.after_ms(limits::map_batch_ms);
+            happens(received{wire, heartbeat_message{}, 100});
+            for (const send_message& one : effects<send_message>()) {
+                if (const auto* frame = std::get_if<link_map_message>(&one.what))
+                    out.push_back(decode_map_frame(frame->content.view).value());
+            }
+        }
+        return out;
+    }
+    [[nodiscard]] stated_link link_with_a() const {
+        return {"a", decisions.links.handshake.nonce()};
+    }
+    [[nodiscard]] member_state state_of_c() const {
+        return decisions.cluster(now).members.at(2).state;
+    }
+};
+
+} // namespace
+
+BOOST_FIXTURE_TEST_SUITE(map_exchange_test, leaf_of_b)
+
+BOOST_AUTO_TEST_CASE(an_older_member_gets_no_frame_and_hides_who_is_behind_it) {
+    meets_b(0);
+    BOOST_TEST(frames_within(20'000).empty());
+    BOOST_TEST((state_of_c() == member_state::relayed));
+    BOOST_TEST(!decisions.cluster(now).knows_reach);
+    const replica_status status = decisions.status(now);
+    BOOST_TEST((status.unmapped == std::vector<std::string>{"b"} && status.distant.empty()));
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_the_only_neighbour_does_not_state_is_away) {
+    meets_b(feature_link_map);
+    hears({.wants_records = true, .lists_all = true});
+    (void)frames_within(limits::away_ms);
+    BOOST_TEST((state_of_c() == member_state::away));
+}
+
+BOOST_AUTO_TEST_CASE(a_missing_record_is_asked_for_and_nobody_is_called_away_meanwhile) {
+    meets_b(feature_link_map);
+    lists_member("d");
+    hears({.wants_records = true,
+           .own = {{0, 1, {link_with_a(), {.peer = "c", .nonce = nonce_of_c, .relays = true}}}}});
+    const std::vector<map_frame> sent = frames_within(10'000);
+    BOOST_REQUIRE(!sent.empty());
+    BOOST_TEST((sent.back().held == std::vector<map_frame::held_record>{{nonce_of_c, 0}}));
+    BOOST_TEST(!decisions.cluster(now).knows_reach);
+    hears({.wants_records = true, .passed = {{"c", nonce_of_c, {0, 1, {{"b", nonce_of_b}}}}}});
+    BOOST_TEST(frames_within(3'000).empty());
+    BOOST_TEST(decisions.cluster(now).knows_reach);
+}
+
+BOOST_AUTO_TEST_CASE(an_update_that_does_not_fit_is_asked_for_whole) {
+    meets_b(feature_link_map);
+    (void)frames_within(1'000);
+    hears({.wants_records = true, .passed = {{"c", nonce_of_c, {4, 5, {}}}}});
+    const std::vector<map_frame> sent = frames_within(1'000);
+    BOOST_REQUIRE(sent.size() == 1U);
+    BOOST_TEST((sent[0].held == std::vector<map_frame::held_record>{{nonce_of_c, 0}}));
+}
+
+BOOST_AUTO_TEST_CASE(a_process_that_was_rolled_back_continues_above_what_others_hold) {
+    meets_b(feature_link_map);
+    hears({.wants_records = true, .lists_all = true, .held = {{link_with_a().nonce, 40}}});
+    BOOST_TEST(decisions.common->map_exchange.map().own().number() > 40U);
+}
+
+BOOST_AUTO_TEST_CASE(a_malformed_frame_ends_the_link) {
+    meets_b(feature_link_map);
+    hears({.own = {{0, 1, {{"z", 1}, {"y", 2}}}}});
+    BOOST_TEST(count<close_link>() == 1U);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
