@@ -66,7 +66,7 @@ BOOST_AUTO_TEST_CASE(an_older_member_gets_no_frame_and_hides_who_is_behind_it) {
 BOOST_AUTO_TEST_CASE(a_member_that_the_only_neighbour_does_not_state_is_away) {
     meets_b(feature_link_map);
     hears({.wants_records = true, .lists_all = true});
-    (void)frames_within(limits::away_ms);
+    (void)frames_within(limits::away_ms + limits::map_batch_ms);
     BOOST_TEST((state_of_c() == member_state::away));
 }
 
@@ -75,9 +75,9 @@ BOOST_AUTO_TEST_CASE(a_missing_record_is_asked_for_and_nobody_is_called_away_mea
     lists_member("d");
     hears({.wants_records = true,
            .own = {{0, 1, {link_with_a(), {.peer = "c", .nonce = nonce_of_c, .relays = true}}}}});
-    const std::vector<map_frame> sent = frames_within(10'000);
-    BOOST_REQUIRE(!sent.empty());
-    BOOST_TEST((sent.back().held == std::vector<map_frame::held_record>{{nonce_of_c, 0}}));
+    const std::vector<map_frame> frames = frames_within(10'000);
+    BOOST_REQUIRE(!frames.empty());
+    BOOST_TEST((frames.back().held == std::vector<map_frame::held_record>{{nonce_of_c, 0}}));
     BOOST_TEST(!decisions.cluster(now).knows_reach);
     hears({.wants_records = true, .passed = {{"c", nonce_of_c, {0, 1, {{"b", nonce_of_b}}}}}});
     BOOST_TEST(frames_within(3'000).empty());
@@ -88,9 +88,10 @@ BOOST_AUTO_TEST_CASE(an_update_that_does_not_fit_is_asked_for_whole) {
     meets_b(feature_link_map);
     (void)frames_within(1'000);
     hears({.wants_records = true, .passed = {{"c", nonce_of_c, {4, 5, {}}}}});
-    const std::vector<map_frame> sent = frames_within(1'000);
-    BOOST_REQUIRE(sent.size() == 1U);
-    BOOST_TEST((sent[0].held == std::vector<map_frame::held_record>{{nonce_of_c, 0}}));
+    const std::vector<link_map_message> frames = sent<link_map_message>();
+    BOOST_REQUIRE(frames.size() == 1U);
+    const map_frame asks = decode_map_frame(frames[0].content.view).value();
+    BOOST_TEST((asks.held == std::vector<map_frame::held_record>{{nonce_of_c, 0}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_process_that_was_rolled_back_continues_above_what_others_hold) {
