@@ -100,7 +100,9 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         if (p.last_error) peer.error = to_string(*p.last_error);
         peer.stopped = p.stopped && !p.blocked && !p.paused;
         if (before != nullptr) add_last_contact(peer, p, *before, now);
-        if (links.peers.reach.has_stopped(p.name) && !p.blocked && !p.paused && !is_refused(p))
+        const bool ran_afar = !p.ever_open || std::max(p.lag.relayed, p.lag.vouched) > p.heard;
+        if (ran_afar && links.peers.reach.has_stopped(p.name) && !p.blocked && !p.paused &&
+            !is_refused(p))
             peer.stopped = true;
     }
     if (p.blocked) {

@@ -38,6 +38,14 @@ map_exchange::map_exchange(const replica_options& options, step_context& step,
 // ---- what comes
 
 void map_exchange::on_received(const received& got) {
+    // A process may live for less than a batch. Unless it is seen, the stop before it excuses its crash.
+    if (!stopped_.empty() && std::holds_alternative<interest_message>(got.what)) {
+        const session* back = sessions_.find(got.session);
+        if (back != nullptr && stopped_.erase(back->name) > 0) {
+            is_stale_ = true;
+            next_batch_ = step_.now;
+        }
+    }
     const auto* incoming = std::get_if<link_map_message>(&got.what);
     const auto* notice = std::get_if<notice_message>(&got.what);
     const session* s =

@@ -179,7 +179,7 @@ class Live(Case):
         self.assertRegex(here.do("members"), r"(?m)^there +relayed .* office$")
         self.assertEqual(json.loads(office.do("members", "--json"))["open_links"],
                          [["here", "office"], ["office", "there"]])
-        self.refused(here.weft("claim", "--gone", "there"), DATA, "reached through 'office'")
+        self.refused(here.weft("claim", "--gone", "there"), DATA, "'there' is not gone")
         there.stop()
         eventually("it has stopped", lambda: "there (stopped)" in here.do("status"))
         self.assertIn("all is well", here.do("status"))

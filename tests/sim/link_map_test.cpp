@@ -261,6 +261,18 @@ BOOST_AUTO_TEST_CASE(a_link_that_the_other_side_refuses_is_no_way) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_crash_just_after_a_restart_is_no_clean_stop) {
+    chain({"a", "b"});
+    BOOST_REQUIRE(at("b").stop());
+    run_ms(10);
+    start(at("b"));
+    wait_until([&] { return linked(at("a")) == "b"; });
+    run_ms(10);
+    at("b").kill(false);
+    run_ms(10'000);
+    BOOST_TEST((seen("a", "b") == "away" && !peer_of(at("a"), "b").stopped));
+}
+
 BOOST_AUTO_TEST_CASE(a_stop_is_remembered_when_its_witness_stops_too) {
     chain({"a", "b", "c", "d"});
     for (const char* name : {"d", "c", "a"}) {
