@@ -3,7 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/links/join_addresses.hpp"
-#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/key_cache.hpp" // IWYU pragma: keep
 #include "replica/storage/block_store.hpp"
 #include "topology/cost.hpp"
 

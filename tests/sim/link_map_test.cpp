@@ -1,5 +1,5 @@
 // What members know and report of those that they have no link with.
-#include "health/health.hpp"
+#include "health/report.hpp"
 #include "replica/cluster/map_frame.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
