@@ -26,7 +26,7 @@ public:
     }
     ~unpacked_record() { destroy(load()); }
 
-    [[nodiscard]] bool is_decoded() const { return load() != nullptr; }
+    [[nodiscard]] bool is_decoded() const { return load() != nullptr; } // by `get`
     // A map with the record as its only child.
     [[nodiscard]] const map_store& get(const packed_key& record) const;
 
