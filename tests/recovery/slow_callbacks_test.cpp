@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_job_does_not_start_once_the_role_has_ended) {
     BOOST_REQUIRE(increment_x(*a).has_value());
     here.begun.get_future().wait();
     a->enable_primary({}, false, [](const result<void>&) {});
-    until([&] { return beside > 0; });
+    until([&] { return beside > 0 && a->primary().here; }); // jobs start a moment before that shows
     a->disable_primary([](const result<void>&) {});
     until([&] { return !a->primary().here; });
     here.may_end.set_value();
