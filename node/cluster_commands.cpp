@@ -91,7 +91,8 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
                                          "mesh, star, tree, regions or links")
         ->required()
         ->check(CLI::IsMember({"mesh", "star", "tree", "regions", "links"}).description(""));
-    set.add_option("--hub", shape.hub, "star: the member in the middle; by default the cheapest")
+    set.add_option("--hub", shape.hub,
+                   "the middle of a star, or the root of a tree; by default the cheapest member")
         ->type_name("MEMBER");
     set.add_option("--fan-out", shape.fan_out, "tree: children of each member; 8 by default")
         ->type_name("K")
@@ -122,6 +123,8 @@ void describe_topology(CLI::App& app, const chosen_command& chosen) {
         ->type_name("A=B")
         ->expected(1)
         ->take_all();
+    set.add_flag("--search", shape.search,
+                 "links: also dial pairs that are not listed, while members are cut off");
     set.add_flag("--dry-run", other.dry_run, "say what it would cost, and change nothing");
     report(set, other.how);
 }

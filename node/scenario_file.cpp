@@ -56,6 +56,7 @@ public:
         return read(*table, "part of a plan",
                     {{"kind", kind(into.kind)},
                      {"hub", text(into.hub)},
+                     {"search", flag(into.search)},
                      {"fan_out", count(into.fan_out, 2)},
                      {"redundancy", count(into.redundancy, 1)},
                      {"inside", kind(into.inside)},

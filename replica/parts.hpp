@@ -105,8 +105,8 @@ struct common_parts {
     common_parts(basic_parts& basics, history_parts& data, link_parts& links);
 
     weft::member_registration member_registration;
-    weft::neighbours neighbours;
     weft::map_exchange map_exchange;
+    weft::neighbours neighbours;
     weft::absence_checks absence_checks;
     weft::election_state election_state;
 };

@@ -327,7 +327,11 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
                           const link_parts& links, const common_parts& common, instant now) {
     const catalogue all =
         read_catalogue(data.history.objects()); // also what no step has looked at yet
-    cluster_status out{all.id, all.shape, {}, basics.formats.unable_to_read(types_level)};
+    cluster_status out{all.id,
+                       followed_shape(all, basics.formats),
+                       {},
+                       basics.formats.unable_to_read(types_level)};
+    out.root_waits_for = root_waits_for(all, basics.formats);
     out.open_links = common.map_exchange.map().open_links();
     out.knows_links = common.map_exchange.wants_records();
     out.knows_reach = links.peers.reach.is_complete();

@@ -425,6 +425,7 @@ public:
         }
         auto port = net_.ports_.find(name);
         std::string there = port == net_.ports_.end() ? name : port->second->host;
+        if (net_.on_dial) net_.on_dial(host_, there);
         bool reachable = !net_.way_of(host_, there).partition &&
                          !net_.way_of(there, host_).partition &&
                          !net_.without_power_.contains(there) &&

@@ -101,6 +101,8 @@ public:
     std::function<link_traits(const std::string& from, const std::string& to)> traits_of;
     // Called for every frame when the receiver gets it.
     std::function<void(const std::string& from, const std::string& to, byte_view body)> on_frame;
+    // Called for every dial when it begins.
+    std::function<void(const std::string& from, const std::string& to)> on_dial;
     // How many links are open.
     [[nodiscard]] std::size_t links() const;
     // The pairs of hosts with a link that carries frames both ways. Each has the lower name first.

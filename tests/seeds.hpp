@@ -23,6 +23,10 @@ inline constexpr auto plans = [] {
     return out;
 }();
 
+// Those on a sparse network.
+inline constexpr std::array<std::uint64_t, 14> sparse{1, 2, 3,  4,  5,  6,  7,
+                                                      8, 9, 10, 11, 12, 16, 30};
+
 // Those under rules for conflicts.
 inline constexpr auto conflicts = [] {
     std::array<std::uint64_t, 20> all{};

@@ -63,6 +63,20 @@ void link_graph::find_ways(std::size_t origin, ways& out) const {
         std::stable_sort(out.order.begin(), out.order.end(), nearer);
 }
 
+std::map<std::string, std::string> link_graph::first_on_ways(const std::vector<member>& members,
+                                                             std::size_t origin) const {
+    ways found;
+    find_ways(origin, found);
+    std::vector<std::size_t> first(size(), origin);
+    std::map<std::string, std::string> out;
+    for (std::size_t to : found.order) {
+        if (to == origin) continue;
+        first[to] = found.before[to] == origin ? to : first[found.before[to]];
+        out[members[to].name] = members[first[to]].name;
+    }
+    return out;
+}
+
 bool link_graph::relays(std::size_t which) const {
     const std::vector<std::size_t>& neighbours = linked_[which];
     std::vector<bool> is_neighbour(size());

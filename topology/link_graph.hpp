@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <string>
 #include <vector>
 
 namespace weft {
@@ -24,6 +26,12 @@ public:
     // The shortest ways from `origin` to all others. A way leads through a partial member only where every
     // way does. A later call with the same `out` uses its memory again.
     void find_ways(std::size_t origin, ways& out) const;
+    // For each other member that is reached, the first member on its way from `origin`, both by name.
+    // `members` are those that the graph was made of.
+    [[nodiscard]] std::map<std::string, std::string>
+    first_on_ways(const std::vector<member>& members, std::size_t origin) const;
+    // From now on ways lead to that member, but not through it.
+    void end_ways_at(std::size_t which) { linked_[which].clear(); }
 
     [[nodiscard]] std::size_t size() const { return linked_.size(); }
     // How many links there are. `size` counts the members.

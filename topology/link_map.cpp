@@ -150,17 +150,37 @@ map_reach link_map::reach(way_over links) const {
     return out;
 }
 
+std::vector<mapped_link> link_map::links(way_over which) const {
+    std::set<std::uint64_t> followed = reach(which).relays;
+    followed.insert(nonce_);
+    std::vector<mapped_link> out;
+    for (std::uint64_t nonce : followed) {
+        const std::string& name = nonce == nonce_ ? name_ : records_.at(nonce).name;
+        const link_record& record = nonce == nonce_ ? own_ : records_.at(nonce).record;
+        for (const stated_link& link : record.links()) {
+            if (link.peer == name || !counts(name, nonce, link, which)) continue;
+            const link_record* theirs = link.nonce == nonce_ ? &own_ : find(link.peer, link.nonce);
+            const stated_link* back = theirs != nullptr ? theirs->link_with(name, nonce) : nullptr;
+            const bool is_mutual =
+                back != nullptr && can_pass(*back, which) && followed.contains(link.nonce);
+            if (is_mutual && link.nonce < nonce) continue; // it was taken at the other end
+            // The record of a distant edge is not passed on, so one that is here may be old.
+            if (!is_mutual && nonce != nonce_) back = nullptr;
+            if (back == nullptr) back = &link;
+            out.push_back({name, link.peer,
+                           link.state == link_state::blocked || back->state == link_state::blocked,
+                           link.is_unwanted && back->is_unwanted, is_mutual});
+        }
+    }
+    return out;
+}
+
 std::vector<planned_link> link_map::open_links() const {
     std::vector<planned_link> out;
-    auto add = [&](const std::string& name, std::uint64_t nonce, const link_record& record) {
-        for (const stated_link& link : record.links()) {
-            if (link.peer == name || !counts(name, nonce, link, way_over::working_links)) continue;
-            out.push_back({std::min(name, link.peer), std::max(name, link.peer)});
-        }
-    };
-    add(name_, nonce_, own_);
-    for (std::uint64_t nonce : reach(way_over::working_links).relays)
-        add(records_.at(nonce).name, nonce, records_.at(nonce).record);
+    for (const mapped_link& link : links(way_over::working_links)) {
+        const auto [one, other] = std::minmax(link.stated_by, link.peer);
+        out.push_back({std::string(one), std::string(other)});
+    }
     std::sort(out.begin(), out.end());
     out.erase(std::unique(out.begin(), out.end()), out.end());
     return out;

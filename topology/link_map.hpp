@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weft {
@@ -37,6 +38,15 @@ struct map_reach {
     std::multimap<std::string, std::uint64_t, std::less<>>
         stopped;                // processes that stopped cleanly
     bool meets_blocked = false; // some link is blocked
+};
+
+// A link in a link_map. It is valid until the map changes.
+struct mapped_link {
+    std::string_view stated_by; // a member whose record is here
+    std::string_view peer;
+    bool is_blocked = false;  // at either end
+    bool is_unwanted = false; // by all ends that say so
+    bool is_mutual = false;   // ways go on through `peer`, whose record states the link, too
 };
 
 // The links that work in a cluster, as one process knows them: its own record, and the newest records of
@@ -77,6 +87,8 @@ public:
     // The shortest ways to all members. Of equally short ones, that with the fewest partial or metered
     // members counts, and then that with the least lag.
     [[nodiscard]] map_reach reach(way_over links) const;
+    // The links among this process and the members that it reaches over such links, each once.
+    [[nodiscard]] std::vector<mapped_link> links(way_over which) const;
     // The working links among this process and the members that it reaches. Each is sorted, and so are all.
     [[nodiscard]] std::vector<planned_link> open_links() const;
 

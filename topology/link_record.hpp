@@ -20,10 +20,11 @@ struct stated_link {
     std::string peer;        // its name
     std::uint64_t nonce = 0; // of the peer's process; 0 if that is not known
     link_state state = link_state::open;
-    std::uint8_t lag = 0;  // of the peer: 0 is normal, 1 a warning, 2 critical
-    bool relays = false;   // the peer states others, too, and records come over this link
-    bool is_edge = false;  // the peer is partial or metered, so it usually gets no records
-    bool is_older = false; // the peer is a full member whose release states no links
+    std::uint8_t lag = 0;     // of the peer: 0 is normal, 1 a warning, 2 critical
+    bool relays = false;      // the peer states others, too, and records come over this link
+    bool is_edge = false;     // the peer is partial or metered, so it usually gets no records
+    bool is_older = false;    // the peer is a full member whose release states no links
+    bool is_unwanted = false; // the plan does not ask this member for the link
 
     // Whether the two have a link, working or not.
     [[nodiscard]] bool is_linked() const {

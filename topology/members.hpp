@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weft {
@@ -25,6 +26,16 @@ struct member {
 
     bool operator==(const member&) const = default;
 };
+
+// The index of a member in a list that is sorted by name; the list's size if it is not there.
+[[nodiscard]] inline std::size_t index_by_name(const std::vector<member>& sorted,
+                                               std::string_view name) {
+    auto found =
+        std::lower_bound(sorted.begin(), sorted.end(), name,
+                         [](const member& m, std::string_view wanted) { return m.name < wanted; });
+    const bool is_there = found != sorted.end() && found->name == name;
+    return is_there ? static_cast<std::size_t>(found - sorted.begin()) : sorted.size();
+}
 
 // Whether a metered member can depend on this one for its only link.
 [[nodiscard]] inline bool can_serve_metered(const member& one) {

@@ -20,6 +20,7 @@ links_made region_links(members_view members, const plan_shape& shape) {
     stand_for.reserve(regions.size());
     plan_shape inside = shape;
     inside.kind = shape.inside;
+    inside.root = tree_root::ignored; // the gateways are on top
     for (const auto& [name, there] : regions) {
         auto made = links_for(there, inside);
         if (!made) return made;
@@ -32,7 +33,7 @@ links_made region_links(members_view members, const plan_shape& shape) {
         stand_for.back().name = name;
     }
 
-    plan_shape between = shape;
+    plan_shape between = inside;
     between.kind = shape.between;
     auto joined = links_for(pointers_to(stand_for), between);
     if (!joined) return joined;

@@ -29,16 +29,32 @@ struct planned_link {
     auto operator<=>(const planned_link&) const = default;
 };
 
+// What a tree does with plan_shape::hub.
+enum class tree_root : std::uint8_t {
+    on_top,  // it is the root
+    waits,   // it becomes the root once no member is of a release before 0.6.0
+    ignored, // such a release has set the plan, and the tree stays as it was there
+};
+
 // What an operator chooses; the members are the other half of a plan.
 struct plan_shape {
     plan_kind kind = plan_kind::mesh;
-    std::string hub{};                  // of a star; empty, gone or down: the cheapest member
+    // The hub of a star, or the root of a tree. If it is empty, gone or down: the cheapest member.
+    std::string hub{};
     std::uint32_t fan_out = 8;          // of a tree: how many members are below each
     std::uint32_t redundancy = 1;       // the death of any `redundancy` - 1 members cuts nobody off
     plan_kind inside = plan_kind::mesh; // regions: the plan inside each region
     plan_kind between = plan_kind::mesh; // regions: the plan of the gateways; mesh, star or tree
     std::vector<planned_link> links{};   // of the kind `links`
+    bool search = false; // links: members also dial pairs that are not listed, to end a split
+    tree_root root = tree_root::on_top; // replica::cluster sets the other values
 
+    // Whether members dial outside the plan while it leaves some of them apart.
+    [[nodiscard]] bool allows_search() const { return kind != plan_kind::links || search; }
+    // Whether it is a tree whose `hub` is the root, or is going to be.
+    [[nodiscard]] bool has_root() const {
+        return kind == plan_kind::tree && !hub.empty() && root != tree_root::ignored;
+    }
     bool operator==(const plan_shape&) const = default;
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <string_view>
 
 namespace weft {
 namespace {
@@ -17,12 +18,14 @@ namespace {
 class tree_planner {
 public:
     explicit tree_planner(const plan_shape& shape)
-        : fan_out_(shape.fan_out), tops_(shape.redundancy) {}
+        : fan_out_(shape.fan_out), tops_(shape.redundancy),
+          root_(shape.root == tree_root::on_top ? shape.hub : std::string_view()) {}
 
     // `members` are those whose hash is in [first, first + width], in order of their hash.
     result<void> place(members_view members, members_view over, std::uint64_t first,
                        std::uint64_t width) {
         std::vector<const member*> tops = best_of(members, tops_);
+        if (over.empty()) add_root(members, tops);
         while (!tops.empty() && (tops.back()->url.empty() ||
                                  ((tops.back()->down || tops.back()->metered) && !over.empty())))
             tops.pop_back();
@@ -52,8 +55,18 @@ public:
     std::vector<planned_link> links;
 
 private:
+    void add_root(members_view members, std::vector<const member*>& tops) const {
+        auto root = std::ranges::find_if(members, [this](const member* m) {
+            return m->name == root_ && !m->down && !m->url.empty();
+        });
+        if (root == members.end() || std::ranges::count(tops, *root) > 0) return;
+        tops.pop_back();
+        tops.insert(tops.begin(), *root);
+    }
+
     std::size_t fan_out_;
     std::size_t tops_;
+    std::string_view root_;
 };
 
 } // namespace

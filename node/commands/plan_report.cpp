@@ -78,6 +78,8 @@ void print(const std::vector<costed>& all) {
 std::string describe(const plan_shape& shape) {
     std::string out(to_string(shape.kind));
     if (shape.kind == plan_kind::star && !shape.hub.empty()) out += " around " + shape.hub;
+    if (shape.has_root() && shape.root == tree_root::on_top) out += " from " + shape.hub;
+    if (shape.kind == plan_kind::links && shape.search) out += ", with a search";
     if (shape.kind == plan_kind::tree) out += ", " + std::to_string(shape.fan_out) + " below each";
     if (shape.kind == plan_kind::regions) {
         out += ", " + std::string(to_string(shape.inside)) + " inside, " +
@@ -106,6 +108,7 @@ int report_plans(const std::vector<member>& members, const plan_shape& chosen,
     for (plan_kind kind : {plan_kind::mesh, plan_kind::star, plan_kind::tree, plan_kind::regions}) {
         plan_shape other = chosen;
         other.kind = kind;
+        other.root = tree_root::ignored; // the hub of a star is not meant as a root
         if (kind == chosen.kind) continue;
         if (auto possible = planned(members, other))
             all.push_back({other, cost_of(members, *possible)});

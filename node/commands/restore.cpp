@@ -24,7 +24,8 @@ std::string seconds_text(std::int64_t ms) {
 std::string command_to_set(const plan_shape& plan) {
     const plan_shape usual;
     std::string out = "weft topology set " + std::string(to_string(plan.kind));
-    if (!plan.hub.empty()) out += " --hub " + word_for_shell(plan.hub);
+    if (!plan.hub.empty() && plan.root != tree_root::ignored)
+        out += " --hub " + word_for_shell(plan.hub);
     if (plan.fan_out != usual.fan_out) out += " --fan-out " + std::to_string(plan.fan_out);
     if (plan.redundancy != usual.redundancy)
         out += " --redundancy " + std::to_string(plan.redundancy);
@@ -32,6 +33,7 @@ std::string command_to_set(const plan_shape& plan) {
     if (plan.between != usual.between) out += " --between " + std::string(to_string(plan.between));
     for (const planned_link& one : plan.links)
         out += " --link " + word_for_shell(one.dialer + "=" + one.acceptor);
+    if (plan.search) out += " --search";
     return out;
 }
 

@@ -129,6 +129,35 @@ std::vector<std::string> unlinked_by_plan(const cluster_status& now,
     return out;
 }
 
+// Says why the member that a tree names is not its root.
+void explain_root(const std::vector<member>& members, const plan_shape& shape,
+                  const std::vector<std::string>& waits_for) {
+    if (shape.kind != plan_kind::tree || shape.hub.empty()) return;
+    const std::string hub = "'" + shape.hub + "'";
+    auto named = std::ranges::find(members, shape.hub, &member::name);
+    if (shape.root == tree_root::ignored) {
+        print_error("the hub " + hub +
+                    " is ignored, because a release before 0.6.0 has set this plan. Set the plan "
+                    "again with 0.6.0 to make it the root");
+    } else if (shape.root == tree_root::waits) {
+        print_line("the root " + hub +
+                   " waits until these members are upgraded: " + comma_list(waits_for));
+    } else if (named != members.end() && named->url.empty()) {
+        print_line(hub + " has no URL: until it has one, the cheapest member is the root");
+    }
+}
+
+void explain_split(const cluster_status& now) {
+    if (now.shape.allows_search()) return;
+    std::vector<std::string> away;
+    for (const member_status& m : now.members) {
+        if (m.state == member_state::away && !m.stopped) away.push_back(m.name);
+    }
+    if (away.empty()) return;
+    print_error("no way leads to: " + comma_list(away) +
+                ". If they run, set this plan with --search to let members dial other pairs");
+}
+
 } // namespace
 
 int run(const scenario_command& args) {
@@ -174,7 +203,7 @@ int run(const topology_command& args) {
             "'weft topology set PLAN' begins a list of members");
         return done;
     }
-    const plan_shape& shape = args.set ? *args.set : now->shape;
+    const plan_shape& shape = args.set && args.dry_run ? *args.set : now->shape;
     if (!args.how.json) {
         print_line((!args.set      ? "plan: "
                     : args.dry_run ? "nothing was changed. It would be: "
@@ -187,6 +216,8 @@ int run(const topology_command& args) {
         if (!check_hub(members, shape))
             print_line("'" + shape.hub +
                        "' is a partial member now: the cheapest full one takes its place");
+        explain_root(members, shape, now->root_waits_for);
+        if (!args.set) explain_split(*now);
     }
     if (members.empty()) return done; // they are about to list themselves
     return report_plans(members, shape, args.how);

@@ -33,7 +33,6 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
         if (list.is_gone(one.member)) out.gone.insert(one.member);
     }
     out.ways = c.links.interests.ways();
-    out.takes_all = c.links.interests.takes_all();
     out.complete_mesh = c.links.membership.complete_mesh();
     out.knows_members = c.links.membership.knows_members();
     out.distant = c.links.expiry.distant_members();

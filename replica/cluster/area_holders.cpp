@@ -111,7 +111,7 @@ void area_holders::count_holders() {
     for (const peer_entry& p : peers_) {
         if (p.listed) durability_.of_members().seen_by(p.counted_as, p.durable);
     }
-    interests_.follow(circle_->ways, circle_->takes_all);
+    interests_.follow(circle_->ways);
     interests_.refresh();
 }
 

@@ -6,7 +6,6 @@
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 
-#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -18,10 +17,9 @@ namespace weft {
 struct member_circle {
     // The members that hold all areas. A peer that never answered is named by its URL.
     std::set<std::string> full;
-    std::set<std::string> gone;              // removed for good
-    std::set<std::string> should_link;       // the members that this one is to link with
-    std::map<std::string, std::string> ways; // as in interests::follow, and so is `takes_all`
-    bool takes_all = false;
+    std::set<std::string> gone;        // removed for good
+    std::set<std::string> should_link; // the members that this one is to link with
+    change_ways ways;
     bool complete_mesh = true;
     bool knows_members = true;
     std::vector<std::string> distant; // as in expiry::distant_members

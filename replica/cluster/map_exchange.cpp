@@ -28,7 +28,7 @@ bool knows_map(const session& s) { return is_accepted(s) && s.has(feature_link_m
 } // namespace
 
 map_exchange::map_exchange(const replica_options& options, step_context& step,
-                           const membership& membership, peers& peers, sessions& sessions,
+                           membership& membership, peers& peers, sessions& sessions,
                            session_teardown& session_teardown, std::uint64_t nonce)
     : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions),
       teardown_(session_teardown), reach_(peers.reach), nonce_(nonce), map_(options.name, nonce) {
@@ -68,6 +68,7 @@ void map_exchange::on_frame(const session& s, const map_frame& frame) {
     n.needs_bridge = frame.needs_bridge;
     n.question = std::max(n.question, frame.question);
     n.answered = std::max(n.answered, frame.answer);
+    if (frame.missing) n.missing = *frame.missing;
     if (frame.lists_all) n.has.clear();
     n.has_listed = n.has_listed || frame.lists_all;
     for (const auto& [nonce, number] : frame.held) {
@@ -121,6 +122,7 @@ void map_exchange::refresh() {
     state_view();
     for (auto& [id, n] : neighbours_) send(sessions_.at(id), n, alive);
     answer_callers();
+    if (membership_.listed().exists) membership_.mark(stale::map);
     if (options_.checks_steps) check_invariants(); // not in each step: it visits every link
 }
 
@@ -149,6 +151,32 @@ const link_record* map_exchange::record_of(const session& s, const neighbour& n)
     return n.has_sent_own ? map_.find(s.name, s.greeting.nonce) : nullptr;
 }
 
+const stated_link* map_exchange::stated_by_peer(const session& s) const {
+    const auto n = neighbours_.find(s.id);
+    const link_record* theirs = n != neighbours_.end() ? record_of(s, n->second) : nullptr;
+    return theirs != nullptr ? theirs->link_with(options_.name, nonce_) : nullptr;
+}
+
+// As in link_survey.
+bool map_exchange::joins_others(const session& s) const {
+    return !s.is_partial() ||
+           std::ranges::all_of(membership_.listed().members,
+                               [](const listed_member& one) { return one.what.partial; });
+}
+
+std::optional<std::set<std::string>> map_exchange::missing_by_neighbours() const {
+    if (wants_records_) return std::nullopt;
+    std::optional<std::set<std::string>> out;
+    for (const auto& [id, n] : neighbours_) {
+        const session* s = sessions_.find(id);
+        // A neighbour that wants no records has no other link.
+        if (s == nullptr || !n.wants_records || !joins_others(*s)) continue;
+        if (!out) out.emplace();
+        out->insert(n.missing.begin(), n.missing.end());
+    }
+    return out;
+}
+
 std::vector<stated_link> map_exchange::own_links() {
     std::map<std::string_view, stated_link> all;
     for (const auto& [id, s] : sessions_) {
@@ -162,7 +190,8 @@ std::vector<stated_link> map_exchange::own_links() {
                        .lag = static_cast<std::uint8_t>(peers_[*s.peer].lag.level),
                        .relays = theirs != nullptr && theirs->states_others(),
                        .is_edge = is_edge(s),
-                       .is_older = !knows_map(s) && !s.is_partial()};
+                       .is_older = !knows_map(s) && !s.is_partial(),
+                       .is_unwanted = !peers_[*s.peer].plan.should_link};
     }
     if (!has_recalled_ && !is_own_edge()) {
         for (const auto& [name, before] : peers_.recalled()) {
@@ -275,7 +304,8 @@ void map_exchange::add_view(const session& s, const neighbour& n, member_reach::
 // An edge is needed as a bridge if it has a link with a member that is not reached without edges.
 void map_exchange::find_bridges() {
     std::optional<map_reach> without_edges;
-    std::map<std::string_view, std::size_t> bridges;
+    // Partial bridges are counted apart, because they cannot stand in for a full one.
+    std::map<std::pair<std::string_view, bool>, std::size_t> bridges;
     for (auto& [id, n] : neighbours_) {
         const session& s = sessions_.at(id);
         const link_record* theirs = !is_own_edge() && is_edge(s) ? record_of(s, n) : nullptr;
@@ -285,7 +315,7 @@ void map_exchange::find_bridges() {
             for (const stated_link& link : theirs->links()) {
                 if (link.is_linked() && link.peer != options_.name &&
                     !without_edges->members.contains(link.peer) &&
-                    ++bridges[link.peer] <= bridges_each)
+                    ++bridges[{link.peer, s.is_partial()}] <= bridges_each)
                     is_needed = true;
             }
         }
@@ -347,6 +377,7 @@ void map_exchange::send(const session& s, neighbour& n, const map_reach& alive) 
     if (!n.wants_records && n.sent_view < view_.number() && (out.answer != 0 || !s.is_quiet()))
         out.view = view_.since(std::exchange(n.sent_view, view_.number()));
     add_records(s, n, alive, out);
+    add_missing(s, n, out);
     if (out == map_frame{.wants_records = n.sent_wants, .needs_bridge = n.sent_needs}) return;
     n.sent_wants = out.wants_records;
     n.sent_needs = out.needs_bridge;
@@ -386,6 +417,27 @@ void map_exchange::add_records(const session& s, neighbour& n, const map_reach& 
         size += encoded_bytes_max(to.passed.back().update);
         n.has[nonce] = one.record.number();
     }
+}
+
+// A member without records may be the only one that can dial those who are missing. A quiet link hears only
+// of members that it could dial, and that stay away.
+void map_exchange::add_missing(const session& s, neighbour& n, map_frame& to) {
+    if (n.wants_records) return;
+    std::vector<std::string> names;
+    if (wants_records_ && joins_others(s) && membership_.listed().shape.allows_search()) {
+        for (const auto& [name, since] : reach_.missing()) {
+            const listed_member* one = membership_.listed().find(name);
+            if (one == nullptr || name == s.name || (s.is_quiet() && one->what.url.empty()))
+                continue;
+            const instant from = since.after_ms(s.is_quiet() ? limits::metered_search_after_ms : 0);
+            if (step_.now < from) {
+                wake_at(from);
+            } else if (names.size() < limits::view_members_max) {
+                names.push_back(name);
+            }
+        }
+    }
+    if (names != n.sent_missing) to.missing = n.sent_missing = std::move(names);
 }
 
 // ---- questions

@@ -24,7 +24,7 @@ namespace weft {
 //   bridge   an edge that alone joins two parts of the cluster. It takes records and passes them on
 class map_exchange {
 public:
-    map_exchange(const replica_options& options, step_context& step, const membership& membership,
+    map_exchange(const replica_options& options, step_context& step, membership& membership,
                  peers& peers, sessions& sessions, session_teardown& session_teardown,
                  std::uint64_t nonce);
 
@@ -49,6 +49,10 @@ public:
     [[nodiscard]] const link_map& map() const { return map_; }
     // Whether it has the records of others. An edge usually knows only its own links.
     [[nodiscard]] bool wants_records() const { return wants_records_; }
+    // Whom this member is to search for, as its neighbours say. Nothing if its own map shows that.
+    [[nodiscard]] std::optional<std::set<std::string>> missing_by_neighbours() const;
+    // What the peer has stated about this link; null if nothing has come.
+    [[nodiscard]] const stated_link* stated_by_peer(const session& s) const;
     void check_invariants() const;
 
 private:
@@ -63,6 +67,7 @@ private:
         std::optional<instant> view_at;
         std::uint64_t question = 0; // that it waits for
         std::uint64_t answered = 0;
+        std::vector<std::string> missing;
 
         bool sent_wants = false;
         bool sent_needs = false;
@@ -70,6 +75,7 @@ private:
         std::uint64_t sent_own = 0;
         std::uint64_t sent_view = 0;
         std::uint64_t sent_question = 0;
+        std::vector<std::string> sent_missing;
         std::set<std::uint64_t> lacked;         // records that it is to send whole
         instant needed_from = instant::never(); // as a bridge
         std::optional<instant> paid_until;      // see may_send
@@ -90,6 +96,8 @@ private:
     [[nodiscard]] bool may_send(const session& s, const neighbour& n);
     void send(const session& s, neighbour& n, const map_reach& alive);
     void add_records(const session& s, neighbour& n, const map_reach& alive, map_frame& to);
+    void add_missing(const session& s, neighbour& n, map_frame& to);
+    [[nodiscard]] bool joins_others(const session& s) const;
     void answer_callers();
     [[nodiscard]] bool is_own_edge() const {
         return options_.is_partial() || options_.line == line_kind::metered;
@@ -98,7 +106,7 @@ private:
 
     const replica_options& options_;
     step_context& step_;
-    const membership& membership_;
+    membership& membership_;
     peers& peers_;
     sessions& sessions_;
     session_teardown& teardown_;

@@ -12,10 +12,13 @@ constexpr unsigned needs_bridge_bit = 2;
 constexpr unsigned lists_all_bit = 4;
 constexpr unsigned has_own_bit = 8;
 constexpr unsigned has_view_bit = 16;
+constexpr unsigned has_missing_bit = 32;
 // The byte of a statement: the state in three bits, the lag in two, and then these.
 constexpr unsigned relays_bit = 32;
 constexpr unsigned edge_bit = 64;
 constexpr unsigned older_bit = 128;
+// An unwanted link has this added to its state.
+constexpr unsigned unwanted_states = static_cast<unsigned>(link_state::lost);
 
 constexpr std::uint64_t record_number_max = std::uint64_t{1} << 62U; // so that it can always rise
 
@@ -27,10 +30,11 @@ void write_update(byte_writer& out, const record_update& update) {
     out.varint(update.links.size());
     for (const stated_link& link : update.links) {
         out.text(link.peer);
+        const unsigned state = static_cast<unsigned>(link.state) +
+                               (link.is_linked() && link.is_unwanted ? unwanted_states : 0);
         out.u8(static_cast<std::uint8_t>(
-            static_cast<unsigned>(link.state) | unsigned{link.lag} << 3U |
-            bit_if(link.relays, relays_bit) | bit_if(link.is_edge, edge_bit) |
-            bit_if(link.is_older, older_bit)));
+            state | unsigned{link.lag} << 3U | bit_if(link.relays, relays_bit) |
+            bit_if(link.is_edge, edge_bit) | bit_if(link.is_older, older_bit)));
         if (link.state != link_state::none) out.u64(link.nonce);
     }
 }
@@ -51,8 +55,9 @@ std::size_t read_bounded_count(byte_reader& in, std::size_t bytes_each, std::siz
 stated_link read_statement(byte_reader& in) {
     stated_link out{std::string(in.text(limits::name_bytes_max))};
     const unsigned bits = in.u8();
-    if ((bits & 7U) > static_cast<unsigned>(link_state::lost)) in.reject("an unknown state");
-    out.state = static_cast<link_state>(bits & 7U);
+    out.is_unwanted = (bits & 7U) > unwanted_states;
+    out.state = static_cast<link_state>((bits & 7U) - (out.is_unwanted ? unwanted_states : 0));
+    if (out.is_unwanted && !out.is_linked()) in.reject("an unknown state");
     out.lag = static_cast<std::uint8_t>(bits >> 3U & 3U);
     out.relays = (bits & relays_bit) != 0;
     out.is_edge = (bits & edge_bit) != 0;
@@ -91,7 +96,8 @@ bytes encode_map_frame(const map_frame& what) {
     out.u8(static_cast<std::uint8_t>(
         bit_if(what.wants_records, wants_records_bit) |
         bit_if(what.needs_bridge, needs_bridge_bit) | bit_if(what.lists_all, lists_all_bit) |
-        bit_if(what.own.has_value(), has_own_bit) | bit_if(what.view.has_value(), has_view_bit)));
+        bit_if(what.own.has_value(), has_own_bit) | bit_if(what.view.has_value(), has_view_bit) |
+        bit_if(what.missing.has_value(), has_missing_bit)));
     out.varint(what.question);
     out.varint(what.answer);
     out.varint(what.held.size());
@@ -107,10 +113,14 @@ bytes encode_map_frame(const map_frame& what) {
         out.u64(one.nonce);
         write_update(out, one.update);
     }
+    if (what.missing) {
+        out.varint(what.missing->size());
+        for (const std::string& name : *what.missing) out.text(name);
+    }
     return out.take();
 }
 
-// Further bits of the first byte, and bytes behind the last record, are left for later releases.
+// Further bits of the first byte, and bytes behind the last field, are left for later releases.
 result<map_frame> decode_map_frame(byte_view data) {
     byte_reader in(data);
     map_frame out;
@@ -133,6 +143,10 @@ result<map_frame> decode_map_frame(byte_view data) {
         if (one.name.empty()) in.reject("a record without a name");
         one.nonce = in.u64();
         one.update = read_update(in);
+    }
+    if ((bits & has_missing_bit) != 0) {
+        out.missing.emplace(read_bounded_count(in, 2, limits::view_members_max));
+        for (std::string& name : *out.missing) name = in.text(limits::name_bytes_max);
     }
     if (!in.good()) return fail(errc::bad_message, "a frame of the map of links: " + in.problem());
     return out;

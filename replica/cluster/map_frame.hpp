@@ -37,6 +37,8 @@ struct map_frame {
     std::optional<record_update> view =
         {}; // of whom the sender reaches, for a reader without records
     std::vector<passed_record> passed = {}; // of other processes
+    // For a reader without records: all members that it is to search for from now on.
+    std::optional<std::vector<std::string>> missing = {};
 
     bool operator==(const map_frame&) const = default;
 };

@@ -13,6 +13,7 @@ namespace {
 // planned link is up.
 constexpr std::int64_t needless_link_ms = 10'000;
 constexpr std::int64_t needless_paid_link_ms = 2'000;
+constexpr std::int64_t stays_spare_ms = 4 * limits::map_batch_ms;
 // The side that the plan does not tell to dial dials this much later.
 constexpr std::int64_t late_dial_ms = 500;
 // Many members that start together would dial each other all at once, and answer late. So a member with more
@@ -26,15 +27,6 @@ constexpr std::int64_t await_dial_ms_max = 30'000;
 // A member that was removed while it was away is dialed for so long, to tell it.
 constexpr std::int64_t removal_notice_ms = 86'400'000;
 
-// The index of a member in a list that is sorted by name; the list's size if it is not there.
-std::size_t place_of(const std::vector<member>& sorted, std::string_view name) {
-    auto found =
-        std::lower_bound(sorted.begin(), sorted.end(), name,
-                         [](const member& m, std::string_view wanted) { return m.name < wanted; });
-    bool there = found != sorted.end() && found->name == name;
-    return there ? static_cast<std::size_t>(found - sorted.begin()) : sorted.size();
-}
-
 bool on_probation(const peer_entry& p) { return p.plan.away && p.session; }
 
 } // namespace
@@ -43,22 +35,32 @@ neighbours::neighbours(const replica_options& options, random_generator& random,
                        durability& durability, membership& membership, peers& peers,
                        sessions& sessions, interests& interests, const addresses& addresses,
                        session_teardown& session_teardown, const rights_claims& claims,
-                       removals& removals)
+                       removals& removals, const member_formats& formats, const map_exchange& map)
     : options_(options), random_(random), step_(step), durability_(durability),
       membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
-      addresses_(addresses), teardown_(session_teardown), claims_(claims), removals_(removals) {}
+      addresses_(addresses), teardown_(session_teardown), claims_(claims), removals_(removals),
+      formats_(formats), map_(map), search_(options, random, step, membership, peers) {}
 
 void neighbours::follow_list() {
     trust_again();
-    if (!membership_.take(stale::links)) return;
-    find_links();
-    removals_.leave_removed();
+    const bool is_map_stale = membership_.take(stale::map);
+    if (membership_.take(stale::links)) {
+        find_links();
+        removals_.leave_removed();
+    } else if (is_map_stale) {
+        follow_map();
+    } else {
+        return;
+    }
     interests_.refresh();
 }
 
 void neighbours::tick() {
-    leave_links();
-    dial_what_is_due();
+    if (!peers_.empty()) {
+        leave_links();
+        dial_what_is_due();
+    }
+    if (step_.now >= search_.due()) search();
     if (planned_.failure.empty()) reports_failure_at_ = instant::never();
     if (step_.now < reports_failure_at_) return;
     reports_failure_at_ = instant::never();
@@ -66,10 +68,10 @@ void neighbours::tick() {
 }
 
 instant neighbours::due() const {
-    if (membership_.is_stale(stale::links)) return step_.now;
-    instant out = reports_failure_at_;
+    if (membership_.is_stale(stale::links) || membership_.is_stale(stale::map)) return step_.now;
+    instant out = std::min(reports_failure_at_, search_.due());
     for (const peer_entry& p : peers_) {
-        if (p.listed && !p.plan.should_link && p.session && sessions_.at(*p.session).dialed)
+        if (p.listed && !p.plan.should_link && p.session && p.plan.leave_at > step_.now)
             out = std::min(out, p.plan.leave_at);
         if (p.dialing.dials && !p.paused && !p.dialing.connecting && !p.session)
             out = std::min(out, p.dialing.next_dial);
@@ -100,7 +102,7 @@ void neighbours::follow_plan(std::vector<member> members) {
     // Two partial members stay without a link: else the death of the only full member would make a mesh of
     // them all.
     bool links_only_full =
-        members[place_of(members, options_.name)].partial && has_both_kinds(members);
+        members[index_by_name(members, options_.name)].partial && has_both_kinds(members);
     auto with_everybody = [&] { // except members that neither side can dial
         for (const member& one : members) {
             if (links_only_full && one.partial) continue;
@@ -110,20 +112,20 @@ void neighbours::follow_plan(std::vector<member> members) {
         }
         dialed = wanted;
     };
+    const plan_shape shape = followed_shape(membership_.listed(), formats_);
     for (bool more = true; more;) {
-        auto made = plan(members, membership_.listed().shape, 0);
+        auto made = plan(members, shape, 0);
         if (!made) {
             constexpr std::int64_t failure_lasts_ms = 5'000;
-            failure = "the members cannot be linked as a " +
-                      std::string(to_string(membership_.listed().shape.kind)) + ": " +
-                      made.error().detail + ". They are linked as a mesh";
+            failure = "the members cannot be linked as a " + std::string(to_string(shape.kind)) +
+                      ": " + made.error().detail + ". They are linked as a mesh";
             reports_failure_at_ =
                 std::min(reports_failure_at_, step_.now.after_ms(failure_lasts_ms));
             return with_everybody();
         }
         more = false;
         for (std::string& name : made->neighbours(options_.name)) {
-            member& one = members[place_of(members, name)];
+            member& one = members[index_by_name(members, name)];
             auto entry = peers_.named(name);
             bool away = entry && peers_[*entry].plan.away;
             more = more || (away && !one.down);
@@ -145,34 +147,6 @@ void neighbours::follow_plan(std::vector<member> members) {
     if (!linked) with_everybody();
 }
 
-// On a plan without circles each run can come only one way, so every link is asked for all changes. Otherwise
-// a member's changes are asked for on the first link of the shortest way to it.
-void neighbours::find_ways() {
-    const std::vector<planned_link>& planned = planned_.all.links();
-    bool takes_all = !planned.empty() && planned.size() < membership_.listed().members.size();
-    if (planned.empty() || takes_all) return interests_.follow({}, takes_all);
-    std::vector<planned_link> links;
-    for (const planned_link& link : planned) {
-        if (link.dialer != options_.name && link.acceptor != options_.name) links.push_back(link);
-    }
-    for (const auto& [id, s] : sessions_) {
-        if (s.open) links.push_back({options_.name, s.name});
-    }
-    std::vector<member> members = membership_.planned_members();
-    link_graph graph(members, link_plan(0, std::move(links)));
-    std::size_t here = place_of(members, options_.name);
-    link_graph::ways ways;
-    graph.find_ways(here, ways);
-    std::vector<std::size_t> by(members.size(), here); // the first member on the way to each
-    std::map<std::string, std::string> asked;
-    for (std::size_t to : ways.order) {
-        if (to == here) continue;
-        by[to] = ways.before[to] == here ? to : by[ways.before[to]];
-        asked[members[to].name] = members[by[to]].name;
-    }
-    interests_.follow(std::move(asked), false);
-}
-
 std::set<std::string> neighbours::relays() const {
     std::vector<member> members = membership_.planned_members();
     link_graph graph(members, planned_.all);
@@ -181,6 +155,111 @@ std::set<std::string> neighbours::relays() const {
         if (graph.relays(place)) out.insert(members[place].name);
     }
     return out;
+}
+
+// ---- the map of links
+
+void neighbours::follow_map() {
+    change_ways ways;
+    const catalogue& list = membership_.listed();
+    const bool is_listed = list.find(options_.name) != nullptr;
+    if (is_listed) {
+        const std::vector<member> members = membership_.planned_members();
+        // Where no search would replace a partial relay, an operator has chosen it.
+        const link_survey survey(members, options_.name, map_.map(), !list.shape.allows_search());
+        find_spare(survey);
+        find_missing(survey);
+        ways = find_ways(members, survey);
+    } else {
+        spare_.clear();
+        (void)peers_.reach.note_missing({}, step_.now);
+    }
+    // A complete mesh dials everybody anyway.
+    search_.follow(is_listed && list.shape.allows_search() && !membership_.complete_mesh() &&
+                   !options_.stands_in && !membership_.knows_removal());
+    peers_.is_dialed_by_missing = search_.is_in_majority() && !addresses_.own().url().empty();
+    if (ways == interests_.ways()) return;
+    interests_.follow(std::move(ways));
+    membership_.note_news(); // areas take the same ways
+}
+
+// A link has to stay spare for a while. A new link brings old records back into use until newer ones have
+// come. And a metered link may hold back for a keep-alive that another link of the way has been closed.
+void neighbours::find_spare(const link_survey& survey) {
+    const std::set<std::string> all =
+        map_.wants_records() ? survey.spare() : std::set<std::string>();
+    std::erase_if(spare_, [&](const auto& e) { return !all.contains(e.first); });
+    if (all.empty()) return;
+    const std::set<std::string> without_metered =
+        options_.line == line_kind::metered ? std::set<std::string>() : survey.spare(false);
+    for (const std::string& name : all) {
+        spare_link& one = spare_.try_emplace(name, spare_link{step_.now}).first->second;
+        one.wait_ms = without_metered.contains(name)
+                          ? stays_spare_ms
+                          : 2 * static_cast<std::int64_t>(options_.keep_alive_ms);
+    }
+}
+
+void neighbours::find_missing(const link_survey& survey) {
+    std::set<std::string> missing;
+    if (map_.wants_records() ? peers_.reach.is_complete() : peers_.reach.older().empty())
+        missing = survey.missing();
+    if (const auto told = map_.missing_by_neighbours())
+        std::erase_if(missing, [&](const std::string& name) { return !told->contains(name); });
+    if (!peers_.reach.note_missing(missing, step_.now)) return;
+    membership_.note_news();
+    // The search may have kept an entry that it needs no more.
+    if (std::ranges::any_of(peers_, [this](const peer_entry& p) { return search_.needs(p); }))
+        membership_.mark(stale::links);
+}
+
+// A member's changes are asked for on the first link of the shortest way to it: in the map if that has one,
+// else in the plan. On a plan without circles each run can come only one way, so every link is asked for all.
+change_ways neighbours::find_ways(const std::vector<member>& members,
+                                  const link_survey& survey) const {
+    const std::vector<planned_link>& planned = planned_.all.links();
+    change_ways out{.takes_all = !planned.empty() && planned.size() < members.size()};
+    if (!planned.empty() && !out.takes_all) {
+        std::vector<planned_link> links;
+        for (const planned_link& link : planned) {
+            if (link.dialer != options_.name && link.acceptor != options_.name)
+                links.push_back(link);
+        }
+        for (const auto& [id, s] : sessions_) {
+            if (s.open) links.push_back({options_.name, s.name});
+        }
+        out.via = link_graph(members, link_plan(0, std::move(links)))
+                      .first_on_ways(members, index_by_name(members, options_.name));
+    }
+    if (!map_.wants_records()) return out;
+    const bool is_mesh = planned.empty();
+    std::set<std::string> sparse = survey.not_linked_with_all();
+    for (const member& one : members) {
+        const member_reach::known_member* known = peers_.reach.find(one.name);
+        if (known != nullptr && !known->is_reached &&
+            (is_mesh || peers_.reach.is_away(one.name, step_.now)))
+            out.via[one.name].clear();
+    }
+    if (is_mesh && sparse.empty()) return out;
+    for (auto& [name, first] : survey.ways(planned_.all)) {
+        if (!is_mesh || first != name) out.via[name] = std::move(first);
+    }
+    // The links between two older members are not in the map.
+    for (const std::string& name : peers_.reach.older()) sparse.erase(name);
+    if (membership_.complete_mesh()) out.not_linked_with_all = std::move(sparse);
+    return out;
+}
+
+void neighbours::search() {
+    const member* target = search_.take_target();
+    peer_entry* p = target != nullptr ? entry_for(*target) : nullptr;
+    if (p == nullptr) return;
+    membership_.mark(stale::count);
+    membership_.mark(stale::links);
+    if (p->dialing.dials || p->paused || p->dialing.connecting || p->session)
+        return; // the entry was given with that URL
+    p->plan.is_searched = p->dialing.connecting = true;
+    step_.ask(dial{peers_.id_of(*p), p->url});
 }
 
 // ---- the peer table
@@ -276,7 +355,7 @@ void neighbours::find_links() {
         enter_neighbours();
     }
     if (membership_.take(stale::count)) count_members();
-    find_ways();
+    follow_map();
     bool planned = membership_.listed().find(options_.name) != nullptr;
     bool alone = std::none_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return e.second.open; });
@@ -300,6 +379,7 @@ void neighbours::find_links() {
             p.dialing.dials = p.plan.dialable && step_.now < p.plan.calls_until;
         if (options_.stands_in) p.dialing.dials = false;
         if (!p.plan.should_link) p.plan.away = false;
+        if (p.plan.should_link || (!p.session && !p.dialing.connecting)) p.plan.is_searched = false;
         if (p.plan.should_link && !was_wanted) p.plan.should_link_since = step_.now;
         if (p.dialing.dials && !did_dial) {
             bool waits = p.listed && planned && !planned_.dialed.contains(p.name);
@@ -311,7 +391,8 @@ void neighbours::find_links() {
             p.plan.leave_at = step_.now.after_ms(needless_link_ms);
         if (leaves_soon && !p.plan.should_link)
             p.plan.leave_at = std::min(p.plan.leave_at, step_.now.after_ms(needless_paid_link_ms));
-        bool used = !p.listed || p.plan.should_link || p.given || p.paused || p.dialing.connecting;
+        bool used = !p.listed || p.plan.should_link || p.given || p.paused ||
+                    p.dialing.connecting || search_.needs(p);
         if (!used && !p.session) p = {};
     }
     choose_join_addresses(peers_, membership_.listed(), options_.line, alone, step_.now);
@@ -325,6 +406,20 @@ void neighbours::trust_again() {
     }
 }
 
+// Whether this side closes a link that it has not wanted for long enough.
+bool neighbours::may_leave(const peer_entry& p, const session& s) const {
+    // Older members hide the links behind them, so hardly a link would be seen to be spare.
+    if (!peers_.reach.older().empty() && s.dialed && !p.plan.is_searched &&
+        !s.greeting.finds_missing)
+        return true;
+    const stated_link* theirs = map_.stated_by_peer(s);
+    const bool is_given_up = theirs != nullptr && theirs->is_unwanted;
+    const auto spare = spare_.find(p.name);
+    return spare != spare_.end() &&
+           step_.now.ms_since(spare->second.since) >= spare->second.wait_ms &&
+           (s.has(feature_link_map) ? is_given_up : s.dialed);
+}
+
 void neighbours::leave_links() {
     std::vector<session_id> needless;
     auto is_listed_partial = [this](const std::string& name) {
@@ -332,8 +427,15 @@ void neighbours::leave_links() {
         return one != nullptr && one->what.partial;
     };
     for (peer_entry& p : peers_) {
-        if (!p.listed || p.plan.should_link || !p.session || step_.now < p.plan.leave_at) continue;
+        if (!p.listed || p.plan.should_link || !p.session) continue;
         const session& s = sessions_.at(*p.session);
+        // Others may count on a wanted link. They need time to hear that it is wanted no more.
+        if (const stated_link* theirs = map_.stated_by_peer(s);
+            theirs != nullptr && !theirs->is_unwanted) {
+            p.plan.leave_at =
+                step_.now.after_ms(p.metered ? needless_paid_link_ms : needless_link_ms);
+        }
+        if (step_.now < p.plan.leave_at) continue;
         // A member that has become a full one needs a link that lasts, to tell the list.
         bool is_promoted = (s.is_full() && is_listed_partial(p.name)) ||
                            (!options_.is_partial() && is_listed_partial(options_.name));
@@ -342,7 +444,7 @@ void neighbours::leave_links() {
                            return e.second.open && e.first != s.id;
                        });
         if (is_promoted || is_last) p.plan.leave_at = step_.now.after_ms(needless_link_ms);
-        if (s.dialed && !is_promoted && !is_last) needless.push_back(*p.session);
+        if (!is_promoted && !is_last && may_leave(p, s)) needless.push_back(*p.session);
     }
     for (session_id id : needless)
         teardown_.drop(id, {errc::closed, "the plan has no such link"}, false);
@@ -386,6 +488,7 @@ void neighbours::on_peer_command(const peer_command& command) {
 }
 
 void neighbours::on_network_change() {
+    search_.hurry();
     for (peer_entry& p : peers_) {
         p.dialing.failures = p.dialing.refusals = p.dialing.ended_programs = 0;
         p.dialing.idle = {}; // the new network may have other proxies

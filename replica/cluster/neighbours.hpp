@@ -1,5 +1,7 @@
 #pragma once
 #include "base/random.hpp"
+#include "replica/cluster/link_search.hpp"
+#include "replica/cluster/map_exchange.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/links/addresses.hpp"
 #include "replica/links/interests.hpp"
@@ -10,10 +12,13 @@
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/event.hpp"
+#include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
+#include "topology/link_survey.hpp"
 #include "topology/plan.hpp"
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -32,14 +37,17 @@ namespace weft {
 //                 talking. A member that comes and goes must stay for a while before others depend on it
 //                 again, twice as long each time
 //   partial       a partial member that lost all its links dials every full member, and no partial one
-//   leave         a link that is needed no longer stays a while, and then the side that dialed it closes it
+//   leave         a link that is needed no longer stays a while. It is closed once neither side wants it, and
+//                 better links join the two (link_survey::spare). So the only way to a member stays open
+//   search        members that the map of links does not reach are dialed in turn, by `link_search`
 //   joins         a joining peer counts as a member until the list of members exists, also without a link
 class neighbours {
 public:
     neighbours(const replica_options& options, random_generator& random, step_context& step,
                durability& durability, membership& membership, peers& peers, sessions& sessions,
                interests& interests, const addresses& addresses, session_teardown& session_teardown,
-               const rights_claims& claims, removals& removals);
+               const rights_claims& claims, removals& removals, const member_formats& formats,
+               const map_exchange& map);
 
     // Follows the list of members, if the list or a link changed.
     void follow_list();
@@ -62,15 +70,21 @@ public:
 private:
     void make_plan();
     void follow_plan(std::vector<member> members);
-    void find_ways();
+    void follow_map();
+    void find_spare(const link_survey& survey);
+    void find_missing(const link_survey& survey);
+    [[nodiscard]] change_ways find_ways(const std::vector<member>& members,
+                                        const link_survey& survey) const;
     [[nodiscard]] peer_entry* entry_for(const member& listed);
     void enter_neighbours();
     [[nodiscard]] bool joins(const peer_entry& p) const;
     void count_members();
     void find_links();
     void trust_again();
+    [[nodiscard]] bool may_leave(const peer_entry& p, const session& s) const;
     void leave_links();
     void dial_what_is_due();
+    void search();
 
     const replica_options& options_;
     random_generator& random_;
@@ -84,6 +98,14 @@ private:
     session_teardown& teardown_;
     const rights_claims& claims_;
     removals& removals_;
+    const member_formats& formats_;
+    const map_exchange& map_;
+    link_search search_;
+    struct spare_link {
+        instant since;
+        std::int64_t wait_ms = 0;
+    };
+    std::map<std::string, spare_link> spare_; // as in link_survey
 
     struct {
         std::set<std::string> linked; // members that this replica should be linked with

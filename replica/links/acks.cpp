@@ -3,8 +3,16 @@
 #include "base/limits.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace weft {
+namespace {
+
+// A peer sends each confirmation once for as long as it is asked. So they are kept for longer than the peer
+// takes to notice that nobody asks.
+constexpr std::int64_t keep_confirmations_ms = 3 * std::int64_t{limits::ack_at_once_ms};
+
+} // namespace
 
 acks::acks(const replica_options& options, const step_context& step, const own_ids& ids,
            durability& durability, const history& history, const membership& membership,
@@ -88,9 +96,27 @@ instant acks::due() const {
 
 // ---- members without a link
 
-// On a complete mesh no acknowledgement has to be relayed.
+// On a complete mesh whose links all work, no acknowledgement has to be relayed.
 bool acks::relays() const {
-    return !membership_.complete_mesh() && membership_.listed().find(options_.name) != nullptr;
+    return (!membership_.complete_mesh() || !interests_.ways().not_linked_with_all.empty()) &&
+           membership_.listed().find(options_.name) != nullptr;
+}
+
+// A member that is linked with all others gets their Acks directly.
+bool acks::needs_relay(const session& asker, replica_id whose) const {
+    return whose != asker.their_id || !membership_.complete_mesh() ||
+           interests_.ways().not_linked_with_all.contains(asker.name);
+}
+
+// A question goes only along the way that the origin's changes take. Otherwise it could run in a circle.
+bool acks::is_on_way(const session& s, replica_id origin) const {
+    auto known = history_.origins().find(origin);
+    if (origin == ids_.id() || known == history_.origins().end()) return false;
+    const std::string& member = known->second.who.member;
+    const auto& via = interests_.ways().via;
+    if (auto way = via.find(member); way != via.end()) return way->second == s.name;
+    return std::ranges::none_of(
+        sessions_, [&](const auto& e) { return e.second.open && e.second.their_id == origin; });
 }
 
 void acks::on_relay(session& s, const relay_message& incoming) {
@@ -99,39 +125,38 @@ void acks::on_relay(session& s, const relay_message& incoming) {
         if (one.origin == ids_.id() && one.counter <= history_.applied().at(ids_.id()))
             lags_.hear_of_unlinked(s.id, one);
     }
-    if (membership_.complete_mesh()) return answer_relay(s, incoming);
-    if (!relays()) return;
+    // An origin that waits says so in its Acks. With this question it only measures lag.
+    if (membership_.complete_mesh() && std::ranges::count(incoming.awaited, s.their_id) > 0)
+        return answer_origin(s);
+    if (membership_.listed().find(options_.name) == nullptr) return;
     std::vector<replica_id> whose;
-    for (replica_id id : incoming.awaited) {
-        auto known = history_.origins().find(id);
-        if (id == ids_.id() || known == history_.origins().end()) continue;
-        // The question goes only along the way that the changes take. Otherwise it could run in a circle.
-        auto way = interests_.ways().find(known->second.who.member);
-        if (way == interests_.ways().end() || way->second == s.name) whose.push_back(id);
-    }
+    std::ranges::copy_if(incoming.awaited, std::back_inserter(whose),
+                         [&](replica_id id) { return is_on_way(s, id); });
     if (!whose.empty()) await(s, whose);
+    if (s.stands_still()) return; // its counters may be those of another history
     for (const auto& one : incoming.confirmed) {
-        if (one.member == options_.name || one.counter > history_.applied().at(one.origin))
-            continue;
+        if (one.member == options_.name) continue;
         if (one.origin == ids_.id()) {
+            if (one.counter > history_.applied().at(one.origin)) continue;
             version_vector there;
             there.advance(one.origin, one.counter);
             durability_.of_members().seen_by(one.member, there);
-        } else {
+        } else if (history_.origins().contains(one.origin)) {
             std::uint64_t& newest = confirmed_[one.origin][one.member];
             newest = std::max(newest, one.counter);
+            forgets_at_ = step_.now.after_ms(keep_confirmations_ms);
         }
     }
 }
 
 // On a complete mesh, a peer asks only about members with which its own links are broken.
-void acks::answer_relay(session& s, const relay_message& incoming) {
+void acks::answer_origin(session& s) {
     relay_message out;
-    for (replica_id id : incoming.awaited) {
-        for (const auto& [other_id, other] : sessions_) {
-            if (other_id != s.id && other.open)
-                out.confirmed.push_back({other.name, id, other.their_durable.at(id)});
-        }
+    for (const auto& [other_id, other] : sessions_) {
+        if (other_id == s.id || !other.open || other.stands_still()) continue;
+        out.confirmed.push_back(
+            {other.name, s.their_id,
+             std::min(other.their_durable.at(s.their_id), history_.applied().at(s.their_id))});
     }
     if (!out.confirmed.empty()) sessions_.send(s, std::move(out));
 }
@@ -141,8 +166,9 @@ std::vector<replica_id> acks::awaited_beyond(const session& s) const {
     std::vector<replica_id> out;
     for (const auto& [id, other] : sessions_) {
         if (id == s.id || !other.open || step_.now >= other.acks.at_once_until) continue;
-        std::copy_if(other.acks.awaits.begin(), other.acks.awaits.end(), std::back_inserter(out),
-                     [&](replica_id whose) { return whose != s.their_id; });
+        std::copy_if(
+            other.acks.awaits.begin(), other.acks.awaits.end(), std::back_inserter(out),
+            [&](replica_id whose) { return whose != s.their_id && needs_relay(other, whose); });
     }
     std::sort(out.begin(), out.end());
     out.erase(std::unique(out.begin(), out.end()), out.end());
@@ -150,8 +176,8 @@ std::vector<replica_id> acks::awaited_beyond(const session& s) const {
 }
 
 void acks::relay() {
+    if (!confirmed_.empty() && step_.now >= forgets_at_) confirmed_.clear();
     if (!relays()) return;
-    bool any = false;
     for (auto& [id, s] : sessions_) {
         if (!s.open) continue;
         relay_message out;
@@ -162,17 +188,20 @@ void acks::relay() {
         s.acks.relayed = awaited;
         if (again) out.awaited = std::move(awaited);
         if (step_.now < s.acks.at_once_until) {
-            any = true;
+            forgets_at_ = step_.now.after_ms(keep_confirmations_ms);
             auto confirm = [&](const std::string& member, replica_id whose, std::uint64_t counter) {
-                if (member == s.name || counter == 0) return;
+                // What is not here yet may belong to another history.
+                if (member == s.name || counter == 0 || counter > history_.applied().at(whose))
+                    return;
                 std::uint64_t& confirmed = s.acks.confirmed[{whose, member}];
                 if (counter <= confirmed) return;
                 confirmed = counter;
                 out.confirmed.push_back({member, whose, counter});
             };
             for (replica_id whose : s.acks.awaits) {
+                if (!needs_relay(s, whose)) continue;
                 for (const auto& [other_id, other] : sessions_) {
-                    if (other_id != id && other.open)
+                    if (other_id != id && other.open && !other.stands_still())
                         confirm(other.name, whose, other.their_durable.at(whose));
                 }
                 if (auto known = confirmed_.find(whose); known != confirmed_.end()) {
@@ -183,7 +212,6 @@ void acks::relay() {
         }
         if (!out.awaited.empty() || !out.confirmed.empty()) sessions_.send(s, std::move(out));
     }
-    if (!any) confirmed_.clear();
 }
 
 } // namespace weft

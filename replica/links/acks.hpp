@@ -47,7 +47,9 @@ private:
     void ack_at_once(session& s);
     void await(session& s, const std::vector<replica_id>& whose);
     [[nodiscard]] bool relays() const;
-    void answer_relay(session& s, const relay_message& incoming);
+    [[nodiscard]] bool is_on_way(const session& s, replica_id origin) const;
+    [[nodiscard]] bool needs_relay(const session& asker, replica_id whose) const;
+    void answer_origin(session& s);
     [[nodiscard]] std::vector<replica_id> awaited_beyond(const session& s) const;
 
     const replica_options& options_;
@@ -63,6 +65,7 @@ private:
     instant next_acks_ = instant::never();
     // Replica id -> member without a link to this one -> the newest operation that it has on its disk.
     std::map<replica_id, std::map<std::string, std::uint64_t>> confirmed_;
+    instant forgets_at_; // these confirmations
 };
 
 } // namespace weft

@@ -230,7 +230,10 @@ bool handshake::leave_join_address(session& s, const hello_message& hello) {
     bool is_linked = std::ranges::any_of(sessions_, [&](const auto& e) {
         return e.second.open && e.second.greeting.nonce == hello.process_nonce;
     });
+    s.greeting.finds_missing =
+        membership_.listed().shape.allows_search() && peers_.reach.missing().contains(hello.name);
     bool is_unplanned = address->dialing.is_patient && membership_.is_listed() &&
+                        !s.greeting.finds_missing &&
                         membership_.listed().find(hello.name) != nullptr &&
                         !(member && peers_[*member].plan.should_link);
     bool is_needless = is_linked || is_unplanned || (member && peers_[*member].paused);

@@ -70,7 +70,7 @@ std::string holders::behind(const version_vector& floor) const {
     std::string out;
     for (const peer_entry& p : peers_) {
         if (p.url.empty() || p.durable.covers(floor) || membership_.listed().is_gone(p.name) ||
-            (p.listed && !p.plan.should_link) || (p.too_old && !p.configured))
+            (p.listed && !p.plan.should_link && !p.session) || (p.too_old && !p.configured))
             continue;
         add_quoted(out, p.shown_name());
     }

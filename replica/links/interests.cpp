@@ -11,11 +11,6 @@ interests::interests(const step_context& step, const durability& durability, con
                      sessions& sessions)
     : step_(step), durability_(durability), history_(history), sessions_(sessions) {}
 
-void interests::follow(std::map<std::string, std::string> ways, bool takes_all) {
-    ways_ = std::move(ways);
-    takes_all_ = takes_all;
-}
-
 void interests::forget(session_id id) {
     std::erase_if(source_of_, [id](const auto& e) { return e.second == id; });
 }
@@ -29,14 +24,14 @@ bool interests::below_floor(const session& s) const {
 // For each origin the session that is asked for its runs: the one that a repair found, else the plan's.
 std::map<replica_id, session_id> interests::sources() const {
     std::map<replica_id, session_id> out = source_of_;
-    if (ways_.empty()) return out;
+    if (ways_.via.empty() || ways_.takes_all) return out;
     std::map<std::string_view, session_id> linked;
     for (const auto& [id, s] : sessions_) {
         if (s.open && !s.state.below_floor) linked[s.name] = id;
     }
     for (const auto& [id, known] : history_.origins()) {
-        auto way = ways_.find(known.who.member);
-        if (way == ways_.end()) continue;
+        auto way = ways_.via.find(known.who.member);
+        if (way == ways_.via.end()) continue;
         if (auto by = linked.find(way->second); by != linked.end()) out.try_emplace(id, by->second);
     }
     return out;
@@ -57,7 +52,7 @@ void interests::refresh() {
         interest_message want;
         std::set<replica_id>& found_here = found_at[id];
         found_here.insert(s.their_id);
-        bool all = s.interest.repairing || takes_all_;
+        bool all = s.interest.repairing || ways_.takes_all;
         want.only_own = !all && &s != rest && found_here.size() == 1;
         if (!all && !want.only_own) {
             std::set<replica_id> elsewhere;

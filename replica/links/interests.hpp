@@ -5,12 +5,26 @@
 #include "replica/step/step_context.hpp"
 
 #include <map>
+#include <set>
 #include <string>
+#include <utility>
 
 namespace weft {
 
-// Owns `session::asking`, the ways that the plan gives, and the sources that repairs found. Decides which
-// link is asked for the changes of which origin, and tells each peer in an Interest.
+// Which way the changes of each member take to this one.
+struct change_ways {
+    // For a member, the neighbour that is asked for its changes. It is empty if no way leads to the member.
+    // A member is left out if nothing is known, and in a mesh if it is a neighbour itself.
+    std::map<std::string, std::string> via = {};
+    bool takes_all = false; // every link is asked for all changes
+    // In a complete mesh: the members that lack a link with some member that is reached.
+    std::set<std::string> not_linked_with_all = {};
+
+    bool operator==(const change_ways&) const = default;
+};
+
+// Owns `session::asking`, the ways that `neighbours` finds, and the sources that repairs found. Decides
+// which link is asked for the changes of which origin, and tells each peer in an Interest.
 //
 // Every peer is asked for its own changes. The changes of a third member are asked of the neighbour on the
 // way to that member; on a mesh, of the peer with the lowest id. A peer that has had more of an origin for a
@@ -20,11 +34,8 @@ public:
     interests(const step_context& step, const durability& durability, const history& history,
               sessions& sessions);
 
-    // `ways` gives for each member the neighbour that is asked for its changes. With `takes_all` every link
-    // is asked for all changes.
-    void follow(std::map<std::string, std::string> ways, bool takes_all);
-    [[nodiscard]] const std::map<std::string, std::string>& ways() const { return ways_; }
-    [[nodiscard]] bool takes_all() const { return takes_all_; }
+    void follow(change_ways ways) { ways_ = std::move(ways); }
+    [[nodiscard]] const change_ways& ways() const { return ways_; }
     // Sends an Interest to each peer that is to send something else than before.
     void refresh();
     // Looks whether the peer has something that does not come here. True if `refresh` is due.
@@ -45,8 +56,7 @@ private:
     const history& history_;
     sessions& sessions_;
 
-    bool takes_all_ = false;
-    std::map<std::string, std::string> ways_;
+    change_ways ways_;
     std::map<replica_id, session_id> source_of_; // the session that a repair found for an origin
 };
 

@@ -37,6 +37,14 @@ void member_reach::follow(findings found, instant now) {
     is_complete_ = found.is_complete && older_.empty();
 }
 
+bool member_reach::note_missing(const std::set<std::string>& names, instant now) {
+    const std::size_t found =
+        std::erase_if(missing_, [&](const auto& e) { return !names.contains(e.first); });
+    const std::size_t still = missing_.size();
+    for (const std::string& name : names) missing_.try_emplace(name, now);
+    return found > 0 || missing_.size() > still;
+}
+
 const member_reach::known_member* member_reach::find(std::string_view name) const {
     auto found = members_.find(name);
     return found == members_.end() ? nullptr : &found->second;

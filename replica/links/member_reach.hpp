@@ -55,6 +55,13 @@ public:
     // Reached members whose release does not say with whom they are linked.
     [[nodiscard]] const std::set<std::string>& older() const { return older_; }
 
+    // The members that no way through full members leads to, and since when; link_survey::missing. Empty
+    // while one of them may be hidden behind an older member. `neighbours` sets them.
+    using missing_members = std::map<std::string, instant, std::less<>>;
+    [[nodiscard]] const missing_members& missing() const { return missing_; }
+    // False if they are the same as before.
+    bool note_missing(const std::set<std::string>& names, instant now);
+
     // Has all neighbours send what they know now. Gives the number of that question. A step has to follow.
     std::uint64_t ask() { return ++asked_; }
     [[nodiscard]] std::uint64_t asked() const { return asked_; }
@@ -65,6 +72,7 @@ private:
     std::map<std::string, known_member, std::less<>> members_;
     std::map<std::string, std::string> alive_;
     std::set<std::string> older_;
+    missing_members missing_;
     bool is_complete_ = false;
     std::uint64_t asked_ = 0;
     std::uint64_t answered_ = 0;

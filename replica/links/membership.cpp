@@ -1,5 +1,7 @@
 #include "replica/links/membership.hpp"
 
+#include "base/format_level.hpp"
+
 #include <algorithm>
 
 namespace weft {
@@ -74,6 +76,19 @@ bool membership::knows_members() const {
     if (initial_sync_.is_on_its_way()) return false;
     if (!options_.is_common()) return knows_holders_ && !initial_sync_.awaits();
     return options_.join.empty() || catalogue_.find(options_.name) != nullptr || is_removed();
+}
+
+std::vector<std::string> root_waits_for(const catalogue& list, const member_formats& formats) {
+    if (!list.shape.has_root()) return {};
+    std::vector<std::string> out = formats.known_below(tree_root_level);
+    std::erase_if(out, [&](const std::string& name) { return list.find(name) == nullptr; });
+    return out;
+}
+
+plan_shape followed_shape(const catalogue& list, const member_formats& formats) {
+    plan_shape out = list.shape;
+    if (!root_waits_for(list, formats).empty()) out.root = tree_root::waits;
+    return out;
 }
 
 // ---- removals

@@ -3,6 +3,7 @@
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/state/catalogue.hpp"
+#include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
 
@@ -22,6 +23,7 @@ enum class stale : std::uint8_t {
     plan,      // which members this replica should be linked with: neighbours; implies `links`
     count,     // which peers count as members: neighbours, together with `links`
     links,     // whom this replica dials, and what it asks for on each link: neighbours
+    map,       // what follows from the map of links: neighbours, also with `links`
 };
 
 // Owns the list of members as this replica last read it from the state. Tracks which results derived from the
@@ -95,9 +97,15 @@ private:
     std::optional<instant> removed_at_;
     bool remembers_removal_ = false;
     std::set<dot> reported_void_; // removals that were reported as void
-    std::array<bool, 4> stale_{true, false, false, false};
+    std::array<bool, 5> stale_{true, false, false, false, false};
     std::uint64_t news_ = 0;
 };
+
+// The listed members whose release is too old for the root of the tree. Empty if the plan has no root.
+[[nodiscard]] std::vector<std::string> root_waits_for(const catalogue& list,
+                                                      const member_formats& formats);
+// The shape that members follow now: the listed one, whose root may still wait.
+[[nodiscard]] plan_shape followed_shape(const catalogue& list, const member_formats& formats);
 
 // What a member that was removed is told, with the remedy.
 [[nodiscard]] error removal_of_member(const std::string& name);

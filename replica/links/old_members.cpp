@@ -59,6 +59,7 @@ bool old_members::is_stray_old_release(const session& s, const hello_message& he
 // start, there is news all the time.
 void old_members::formats_changed() {
     membership_.mark(stale::own_entry);
+    if (membership_.listed().shape.has_root()) membership_.mark(stale::plan);
     step_.store_identity();
     std::int64_t together_ms =
         std::max<std::int64_t>(100, std::int64_t{10} * static_cast<std::int64_t>(sessions_.size()));

@@ -25,9 +25,10 @@ struct peer_plan {
     instant should_link_since;
     // The peer should be linked, and its link is down, or is up again but not trusted yet.
     bool away = false;
-    unsigned losses = 0; // of its link, in a row
-    instant trusted_at;  // once its link is up: when it is no longer `away`
-    instant leave_at;    // if it should not be linked: when its link is closed
+    unsigned losses = 0;      // of its link, in a row
+    instant trusted_at;       // once its link is up: when it is no longer `away`
+    instant leave_at;         // if it should not be linked: when its link is closed
+    bool is_searched = false; // link_search has caused its dial or its link
     // A peer that was removed while it was away is dialed until then, to tell it so.
     instant calls_until;
 };

@@ -160,9 +160,14 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     bool is_patient =
         entry.dialing.is_patient && (entry.met || entry.dialing.led_here) && !entry.last_error;
     bool is_metered = entry.metered || options_.line == line_kind::metered;
+    const auto missing =
+        is_dialed_by_missing ? reach.missing().find(entry.name) : reach.missing().end();
+    bool stays_away = missing != reach.missing().end() &&
+                      step_.now.ms_since(missing->second) >= limits::search_majority_ms;
     std::uint64_t ceiling =
         std::min<std::uint64_t>(is_patient   ? patient_ms_max
                                 : is_metered ? options_.keep_alive_ms
+                                : stays_away ? limits::search_majority_ms
                                              : limits::backoff_ms_max,
                                 std::uint64_t{limits::backoff_ms_min} << std::min<std::uint32_t>(
                                     std::max(entry.dialing.failures, entry.dialing.refusals), 16));
@@ -181,7 +186,8 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
 }
 
 void peers::cannot_reach(peer_entry& p, const error& why) {
-    if (!p.last_error || p.last_error->detail != why.detail)
+    // Most dials of a search fail. The member is reported as away in any case.
+    if (!p.plan.is_searched && (!p.last_error || p.last_error->detail != why.detail))
         step_.report(severity::warning, "peer.unreachable",
                      why.detail.starts_with(p.url) ? why.detail : p.url + ": " + why.detail);
     p.last_error = why;
@@ -217,6 +223,8 @@ void peers::note_away(peer_entry& entry, bool away) {
     if (!away) { // see neighbours::trust_again
         unsigned doubled = std::min(entry.plan.losses, probations_max);
         entry.plan.trusted_at = step_.now.after_ms(doubled < 2 ? 0 : probation_ms << (doubled - 2));
+    } else if (entry.plan.is_searched) { // no plan depends on it
+        membership_.mark(stale::links);
     } else if (!std::exchange(entry.plan.away, true) && membership_.follows_list()) {
         membership_.mark(stale::plan);
     }

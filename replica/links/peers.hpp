@@ -96,7 +96,9 @@ public:
         return private_urls_.contains(url);
     }
 
-    member_reach reach;            // also of members that have no entry
+    member_reach reach; // also of members that have no entry
+    // Missing members that run are in a minority, and dial this one often. So it may dial them seldom.
+    bool is_dialed_by_missing = false;
     std::string discovery_warning; // from the transport `lan:`, for the status; may be empty
 
 private:

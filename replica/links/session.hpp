@@ -33,6 +33,7 @@ struct session_greeting {
     instant greets_at = instant::never(); // unless the dialer speaks before
     bool omits_floor = false;             // the peer is known to have all below it
     bool by_join = false;                 // it was dialed at an address to join by
+    bool finds_missing = false;           // and a missing member has answered there
 
     // What the peer said.
     bool is_accepted = false; // something other than a refusal has followed its Hello

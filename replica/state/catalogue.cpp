@@ -29,6 +29,10 @@ public:
         const object* there = all_.find({name, {type_kind::lww_register}});
         return there == nullptr ? nullptr : &there->as<register_store<value>>();
     }
+    [[nodiscard]] const auto* newest_of(std::string_view name) const {
+        const auto* all = siblings(name);
+        return all == nullptr ? nullptr : latest(*all);
+    }
     [[nodiscard]] std::optional<std::string> text(std::string_view name) const {
         auto content = find(name);
         auto read = content ? content->as_text() : std::nullopt;
@@ -48,11 +52,17 @@ public:
         return content ? content->as_bool() : std::nullopt;
     }
 
+    // Whether the two fields were last written by one change.
+    [[nodiscard]] bool were_set_together(std::string_view one, std::string_view other) const {
+        const auto* first = newest_of(one);
+        const auto* second = newest_of(other);
+        return first != nullptr && second != nullptr && first->at.replica == second->at.replica &&
+               first->payload.at == second->payload.at;
+    }
+
 private:
     [[nodiscard]] std::optional<value> find(std::string_view name) const {
-        const auto* all = siblings(name);
-        if (all == nullptr) return std::nullopt;
-        const auto* newest = latest(*all);
+        const auto* newest = newest_of(name);
         if (newest == nullptr) return std::nullopt;
         return newest->payload.content;
     }
@@ -90,6 +100,9 @@ plan_shape read_shape(const map_store& all) {
     std::vector<std::string> ends = names_in(plan.text("links").value_or(""));
     for (std::size_t i = 0; i + 1 < ends.size(); i += 2)
         out.links.push_back({ends[i], ends[i + 1]});
+    // Releases before 0.6.0 leave these two fields as they are when they set another plan.
+    out.search = out.kind == plan_kind::links && plan.were_set_together("search", "kind");
+    if (out.has_root() && !plan.were_set_together("root", "kind")) out.root = tree_root::ignored;
     return out;
 }
 
@@ -241,13 +254,17 @@ std::vector<catalogue_write> writes_of(const plan_shape& shape) {
         for (const std::string* end : {&link.dialer, &link.acceptor})
             links += (links.empty() ? "" : std::string(1, between_names)) + *end;
     }
-    return {{{plan_field, "kind"}, to_string(shape.kind)},
-            {{plan_field, "hub"}, shape.hub},
-            {{plan_field, "fan_out"}, shape.fan_out},
-            {{plan_field, "redundancy"}, shape.redundancy},
-            {{plan_field, "inside"}, to_string(shape.inside)},
-            {{plan_field, "between"}, to_string(shape.between)},
-            {{plan_field, "links"}, links}};
+    std::vector<catalogue_write> out{{{plan_field, "kind"}, to_string(shape.kind)},
+                                     {{plan_field, "hub"}, shape.hub},
+                                     {{plan_field, "fan_out"}, shape.fan_out},
+                                     {{plan_field, "redundancy"}, shape.redundancy},
+                                     {{plan_field, "inside"}, to_string(shape.inside)},
+                                     {{plan_field, "between"}, to_string(shape.between)},
+                                     {{plan_field, "links"}, links}};
+    if (shape.has_root()) out.push_back({{plan_field, "root"}, true});
+    if (shape.kind == plan_kind::links && shape.search)
+        out.push_back({{plan_field, "search"}, true});
+    return out;
 }
 
 std::vector<catalogue_write> writes_of(const std::string& name, const member_settings& what,

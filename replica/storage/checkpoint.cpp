@@ -13,6 +13,8 @@ namespace {
 
 // Raise it with each change to the records, to blocks, or to which keys are resident.
 constexpr std::uint32_t checkpoint_layout = 3;
+constexpr std::uint32_t checkpoint_level_min =
+    6; // later levels have not changed what a state holds
 
 bytes first_record_of(const checkpoint& content, const block_store::file_list& files) {
     byte_writer out;
@@ -30,7 +32,9 @@ bytes first_record_of(const checkpoint& content, const block_store::file_list& f
 result<block_store::file_list> read_first_record(byte_view record, block_store& store,
                                                  checkpoint& into) {
     byte_reader in(record);
-    if (in.u32() != checkpoint_layout || in.u32() != format_level)
+    const std::uint32_t layout = in.u32();
+    const std::uint32_t level = in.u32();
+    if (layout != checkpoint_layout || level < checkpoint_level_min || level > format_level)
         return fail(errc::outdated, "the checkpoint is of another release");
     if (const std::uint64_t base = in.varint()) into.base = log_index{base - 1};
     into.oldest_change = hlc{in.u64()};

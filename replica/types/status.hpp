@@ -239,6 +239,8 @@ struct cluster_status {
     bool knows_reach = false;
     // Reached members whose release does not say with whom they are linked.
     std::vector<std::string> unmapped = {};
+    // The members of older releases, while `shape.root` is tree_root::waits.
+    std::vector<std::string> root_waits_for = {};
 };
 
 // A member that this replica has no link with: replica_status::distant.

@@ -59,10 +59,12 @@ json::array planned_links(const cluster_status& now) {
 json::object json_of(const plan_shape& shape) {
     json::array links;
     for (const planned_link& link : shape.links) links.push_back({link.dialer, link.acceptor});
-    return {{"kind", to_string(shape.kind)},     {"hub", shape.hub},
-            {"fan_out", shape.fan_out},          {"redundancy", shape.redundancy},
-            {"inside", to_string(shape.inside)}, {"between", to_string(shape.between)},
-            {"links", std::move(links)}};
+    json::object out{{"kind", to_string(shape.kind)},     {"hub", shape.hub},
+                     {"fan_out", shape.fan_out},          {"redundancy", shape.redundancy},
+                     {"inside", to_string(shape.inside)}, {"between", to_string(shape.between)},
+                     {"links", std::move(links)}};
+    if (shape.search) out["search"] = true; // nodes of 0.5.0 refuse the field
+    return out;
 }
 
 json::object json_of(const cluster_status& now) {
@@ -103,6 +105,14 @@ json::object json_of(const cluster_status& now) {
                      {"knows_links", now.knows_links},
                      {"knows_reach", now.knows_reach},
                      {"unmapped", json::array(now.unmapped.begin(), now.unmapped.end())}};
+    if (now.shape.search) { // the commands of 0.5.0 refuse a plan with that field
+        out["plan"].as_object().erase("search");
+        out["search"] = true;
+    }
+    if (now.shape.has_root()) {
+        out["root"] = now.shape.hub;
+        out["root_waits_for"] = json::array(now.root_waits_for.begin(), now.root_waits_for.end());
+    }
     // A mesh of full members links all of them, so its links are not listed.
     bool partial = std::any_of(now.members.begin(), now.members.end(),
                                [](const member_status& m) { return m.partial; });
@@ -160,6 +170,13 @@ result<cluster_status> read_cluster(const json::value& answer) {
         for (const json::value& name : older->as_array())
             out.older_members.push_back(json::value_to<std::string>(name));
     }
+    out.shape.search = answer.as_object().contains("search");
+    if (const json::value* waits = answer.as_object().if_contains("root_waits_for")) {
+        out.root_waits_for = json::value_to<std::vector<std::string>>(*waits);
+        if (!out.root_waits_for.empty()) out.shape.root = tree_root::waits;
+    } else if (out.shape.has_root()) {
+        out.shape.root = tree_root::ignored;
+    }
     if (const json::value* open = answer.as_object().if_contains("open_links")) {
         if (auto read = links(out.open_links)(*open); !read) return fail(read.error());
         out.knows_links = answer.at("knows_links").as_bool();
@@ -171,14 +188,17 @@ result<cluster_status> read_cluster(const json::value& answer) {
 
 result<plan_shape> read_plan_shape(const json::value& input) {
     plan_shape out;
+    std::optional<bool> search;
     auto done = read_fields(input, {{"kind", kind("kind", out.kind)},
                                     {"hub", text("hub", out.hub)},
                                     {"fan_out", count("fan_out", out.fan_out)},
                                     {"redundancy", count("redundancy", out.redundancy)},
                                     {"inside", kind("inside", out.inside)},
                                     {"between", kind("between", out.between)},
-                                    {"links", links(out.links)}});
+                                    {"links", links(out.links)},
+                                    {"search", flag("search", search)}});
     if (!done) return fail(done.error());
+    out.search = search.value_or(false);
     return out;
 }
 

@@ -3,6 +3,7 @@
 with the reason, where namespaces are not allowed.
 
 usage: tests/node/network_test.py PATH_TO_WEFT [unittest arguments]"""
+import itertools
 import os
 import pathlib
 import re
@@ -282,6 +283,27 @@ class Network(Spaces):
         eventually("nobody is there", lambda: not self.linked(lonely))
         self.plug("f", "up")
         eventually("all came", lambda: {self.count(node, "n") for node in nodes.values()} == {"60"})
+        self.converged(*nodes.values())
+
+    def test_a_tree_that_falls_apart_syncs_over_one_bridge_between_leaves(self):
+        nodes = self.cluster()
+        self.assertIn("tree from a", nodes["a"].do("topology set", "tree", "--fan-out", 2, "--hub", "a"))
+        eventually("a tree", lambda: sum(len(self.linked(node)) for node in nodes.values()) == 10)
+        tree = {name: self.linked(node) for name, node in nodes.items()}
+
+        def side(name, without):
+            return {name}.union(*(side(other, name) for other in tree[name] - {without}))
+        below = next(name for name in sorted(tree["a"]) if len(tree[name]) > 1)
+        halves = side("a", below), side(below, "a")
+        bridge = tuple(min(name for name in half if len(tree[name]) == 1) for half in halves)
+        for pair in itertools.product(*halves):
+            if pair != bridge:
+                self.cut(*pair)
+        self.passes(nodes["a"], nodes[below])
+        self.assertIn(bridge[1], self.linked(nodes[bridge[0]]))
+        nodes[below].do("incr", "n", "--ack", "replicated=6")
+        self.heal(*NAMES)
+        eventually("only the tree is left", lambda: {name: self.linked(node) for name, node in nodes.items()} == tree)
         self.converged(*nodes.values())
 
     def test_a_killed_hub_and_a_killed_leaf_lose_nothing_that_was_acknowledged(self):

@@ -168,6 +168,52 @@ class Upgrade(Case):
                 self.upgraded_under_load(order, kill=number % 2 == 1)
                 self.doCleanups()
 
+    def tree_of_older_members(self):
+        """Gives the members, and a function for their links. Older releases ignore the hub of a tree."""
+        if b"--fan-out" not in subprocess.run([OLDER, "topology", "set", "--help"], capture_output=True,
+                                              check=False).stdout:
+            self.skipTest("that release has no trees")
+        members = {}
+        for name in "abcdefg":
+            join = ("--join", members["a"].url) if members else ()
+            members[name] = Member(self, name, *join, listen=f"tcp://127.0.0.1:{reserve_port()}")
+
+        def links():
+            return {name: {peer["name"] for peer in member.status()["peers"] if peer["state"] == "active"}
+                    for name, member in members.items()}
+        eventually("a mesh", lambda: all(len(others) == 6 for others in links().values()))
+        members["a"].own("topology", "set", "tree", "--fan-out", 2)
+        eventually("a tree", lambda: sum(map(len, links().values())) == 12)
+        return members, links
+
+    def test_a_tree_keeps_its_links_and_calls_no_running_member_away(self):
+        members, links = self.tree_of_older_members()
+        tree = links()
+        leaf = min(name for name in tree if len(tree[name]) == 1)
+        members["a"].own("topology", "set", "tree", "--fan-out", 2, "--hub", leaf)
+        for name, member in members.items():
+            self.upgrade(member, kill=name < "d")
+            eventually("it is the same tree", lambda: links() == tree)
+            member.do("incr", "n", "--ack", "replicated=7")
+            for upgraded in (one for one in members.values() if one.program == WEFT):
+                eventually("nobody is away", lambda one=upgraded: "away" not in one.do("members"))
+        self.assertIn(f"the hub '{leaf}' is ignored", members["a"].weft("topology").err)
+        self.converged(*members.values())
+
+    def test_a_new_root_waits_for_the_last_older_member(self):
+        members, links = self.tree_of_older_members()
+        tree = links()
+        leaf = min(name for name in tree if len(tree[name]) == 1)
+        for name in "abcdef":
+            self.upgrade(members[name])
+        said = members["f"].do("topology set", "tree", "--fan-out", 2, "--hub", leaf)
+        self.assertRegex(said, f"the root '{leaf}' waits until these members are upgraded: .*g")
+        self.converged(*members.values())
+        eventually("it is the same tree", lambda: links() == tree)
+        self.upgrade(members["g"])
+        eventually("the root relays", lambda: len(links()[leaf]) == 2 and sum(map(len, links().values())) == 12)
+        self.assertIn(f"tree from {leaf}", members["g"].do("topology"))
+
     def devices_at(self, program):
         """An old and a new device share an area. Each side is killed and upgraded while work is unsent."""
         if not HAS_DEVICES:

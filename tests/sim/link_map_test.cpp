@@ -377,7 +377,7 @@ BOOST_AUTO_TEST_CASE(one_death_in_a_mesh_costs_each_link_one_small_frame) {
 }
 
 BOOST_AUTO_TEST_CASE(sparse_worlds) {
-    for (const std::uint64_t seed : seeds::ci) {
+    for (const std::uint64_t seed : seeds::sparse) {
         sparse_world world({.seed = seed});
         world.run();
         BOOST_TEST(world.converged(), "./dev sim "

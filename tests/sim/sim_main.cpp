@@ -159,7 +159,7 @@ int usage(const char* wrong) {
         "                   outage\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --devices        honest devices and a liar, with changing grants\n"
-        "  --reach          a sparse network under all plans; 4 to 12 members, or --replicas\n"
+        "  --reach          a sparse network under all plans; 4 to 24 members, or --replicas\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --encrypted      directories have keys; not with --values\n"
         "  --mixed          of 16 seeds two have areas, two values, one devices, one all "

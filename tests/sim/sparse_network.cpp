@@ -2,6 +2,10 @@
 
 #include "tests/sim/scenario.hpp"
 
+#include <algorithm>
+#include <numeric>
+#include <tuple>
+
 namespace weft::sim {
 namespace {
 
@@ -53,11 +57,43 @@ void sparse_network::pair_radios() {
 
 void sparse_network::draw_dials(bool lets_all_join) {
     dials_.clear();
-    for (const auto& [later, earlier] : pairs_) {
-        const bool is_one_way = random_.chance(one_way_);
-        const bool later_dials = lets_all_join || random_.chance(0.5);
-        if (!is_one_way || later_dials) dials_.push_back({host_name(later), host_name(earlier)});
-        if (!is_one_way || !later_dials) dials_.push_back({host_name(earlier), host_name(later)});
+    for (const auto& [later, earlier] : pairs_) add_dials(later, earlier, lets_all_join);
+}
+
+void sparse_network::add_dials(std::size_t later, std::size_t earlier, bool lets_later_dial) {
+    const bool is_one_way = random_.chance(one_way_);
+    const bool later_dials = lets_later_dial || random_.chance(0.5);
+    if (!is_one_way || later_dials) dials_.push_back({host_name(later), host_name(earlier)});
+    if (!is_one_way || !later_dials) dials_.push_back({host_name(earlier), host_name(later)});
+}
+
+void sparse_network::shuffle() {
+    std::vector<std::size_t> to(places_.size());
+    std::iota(to.begin(), to.end(), std::size_t{0});
+    for (std::size_t left = to.size(); left > 1; --left)
+        std::swap(to[left - 1], to[random_.below(left)]);
+    for (auto& [one, other] : pairs_) std::tie(one, other) = std::pair(to[one], to[other]);
+    draw_dials(false);
+}
+
+void sparse_network::connect(const std::vector<bool>& full) {
+    std::vector<std::size_t> joined; // full hosts
+    std::vector<bool> is_reached(full.size());
+    auto reach = [&](std::size_t host) {
+        if (!is_reached[host] && full[host]) joined.push_back(host);
+        is_reached[host] = true;
+    };
+    reach(static_cast<std::size_t>(std::ranges::find(full, true) - full.begin()));
+    std::size_t next = 0;
+    for (std::size_t host = 0; host < full.size(); ++host) {
+        for (; next < joined.size(); ++next) {
+            for (const auto& [one, other] : pairs_) {
+                if (one == joined[next] || other == joined[next]) reach(one + other - joined[next]);
+            }
+        }
+        if (is_reached[host]) continue;
+        add_dials(host, joined[random_.below(joined.size())], false);
+        reach(host);
     }
 }
 

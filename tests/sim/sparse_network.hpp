@@ -24,6 +24,12 @@ public:
     [[nodiscard]] std::size_t joins_by(std::size_t host) const { return joins_by_.at(host); }
     // Radios take other places. In other layouts, the pairs stay, but it changes who of them can dial.
     void change();
+    // The hosts swap their places at random, so that most links break at once.
+    void shuffle();
+    // Adds as few pairs as it takes to connect the hosts that are `full` without the others, and to let each
+    // other host reach one of them. The next change takes these pairs away again.
+    void connect(const std::vector<bool>& full);
+    [[nodiscard]] bool is_two_way() const { return one_way_ == 0; }
 
 private:
     struct place {
@@ -33,6 +39,7 @@ private:
 
     void pair_radios();
     void draw_dials(bool lets_all_join);
+    void add_dials(std::size_t later, std::size_t earlier, bool lets_later_dial);
 
     random_generator random_;
     layout kind_;

@@ -1,5 +1,8 @@
 #include "tests/sim/sparse_world.hpp"
 
+#include "replica/cluster/map_frame.hpp"
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp" // IWYU pragma: keep
 #include "transport/message.hpp"
 
 #include <algorithm>
@@ -9,25 +12,24 @@
 namespace weft::sim {
 namespace {
 
-constexpr std::int64_t link_sample_ms = 100;
 // A link that only tries an address is shorter than this, and counts as no change.
 constexpr std::int64_t lasting_ms = 400;
 constexpr std::int64_t promised_ms = 15'000;
 constexpr std::int64_t unsettled_ms_max = 1'800'000;
 
-std::string text_of(const std::set<std::pair<std::string, std::string>>& links) {
+} // namespace
+
+std::string sparse_world::text_of(const host_pairs& links) {
     std::string out;
     for (const auto& [one, other] : links) out.append(" ").append(one).append("-").append(other);
     return out;
 }
 
-} // namespace
-
 sparse_world::sparse_world(const world_options& options)
     : options_(options), random_(options.seed),
       hosts_(options.replicas != world_options{}.replicas
                  ? options.replicas
-                 : static_cast<std::size_t>(random_.between(4, 12))),
+                 : static_cast<std::size_t>(random_.between(4, random_.chance(0.25) ? 24 : 12))),
       network_(random_.fork(), hosts_),
       out_of_reach_(random_.chance(0.5) ? sim_reach::silent : sim_reach::refused),
       keep_alive_ms_(random_.between(5, 50) * 1'000),
@@ -42,7 +44,7 @@ sparse_world::sparse_world(const world_options& options)
         replica_options its{.name = host_name(at), .region = at < hosts_ / 2 ? "west" : "east"};
         its.packed = codec::none; // so that frames can be read
         if (at > 0) its.join = {"sim:" + host_name(network_.joins_by(at))};
-        if (at > 0 && random_.chance(partial)) its.hold = {""};
+        if (at > 0 && random_.chance(partial)) its.hold = {random_.chance(0.5) ? named_area : ""};
         if (random_.chance(metered)) its.line = line_kind::metered;
         its.keep_alive_ms = static_cast<std::uint64_t>(keep_alive_ms_);
         world_.add(std::move(its));
@@ -53,7 +55,13 @@ sparse_world::sparse_world(const world_options& options)
                                                                            byte_view body) {
         traces(from, to, body);
         auto what = decode_message(shared_bytes(bytes(body.begin(), body.end())));
-        map_frames_ += what && std::holds_alternative<link_map_message>(*what) ? 1 : 0;
+        const auto* of_map = what ? std::get_if<link_map_message>(&*what) : nullptr;
+        if (of_map == nullptr) return;
+        ++map_frames_;
+        const map_frame frame = decode_map_frame(of_map->content.view).value();
+        if (frame.missing &&
+            std::exchange(told_missing_[{from, to}], *frame.missing) != *frame.missing)
+            ++told_changes_;
     };
 }
 
@@ -71,7 +79,9 @@ std::string sparse_world::describe() const {
 std::string sparse_world::summary() const {
     return std::string(to_string(plan_)) + " in the end, " + std::to_string(link_changes_) +
            " changes of links, " + std::to_string(map_frames_) + " frames of the map; " +
-           std::to_string(relayed_) + " relayed, " + std::to_string(away_) + " away; " +
+           std::to_string(relayed_) + " relayed, " + std::to_string(away_) +
+           " away; a fresh split of " + std::to_string(fresh_split_ms_) +
+           " ms, planned links after " + std::to_string(to_plan_ms_) + " ms; " +
            std::to_string(virtual_ms()) + " ms";
 }
 
@@ -88,26 +98,45 @@ void sparse_world::run() {
     for (const auto& one : world_.all()) {
         start(*one);
         run_ms(random_.between(100, 2'000));
+        // Two members without a list would begin a second cluster.
+        if (one->up() && !one->options().join.empty())
+            (void)run_until([&] { return (*one)->cluster()->id != 0; }, 60'000);
     }
+    // Nobody can search for a member that has never been listed.
+    auto lists_all = [this](const auto& one) {
+        return one->up() && (*one)->cluster()->members.size() == hosts_;
+    };
+    if (!run_until([&] { return std::ranges::all_of(world_.all(), lists_all); }, 600'000))
+        problems_.emplace_back("the members do not join");
+    run_ms(2'000);
     for (int round = 0; round < 2 && problems_.empty(); ++round) {
         set_any_plan(*world_.all().front());
         for (std::int64_t left = random_.between(1, 15); left > 0; --left) {
             cause_trouble();
             run_ms(random_.between(0, 4'000));
         }
-        const std::int64_t end_ms = virtual_ms() + unsettled_ms_max;
-        while (!check_once() && virtual_ms() < end_ms) run_ms(link_sample_ms);
-        if (virtual_ms() >= end_ms) problems_.emplace_back("the links do not come to rest");
+        wait_for_reports();
     }
+    if (problems_.empty()) check_delivery();
+}
+
+void sparse_world::wait_for_reports() {
+    const std::int64_t end_ms = virtual_ms() + unsettled_ms_max;
+    while (!check_once() && virtual_ms() < end_ms) run_ms(link_sample_ms);
+    if (virtual_ms() >= end_ms) problems_.emplace_back("the links do not come to rest");
 }
 
 void sparse_world::set_any_plan(host& at) {
     plan_shape next{.kind = static_cast<plan_kind>(random_.below(5)),
+                    .hub = random_.chance(0.5) ? host_name(random_.below(hosts_)) : "",
                     .fan_out = 2,
-                    .redundancy = 1 + static_cast<std::uint32_t>(random_.below(2))};
+                    .redundancy = 1 + static_cast<std::uint32_t>(random_.below(2)),
+                    .search = random_.chance(0.7)};
     if (next.kind == plan_kind::links) {
         std::ranges::copy_if(network_.dials(), std::back_inserter(next.links),
                              [this](const planned_link&) { return random_.chance(0.6); });
+        for (std::size_t one = 1; one < hosts_ && next.search; ++one) // whatever the network has
+            next.links.push_back({host_name(one), host_name(random_.below(one))});
     }
     if (!at.up() || !at->set_topology(next)) return;
     plan_ = next.kind;
@@ -121,6 +150,8 @@ void sparse_world::cause_trouble() {
     settled_ms_ = std::max(settled_ms_, virtual_ms() + patience_ms({}));
     for (const auto& each : world_.all()) {
         if (each->up()) (void)(*each)->counter("n").increment();
+        if (each->up() && !each->options().is_partial() && random_.chance(0.1))
+            (void)(*each)->area(named_area).counter("n").increment();
         if (each->up() || !random_.chance(0.5)) continue;
         note(each->name() + " starts");
         start(*each);
@@ -201,10 +232,25 @@ std::set<std::string> sparse_world::group_of(const std::string& name) const {
     return out;
 }
 
+// A plan falls back step by step, as dials time out. So what it wants may change while the links do not.
+sparse_world::host_pairs sparse_world::wanted_links() const {
+    host_pairs out;
+    for (const auto& one : world_.all()) {
+        if (!one->up()) continue;
+        (*one)->engine().with_core([&](core& c) {
+            for (const peer_entry& p : c.links.peers) {
+                if (p.session && p.plan.should_link) out.emplace(one->name(), p.name);
+            }
+        });
+    }
+    return out;
+}
+
 // False if the links have not been at rest for long enough.
 bool sparse_world::check_once() {
     if (virtual_ms() < settled_ms_ || linked_since_ms_.size() != links_.size()) return false;
-    const std::uint64_t changes = link_changes_;
+    const std::uint64_t changes = link_changes_ + told_changes_;
+    const host_pairs wanted = wanted_links();
     auto answers = std::make_shared<std::map<std::string, cluster_status>>();
     std::size_t asked = 0;
     for (const auto& one : world_.all()) {
@@ -217,7 +263,7 @@ bool sparse_world::check_once() {
     run_ms(2'000);
     const std::uint64_t frames = map_frames_;
     run_ms(10'000);
-    if (changes != link_changes_) {
+    if (changes != link_changes_ + told_changes_ || wanted != wanted_links()) {
         settled_ms_ = std::max(settled_ms_, virtual_ms() + keep_alive_ms_); // answers last so long
         return false;
     }

@@ -18,6 +18,7 @@ std::vector<plan_shape> shapes() {
         out.push_back({.kind = plan_kind::mesh, .redundancy = r});
         out.push_back({.kind = plan_kind::star, .redundancy = r});
         out.push_back({.kind = plan_kind::star, .hub = "node-3", .redundancy = r});
+        out.push_back({.kind = plan_kind::tree, .hub = "node-3", .fan_out = 2, .redundancy = r});
         for (std::uint32_t k : {2U, 8U})
             out.push_back({.kind = plan_kind::tree, .fan_out = k, .redundancy = r});
         for (plan_kind inside : {plan_kind::mesh, plan_kind::star, plan_kind::tree}) {
@@ -107,6 +108,28 @@ BOOST_AUTO_TEST_CASE(a_tree_is_shallow_and_nobody_has_more_below_than_the_fan_ou
             places += level *= fan_out;
         BOOST_TEST(cost.hops_max <= 2 * (depth + 3), "fan-out " << fan_out);
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_tree_has_the_root_that_was_named_if_that_can_be_dialed) {
+    std::vector<member> members = crowd(40, 1);
+    members[3].cost = 10;
+    plan_shape shape{.kind = plan_kind::tree, .fan_out = 2};
+    const link_plan unrooted = plan(members, shape, 0).value();
+    shape.hub = members[3].name;
+    const link_plan rooted = plan(members, shape, 0).value();
+    BOOST_TEST(rooted.neighbours(shape.hub).size() == 2U);
+    BOOST_TEST(std::ranges::count(rooted.links(), shape.hub, &planned_link::dialer) == 0);
+    for (const tree_root unused : {tree_root::waits, tree_root::ignored}) {
+        plan_shape other = shape;
+        other.root = unused;
+        BOOST_TEST((plan(members, other, 0).value() == unrooted));
+    }
+    plan_shape regions{.kind = plan_kind::regions, .fan_out = 2, .inside = plan_kind::tree};
+    const link_plan by_gateways = plan(members, regions, 0).value();
+    regions.hub = shape.hub;
+    BOOST_TEST((plan(members, regions, 0).value() == by_gateways));
+    members[3].url.clear();
+    BOOST_TEST(plan(members, shape, 0)->neighbours(shape.hub).size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(who_only_dials_is_below_one_that_can_be_dialed) {

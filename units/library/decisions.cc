@@ -14,6 +14,7 @@
 #include "topology/link_graph.cpp"
 #include "topology/link_map.cpp"
 #include "topology/link_record.cpp"
+#include "topology/link_survey.cpp"
 #include "topology/listed.cpp"
 #include "topology/picture.cpp"
 #include "topology/plan.cpp"

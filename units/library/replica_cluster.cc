@@ -1,5 +1,6 @@
 #include "replica/cluster/absence_checks.cpp"
 #include "replica/cluster/area_holders.cpp"
+#include "replica/cluster/link_search.cpp"
 #include "replica/cluster/map_exchange.cpp"
 #include "replica/cluster/map_frame.cpp"
 #include "replica/cluster/member_registration.cpp"

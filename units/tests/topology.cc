@@ -1,5 +1,6 @@
 #include "tests/topology/cost_test.cpp"
 #include "tests/topology/ends_test.cpp"
 #include "tests/topology/link_map_test.cpp"
+#include "tests/topology/link_survey_test.cpp"
 #include "tests/topology/mesh_test.cpp"
 #include "tests/topology/plans_test.cpp"

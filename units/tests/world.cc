@@ -7,6 +7,7 @@
 #include "tests/sim/reference_digest.cpp"
 #include "tests/sim/scenario.cpp"
 #include "tests/sim/shrink.cpp"
+#include "tests/sim/sparse_delivery.cpp"
 #include "tests/sim/sparse_network.cpp"
 #include "tests/sim/sparse_world.cpp"
 #include "tests/sim/speed.cpp"

@@ -42,6 +42,19 @@ struct leaf_of_b : engine {
         }
         return out;
     }
+    // Lets the time pass while b answers, and each dial of a member named c... fails.
+    std::size_t dials_of_c_within(std::int64_t ms, const error& why) {
+        std::size_t out = 0;
+        for (std::vector<dial> made; ms > 0; ms -= limits::map_batch_ms) {
+            now = now.after_ms(limits::map_batch_ms);
+            happens(received{wire, heartbeat_message{}, 100});
+            for (made = effects<dial>(); !made.empty(); made = effects<dial>()) {
+                out += made.front().url.starts_with("test:c") ? 1 : 0;
+                happens(dial_failed{made.front().peer, why});
+            }
+        }
+        return out;
+    }
     [[nodiscard]] stated_link link_with_a() const {
         return {"a", decisions.links.handshake.nonce()};
     }
@@ -104,6 +117,57 @@ BOOST_AUTO_TEST_CASE(a_malformed_frame_ends_the_link) {
     meets_b(feature_link_map);
     hears({.own = {{0, 1, {{"z", 1}, {"y", 2}}}}});
     BOOST_TEST(count<close_link>() == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(unwanted_links_and_missing_members_survive_the_encoding) {
+    const map_frame frame{
+        .own = {{0,
+                 1,
+                 {{.peer = "x", .nonce = 1, .is_unwanted = true},
+                  {.peer = "y", .nonce = 2, .state = link_state::blocked, .is_unwanted = true}}}},
+        .missing = {{"c", "d"}}};
+    BOOST_TEST((decode_map_frame(encode_map_frame(frame)).value() == frame));
+}
+
+BOOST_AUTO_TEST_CASE(nobody_is_searched_for_behind_an_older_member) {
+    meets_b(0);
+    BOOST_TEST(dials_of_c_within(100'000, {errc::unreachable, "no answer"}) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_proxy_that_refuses_the_login_holds_back_the_whole_search) {
+    for (const char* name : {"c2", "c3", "c4"}) lists_member(name);
+    meets_b(feature_link_map);
+    hears({.wants_records = true, .lists_all = true});
+    BOOST_TEST(dials_of_c_within(20'000, {errc::unreachable, "no answer"}) >= 12U);
+    BOOST_TEST(dials_of_c_within(600'000, {errc::unauthenticated, "407"}) == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(a_root_waits_for_an_older_member) {
+    meets_b(0);
+    auto hears_level_of_c = [this](std::uint32_t level, std::uint64_t version) {
+        heartbeat_message beat;
+        beat.formats = {{"c", level, version}};
+        happens(received{wire, beat, 100});
+    };
+    hears_level_of_c(tree_root_level - 1, 1);
+    lists(writes_of(plan_shape{.kind = plan_kind::tree, .hub = "c"}));
+    BOOST_TEST((decisions.cluster(now).shape.root == tree_root::waits));
+    BOOST_TEST((decisions.cluster(now).root_waits_for == std::vector<std::string>{"c"}));
+    hears_level_of_c(tree_root_level, 2);
+    BOOST_TEST((decisions.cluster(now).shape.root == tree_root::on_top));
+}
+
+// Such a release writes all fields but these two.
+BOOST_AUTO_TEST_CASE(a_plan_that_an_older_release_sets_has_no_root_and_no_search) {
+    plan_shape tree{.kind = plan_kind::tree, .hub = "b"};
+    lists(writes_of(tree));
+    tree.root = tree_root::ignored;
+    lists(writes_of(tree));
+    BOOST_TEST((decisions.cluster(now).shape == tree));
+    lists(writes_of(plan_shape{.kind = plan_kind::links, .search = true}));
+    BOOST_TEST(decisions.cluster(now).shape.search);
+    lists(writes_of(plan_shape{.kind = plan_kind::links}));
+    BOOST_TEST(!decisions.cluster(now).shape.search);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

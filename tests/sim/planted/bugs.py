@@ -215,10 +215,7 @@ PLAN_BUGS = [
      "        s.known.advance(header->origin, header->end - 1); // it",
      "        if (!PLANTED) s.known.advance(header->origin, header->end - 1); // it"),
     ("acks_are_not_relayed", "replica/links/acks.cpp",
-     "void acks::relay() {\n"
-     "    if (!relays()) return;",
-     "void acks::relay() {\n"
-     "    if (PLANTED || !relays()) return;"),
+     "    if (!relays()) return;", "    if (PLANTED || !relays()) return;"),
     ("relayed_acks_say_applied_is_durable", "replica/links/acks.cpp",
      "other.their_durable.at(whose)", "(PLANTED ? other.their_applied : other.their_durable).at(whose)"),
 
@@ -231,8 +228,8 @@ PLAN_BUGS = [
      "    stale_.fill(true);",
      "    stale_ = {true, is_stale(stale::plan) || !PLANTED, true, true};"),
     ("needless_links_stay", "replica/cluster/neighbours.cpp",
-     "        if (!p.listed || p.plan.should_link || !p.session ||",
-     "        if (PLANTED || !p.listed || p.plan.should_link || !p.session ||"),
+     "        if (!p.listed || p.plan.should_link || !p.session) continue;",
+     "        if (PLANTED || !p.listed || p.plan.should_link || !p.session) continue;"),
     ("who_was_lost_is_never_trusted_again", "replica/cluster/neighbours.cpp",
      "        if (!on_probation(p) || step_.now < p.plan.trusted_at) continue;",
      "        if (PLANTED || !on_probation(p) || step_.now < p.plan.trusted_at) continue;"),
@@ -496,6 +493,12 @@ MAP_BUGS = [
      "return first->nonce == nonce_;", "return !PLANTED && first->nonce == nonce_;"),
     ("edge_is_never_a_bridge", "replica/cluster/map_exchange.cpp",
      "is_needed = true;", "is_needed = !PLANTED;"),
+    ("links_are_closed_without_rank", "topology/link_survey.cpp",
+     "return std::tuple(l.is_blocked, l.is_unwanted,",
+     "return std::tuple(l.is_blocked, l.is_unwanted, PLANTED && (l.one == self_ || l.other == self_),"),
+    ("the_majority_does_not_search", "replica/cluster/link_search.cpp",
+     "    if (next == nullptr) return nullptr;",
+     "    if (next == nullptr || (PLANTED && !is_minority_)) return nullptr;"),
 ]
 
 # Where two features meet. They are looked for in worlds with `--features all`.
