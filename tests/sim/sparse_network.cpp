@@ -15,13 +15,13 @@ constexpr std::int64_t stride_m = 15;
 
 } // namespace
 
-sparse_network::sparse_network(random_generator random, std::size_t hosts)
+sparse_network::sparse_network(random_generator random, std::size_t count)
     : random_(random), kind_(static_cast<layout>(random_.below(layout_names.size()))),
-      one_way_(random_.chance(0.4) ? 0.4 : 0), joins_by_(hosts) {
-    const std::size_t half = hosts / 2;
-    for (std::size_t host = 0; host < hosts; ++host)
+      one_way_(random_.chance(0.4) ? 0.4 : 0), joins_by_(count) {
+    const std::size_t half = count / 2;
+    for (std::size_t host = 0; host < count; ++host)
         places_.push_back({random_.between(0, field_m), random_.between(0, field_m)});
-    for (std::size_t host = 1; host < hosts; ++host) {
+    for (std::size_t host = 1; host < count; ++host) {
         joins_by_[host] = kind_ == layout::clients ? 0
                           : kind_ == layout::tree  ? static_cast<std::size_t>(random_.below(host))
                                                    : host - 1;
@@ -30,7 +30,7 @@ sparse_network::sparse_network(random_generator random, std::size_t hosts)
         for (std::size_t other = host < half ? 0 : half; other + 1 < host; ++other)
             pairs_.emplace_back(host, other);
     }
-    if (kind_ == layout::ring && hosts > 2) pairs_.emplace_back(hosts - 1, 0);
+    if (kind_ == layout::ring && count > 2) pairs_.emplace_back(count - 1, 0);
     if (kind_ == layout::radios) pair_radios();
     draw_dials(true);
 }

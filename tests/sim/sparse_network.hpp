@@ -16,7 +16,7 @@ inline constexpr std::array<std::string_view, 6> layout_names = {
 // Who can dial whom among the hosts a, b, c and so on. It is always connected.
 class sparse_network {
 public:
-    sparse_network(random_generator random, std::size_t hosts);
+    sparse_network(random_generator random, std::size_t count);
 
     [[nodiscard]] layout kind() const { return kind_; }
     [[nodiscard]] const std::vector<planned_link>& dials() const { return dials_; }
