@@ -96,13 +96,14 @@ bool link_map::counts(std::string_view name, std::uint64_t nonce, const stated_l
     const link_record* theirs = link.nonce == nonce_ ? &own_
                                 : link.relays        ? find(link.peer, link.nonce)
                                                      : nullptr;
-    if (theirs == nullptr) return true;
-    const stated_link* back = theirs->link_with(name, nonce);
-    return back != nullptr && can_pass(*back, links);
+    const stated_link* back = theirs != nullptr ? theirs->link_with(name, nonce) : &link;
+    return back != nullptr && can_pass(*back, links) &&
+           !(links == way_over::wanted_links && link.is_unwanted && back->is_unwanted);
 }
 
 map_reach link_map::reach(way_over links) const {
     map_reach out;
+    const bool avoids_edges = links == way_over::no_edges || links == way_over::wanted_links;
     std::vector<reached_process> all{{.name = name_, .nonce = nonce_, .is_followed = true}};
     std::unordered_map<std::uint64_t, std::size_t> places{{nonce_, 0}};
     std::vector<std::pair<std::size_t, const link_record*>> queue{{0, &own_}};
@@ -118,7 +119,7 @@ map_reach link_map::reach(way_over links) const {
                                       from.hops + 1,
                                       std::max(from.lag, link.lag),
                                       from.edges + (link.is_edge ? 1 : 0)};
-            const bool leads_on = link.relays && !(links == way_over::no_edges && link.is_edge);
+            const bool leads_on = link.relays && !(avoids_edges && link.is_edge);
             auto known = places.find(link.nonce);
             if (known != places.end()) {
                 const reached_process& before = all[known->second];

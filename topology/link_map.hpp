@@ -27,6 +27,7 @@ enum class way_over : std::uint8_t {
     any_links,     // also blocked ones: the member is alive
     working_links, // changes reach the member
     no_edges,      // any links, but no partial or metered member relays
+    wanted_links,  // the same, and one of its ends wants each link
 };
 
 // What a link_map reaches.

@@ -61,6 +61,7 @@ core_glance glance_at(const core& decisions) {
     out.wants_links = decisions.links.presence_channel.wants_links() ||
                       decisions.links.expiry.outlook().needs_link ||
                       decisions.links.forks.roll().wants_links() ||
+                      decisions.links.acks.is_relaying() ||
                       (decisions.links.devices && decisions.links.devices->wants_holders());
     return out;
 }
@@ -141,6 +142,7 @@ const char* why_in_use(const core& decisions) {
         all.following().size() > 0 || all.of_changes() || all.of_conflicts())
         return "it has subscribers";
     if (links.progress.is_watched() || data.durability.has_callers()) return "a caller waits";
+    if (links.acks.is_relaying()) return "a caller at another member waits";
     if (data.snapshots.in_progress()) return "a snapshot is written";
     if (takes_state) return "it takes a state";
     if (data.history.held().runs() > 0) return "runs are held back";

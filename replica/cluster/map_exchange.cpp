@@ -84,6 +84,7 @@ void map_exchange::on_frame(const session& s, const map_frame& frame) {
     auto take = [&](const std::string& name, std::uint64_t nonce, const record_update& update) {
         const bool is_gap =
             map_.apply(name, nonce, update, s.greeting.nonce) == link_record::outcome::gap;
+        if (update.from == 0) n.lacked.erase(nonce); // the request may have waited for a keep-alive
         if (is_gap && n.lacked.size() < limits::map_records_max) n.lacked.insert(nonce);
         if (map_.records().contains(nonce)) n.has[nonce] = std::max(n.has[nonce], update.number);
     };
@@ -301,9 +302,14 @@ void map_exchange::add_view(const session& s, const neighbour& n, member_reach::
     }
 }
 
-// An edge is needed as a bridge if it has a link with a member that is not reached without edges.
+// An edge is needed as a bridge if it has a link with a member that is not reached without edges. A full edge
+// is also needed if its wanted links make the other way spare. Else that way would be closed, and found again.
 void map_exchange::find_bridges() {
-    std::optional<map_reach> without_edges;
+    std::map<way_over, map_reach> without_edges;
+    auto is_reached = [&](const std::string& name, way_over links) {
+        if (!without_edges.contains(links)) without_edges[links] = map_.reach(links);
+        return without_edges[links].members.contains(name);
+    };
     // Partial bridges are counted apart, because they cannot stand in for a full one.
     std::map<std::pair<std::string_view, bool>, std::size_t> bridges;
     for (auto& [id, n] : neighbours_) {
@@ -311,10 +317,13 @@ void map_exchange::find_bridges() {
         const link_record* theirs = !is_own_edge() && is_edge(s) ? record_of(s, n) : nullptr;
         bool is_needed = false;
         if (theirs != nullptr) {
-            if (!without_edges) without_edges = map_.reach(way_over::no_edges);
+            const stated_link* back = theirs->link_with(options_.name, nonce_);
+            const bool stays = !s.is_partial() && back != nullptr && !back->is_unwanted;
             for (const stated_link& link : theirs->links()) {
+                const way_over others =
+                    stays && !link.is_unwanted ? way_over::wanted_links : way_over::no_edges;
                 if (link.is_linked() && link.peer != options_.name &&
-                    !without_edges->members.contains(link.peer) &&
+                    !is_reached(link.peer, others) &&
                     ++bridges[{link.peer, s.is_partial()}] <= bridges_each)
                     is_needed = true;
             }

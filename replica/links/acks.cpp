@@ -178,6 +178,7 @@ std::vector<replica_id> acks::awaited_beyond(const session& s) const {
 void acks::relay() {
     if (!confirmed_.empty() && step_.now >= forgets_at_) confirmed_.clear();
     if (!relays()) return;
+    if (durability_.waits_for_others()) forgets_at_ = step_.now.after_ms(keep_confirmations_ms);
     for (auto& [id, s] : sessions_) {
         if (!s.open) continue;
         relay_message out;

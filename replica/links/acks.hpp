@@ -39,6 +39,8 @@ public:
     void on_relay(session& s, const relay_message& incoming);
     // Passes on questions and answers of members without a link.
     void relay();
+    // Whether it does so now. An area then needs its channels, though nothing may be left to sync.
+    [[nodiscard]] bool is_relaying() const { return step_.now < forgets_at_; }
     // Sends the Acks that are due.
     void tick();
     [[nodiscard]] instant due() const;

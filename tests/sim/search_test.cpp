@@ -315,6 +315,31 @@ BOOST_AUTO_TEST_CASE(a_ring_with_one_break_acknowledges_at_all_members) {
     }
 }
 
+BOOST_FIXTURE_TEST_CASE(a_late_wait_opens_an_idle_area_along_its_way, broken_chain) {
+    begin(false);
+    const commit early = written("a", "x");
+    run_ms(100'000);
+    std::optional<result<void>> outcome;
+    early.when(ack_level::replicated(5), 10'000, [&](const result<void>& how) { outcome = how; });
+    wait_until([&] { return outcome.has_value(); });
+    BOOST_TEST((outcome && *outcome));
+    run_ms(10'000);
+    BOOST_TEST(relay_frames_in(5'000) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_planned_metered_relay_takes_over_from_a_found_link) {
+    const plan_shape shape{.kind = plan_kind::links,
+                           .links = {{"a", "b"}, {"b", "metered"}, {"metered", "c"}, {"c", "d"}},
+                           .search = true};
+    begin_as(shape, {"a", "b", "c", "d", "metered"});
+    at("metered").kill(false);
+    run_ms(30'000);
+    start(at("metered"));
+    run_ms(180'000);
+    BOOST_TEST(follows(shape));
+    BOOST_TEST(dials_in(300'000) == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_relay_does_not_confirm_a_disk_with_another_history) {
     begin_as({}, {"a", "b", "c"});
     BOOST_REQUIRE(is_acknowledged("a", "", 3));

@@ -136,7 +136,8 @@ void sparse_world::check_acknowledgement(const std::string& area) {
                   patience_ms({}), [outcome](const result<void>& how) { *outcome = how; });
     if (!run_until([&] { return outcome->has_value(); }, patience_ms({}) + 1'000) || !**outcome) {
         problems_.push_back("a write is not acknowledged by all holders: at " + writer.name() +
-                            " in '" + area + "'; links:" + text_of(links_));
+                            " in '" + area + "'; links:" + text_of(links_) +
+                            (*outcome ? "; " + (*outcome)->error().detail : ""));
     }
 }
 

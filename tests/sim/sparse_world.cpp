@@ -59,6 +59,10 @@ sparse_world::sparse_world(const world_options& options)
         if (of_map == nullptr) return;
         ++map_frames_;
         const map_frame frame = decode_map_frame(of_map->content.view).value();
+        if (options_.print)
+            note("map from " + from + " to " + to + (frame.own ? ", own" : "") +
+                 (frame.view ? ", view, " : ", ") + std::to_string(frame.passed.size()) +
+                 " passed, " + std::to_string(frame.held.size()) + " held");
         if (frame.missing &&
             std::exchange(told_missing_[{from, to}], *frame.missing) != *frame.missing)
             ++told_changes_;
@@ -121,6 +125,8 @@ void sparse_world::run() {
 }
 
 void sparse_world::wait_for_reports() {
+    // A metered member keeps the answer to an earlier question for so long.
+    if (has_metered()) settled_ms_ = std::max(settled_ms_, virtual_ms() + keep_alive_ms_);
     const std::int64_t end_ms = virtual_ms() + unsettled_ms_max;
     while (!check_once() && virtual_ms() < end_ms) run_ms(link_sample_ms);
     if (virtual_ms() >= end_ms) problems_.emplace_back("the links do not come to rest");
