@@ -303,7 +303,8 @@ void map_exchange::add_view(const session& s, const neighbour& n, member_reach::
 }
 
 // An edge is needed as a bridge if it has a link with a member that is not reached without edges. A full edge
-// is also needed if its wanted links make the other way spare. Else that way would be closed, and found again.
+// is also needed if its wanted links make the other way spare. Else that way would be closed, and
+// found again.
 void map_exchange::find_bridges() {
     std::map<way_over, map_reach> without_edges;
     auto is_reached = [&](const std::string& name, way_over links) {

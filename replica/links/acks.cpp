@@ -83,7 +83,7 @@ void acks::tick() {
 }
 
 instant acks::due() const {
-    instant out = next_acks_;
+    instant out = is_relaying() ? std::min(next_acks_, forgets_at_) : next_acks_;
     bool waiting = durability_.waits_for_others();
     bool relaying = relays();
     for (const auto& [id, s] : sessions_) {

@@ -230,8 +230,11 @@ bool handshake::leave_join_address(session& s, const hello_message& hello) {
     bool is_linked = std::ranges::any_of(sessions_, [&](const auto& e) {
         return e.second.open && e.second.greeting.nonce == hello.process_nonce;
     });
-    s.greeting.finds_missing =
-        membership_.listed().shape.allows_search() && peers_.reach.missing().contains(hello.name);
+    // Just after a start, all are missing.
+    const auto missing = peers_.reach.missing().find(hello.name);
+    s.greeting.finds_missing = membership_.listed().shape.allows_search() &&
+                               missing != peers_.reach.missing().end() &&
+                               step_.now.ms_since(missing->second) >= limits::search_after_ms;
     bool is_unplanned = address->dialing.is_patient && membership_.is_listed() &&
                         !s.greeting.finds_missing &&
                         membership_.listed().find(hello.name) != nullptr &&

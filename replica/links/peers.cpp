@@ -160,8 +160,9 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     bool is_patient =
         entry.dialing.is_patient && (entry.met || entry.dialing.led_here) && !entry.last_error;
     bool is_metered = entry.metered || options_.line == line_kind::metered;
-    const auto missing =
-        is_dialed_by_missing ? reach.missing().find(entry.name) : reach.missing().end();
+    const auto missing = is_dialed_by_missing
+                             ? reach.missing().find(entry.joins ? entry.dialing.led_to : entry.name)
+                             : reach.missing().end();
     bool stays_away = missing != reach.missing().end() &&
                       step_.now.ms_since(missing->second) >= limits::search_majority_ms;
     std::uint64_t ceiling =
