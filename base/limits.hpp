@@ -159,13 +159,15 @@ inline constexpr std::size_t record_links_max = 3 * view_members_max; // with re
 static_assert((3 * record_links_max + view_members_max) * (name_bytes_max + 10) +
                   17 * map_records_max + map_batch_bytes <
               frame_bytes_max);
-// A member that is missing is searched for after so long; from or to a metered line, after a minute.
+// A member that is missing is searched for after so long.
 inline constexpr std::int64_t search_after_ms = 2'000;
+// The same from or to a metered line.
 inline constexpr std::int64_t metered_search_after_ms = 60'000;
-// Between two dials of a search: in a group with at most half of the full members, at first and later; and
-// in a larger group.
+// Between the first dials of a search, in a group with at most half of the full members.
 inline constexpr std::int64_t search_hurried_ms = 500;
+// Between the later dials of such a group.
 inline constexpr std::int64_t search_calm_ms = 5'000;
+// Between the dials of a search in a larger group.
 inline constexpr std::int64_t search_majority_ms = 30'000;
 
 // Presence and messages (docs/presence.md).
