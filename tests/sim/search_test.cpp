@@ -1,6 +1,7 @@
 // Members search for those that they do not reach, keep the only way to them, and acknowledge over it.
 #include "tests/sim/fork_story.hpp"
 #include "tests/sim/member_story.hpp"
+#include "transport/message.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -293,7 +294,7 @@ BOOST_AUTO_TEST_CASE(a_new_plan_keeps_the_only_bridge) {
 
 BOOST_AUTO_TEST_CASE(a_mesh_relays_acknowledgements_only_while_links_are_missing) {
     begin_as({}, {"depot", "a", "b", "c", "d"});
-    written("a").when(ack_level::replicated(5), 5'000, [](auto) {});
+    written("a").when(ack_level::replicated(5), 5'000, [](const auto&) {});
     BOOST_TEST(relay_frames_in(3'000) == 0U);
     reach_within({{"depot", "a"}, {"depot", "b"}, {"depot", "c"}, {"c", "d"}});
     run_ms(10'000);
@@ -366,7 +367,7 @@ BOOST_AUTO_TEST_CASE(the_question_of_a_dead_writer_does_not_circle) {
               .links = {{"w", "a"}, {"a", "b"}, {"b", "c"}, {"c", "a"}, {"c", "gone"}}},
              {"a", "b", "c", "gone", "w"});
     at("gone").kill(true);
-    written("w").when(ack_level::replicated(5), 60'000, [](auto) {});
+    written("w").when(ack_level::replicated(5), 60'000, [](const auto&) {});
     BOOST_TEST(relay_frames_in(3'000) > 0U);
     at("w").kill(true);
     run_ms(15'000);

@@ -182,7 +182,7 @@ BOOST_AUTO_TEST_CASE(listed_links_are_those_of_members) {
 
 BOOST_AUTO_TEST_CASE(a_death_moves_one_link_in_a_hundred_at_most) {
     std::vector<member> all = crowd(10'000, 2, 20);
-    for (plan_shape shape :
+    for (const plan_shape& shape :
          {plan_shape{.kind = plan_kind::star}, plan_shape{.kind = plan_kind::tree},
           plan_shape{.kind = plan_kind::regions, .inside = plan_kind::tree}}) {
         link_plan before = plan(all, shape, 1).value();
