@@ -371,7 +371,8 @@ void command_line::describe_reading() {
         node_and_area(verify, args.dir, args.area);
         verify.add_option("--peer", args.peer, "only this one: its name, URL or replica id")
             ->type_name("NAME");
-        verify.add_flag("--linked", args.only_linked, "leave out peers that are away");
+        verify.add_flag("--linked", args.only_linked,
+                        "leave out members that have no link with this node");
         verify.add_flag("--json", args.json, "one JSON object");
     }
     {

@@ -11,7 +11,7 @@ namespace weft {
 
 core::core(replica_options options, std::uint64_t seed)
     : basics(std::move(options), seed), data(basics, [this] { return links.peers.unmet(); }),
-      links(basics, data) {
+      links(basics, data), relayed(basics, data, links) {
     if (basics.options.is_common()) {
         common.emplace(basics, data, links);
     } else {
@@ -89,6 +89,12 @@ void core::dispatch(const What& what) {
         if (std::holds_alternative<heartbeat_message>(what.what)) data.history.seal();
     }
     if (is_for_devices(what)) return;
+    if constexpr (same_as<What, link_up>) {
+        if (what.detour) return relayed.sessions.on_link_up(what);
+    }
+    if constexpr (same_as<What, received>) {
+        if (links.sessions.is_detour(what.session)) return relayed.sessions.on_received(what);
+    }
     // clang-format off
     if constexpr (same_as<What, link_up>) links.handshake.on_link_up(what);
     if constexpr (same_as<What, dial_failed>) links.handshake.on_dial_failed(what);
@@ -194,7 +200,8 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     data.marks.tick();
     data.durability.want_sync();
     data.durability.answer_callers(links.membership.knows_members());
-    links.progress.poll(basics.step, links.sessions.all(), links.peers, applied());
+    links.progress.poll(basics.step, links.sessions.all(), links.peers, links.detours, applied());
+    if (!relayed.sessions.is_idle()) relayed.sessions.tick();
     return end_step(std::move(spare));
 }
 
@@ -204,6 +211,7 @@ instant core::deadline() const {
              : std::min({links.handshake.due(), links.old_members.due(),
                          common->member_registration.due(), common->neighbours.due(),
                          common->map_exchange.due(), common->absence_checks.due()});
+    if (!relayed.sessions.is_idle()) of_members = std::min(of_members, relayed.sessions.due());
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
                      data.snapshots.due(),
@@ -232,6 +240,7 @@ void core::cancel_waits(const error& closed) {
     data.durability.cancel({closed.code, closed.detail + "; outcome unknown, not rolled back"});
     data.snapshots.cancel(closed);
     links.digests.cancel(closed);
+    relayed.polls.cancel(closed);
     links.progress.cancel(basics.step, closed);
     links.claims.cancel({closed.code, closed.detail + "; nothing was claimed"});
     if (!common) return;
@@ -250,6 +259,8 @@ std::vector<effect> core::close() {
     data.history.seal();
     cancel_waits({errc::closed, "the replica was closed"});
     links.presence_channel.leave();
+    links.session_teardown.drop_those([](const session& s) { return s.detour.has_value(); },
+                                      {errc::closed, "the replica was closed"}, false);
     data.arbiter.documents().report(basics.step, basics.options.area, true);
     data.arbiter.losses().report(basics.options.area, true);
     for (auto& [id, s] : links.sessions) {
@@ -322,6 +333,7 @@ void core::on_compared(const compare_log& asked, std::vector<finding> findings,
 
 void core::check_invariants() const {
     links.sessions.check_invariants();
+    links.detours.check_invariants();
     if (links.devices) links.devices->check_invariants();
     for (const peer_entry& p : links.peers)
         WEFT_CHECK(!p.session || links.sessions.at(*p.session).peer == links.peers.id_of(p));
@@ -365,7 +377,7 @@ void core::unsubscribe(subscription_id id) {
     links.progress.unsubscribe(id);
 }
 
-void core::wait_for_peer(peer_id peer, peer_wait what, instant now, instant until,
+void core::wait_for_peer(const awaited_peer& peer, peer_wait what, instant now, instant until,
                          progress_watch::callback done) {
     links.progress.wait(peer, what, data.history.seen(), now, until, std::move(done));
     basics.step.again();

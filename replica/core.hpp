@@ -23,6 +23,7 @@ public:
     basic_parts basics;
     history_parts data;
     link_parts links;
+    relay_parts relayed;
     // A core has one of these two.
     std::optional<common_parts> common;
     std::optional<area_parts> area;
@@ -81,7 +82,7 @@ public:
     [[nodiscard]] result<subscription_id> subscribe_conflicts(conflict_callback callback);
     [[nodiscard]] subscription_id subscribe_progress(progress_callback callback);
     void unsubscribe(subscription_id id);
-    void wait_for_peer(peer_id peer, peer_wait what, instant now, instant until,
+    void wait_for_peer(const awaited_peer& peer, peer_wait what, instant now, instant until,
                        progress_watch::callback done);
     void wait_for_linked(instant now, instant until, progress_watch::callback done);
 

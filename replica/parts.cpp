@@ -27,24 +27,26 @@ history_parts::history_parts(basic_parts& basics, std::function<std::string()> u
       resolutions(basics.options, ids, arbiter, history, changes),
       transfer(basics.step, basics.readers, basics.clocks, basics.subscribers, ids, durability,
                arbiter, history, snapshots),
-      pager(basics.options, basics.step, history, snapshots) {}
+      pager(basics.options, basics.step, history, snapshots),
+      rejoin_replay(basics.options, ids, history, changes) {}
 
 link_parts::link_parts(basic_parts& basics, history_parts& data)
     : membership(basics.options, basics.step, data.ids, data.history, data.initial_sync),
       peers(basics.options, basics.random, basics.step, data.durability, data.history,
             data.initial_sync, membership),
       sessions(basics.options, basics.step, data.durability, data.history, peers),
+      detours(basics.options, basics.step, peers, sessions),
       expiry(basics.options, basics.step, basics.clocks, basics.formats, data.history,
              data.initial_sync, data.changes, membership, peers, sessions),
       tombstone_collection(basics.options, basics.step, data.ids, data.history, data.changes,
-                           membership, peers, sessions),
+                           membership, peers, detours, expiry),
       holders(basics.options, basics.step, data.durability, data.history, data.marks, membership,
               peers, sessions),
       interests(basics.step, data.durability, data.history, sessions),
       addresses(basics.options, basics.step, membership, peers, sessions),
       digests(basics.step, data.ids, data.durability, data.history, peers, sessions),
       session_teardown(basics.step, basics.clocks, data.history, membership, peers, sessions,
-                       interests, addresses, digests),
+                       detours, interests, addresses, digests),
       presence_channel(basics.options, basics.step, data.durability, basics.presence,
                        basics.messages, data.history, membership, sessions, session_teardown),
       lags(basics.options, basics.step, data.ids, data.history, membership, peers, sessions),
@@ -71,9 +73,10 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       watchdog(basics.options, basics.step, data.history, sessions, interests, session_teardown,
                lags, heartbeats, giver),
       claims(basics.options, basics.step, data.ids, data.durability, data.history,
-             data.initial_sync, data.changes, membership, peers, sessions, session_teardown),
+             data.initial_sync, data.changes, membership, peers, sessions, detours,
+             session_teardown),
       removals(basics.options, data.ids, membership, peers, sessions, session_teardown),
-      rejoin_replay(basics.options, data.ids, data.history, data.changes),
+
       handshake(basics.options, basics.random, basics.step, basics.clocks, basics.formats, data.ids,
                 data.durability, data.arbiter, data.history, data.initial_sync, membership, peers,
                 sessions, interests, addresses, session_teardown, acks, forks, old_members, claims,
@@ -88,11 +91,17 @@ device_sessions& link_parts::serve_devices(basic_parts& basics, history_parts& d
     if (!devices) {
         devices = std::make_unique<device_sessions>(
             basics.options, basics.step, basics.formats, data.ids, data.durability, data.history,
-            data.snapshots, membership, peers, sessions, expiry, forks, old_members, heartbeats,
-            handshake);
+            data.snapshots, membership, peers, sessions, detours, expiry, forks, old_members,
+            heartbeats, handshake);
     }
     return *devices;
 }
+
+relay_parts::relay_parts(basic_parts& basics, history_parts& data, link_parts& links)
+    : polls(basics.step, links.detours),
+      sessions(basics.options, basics.step, data.ids, data.durability, data.history,
+               links.membership, links.sessions, links.detours, links.session_teardown, links.lags,
+               links.forks, links.giver, links.removals, links.handshake, links.inbox, polls) {}
 
 common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts& links)
     : member_registration(basics.options, basics.random, basics.step, basics.formats, data.ids,
@@ -101,7 +110,7 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
       map_exchange(basics.options, basics.step, links.membership, links.peers, links.sessions,
                    links.session_teardown, links.handshake.nonce()),
       neighbours(basics.options, basics.random, basics.step, data.durability, links.membership,
-                 links.peers, links.sessions, links.interests, links.addresses,
+                 links.peers, links.sessions, links.detours, links.interests, links.addresses,
                  links.session_teardown, links.claims, links.removals, basics.formats,
                  map_exchange),
       absence_checks(basics.options, basics.step, links.peers, links.sessions),

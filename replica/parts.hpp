@@ -7,9 +7,9 @@
 #include "replica/history/indexes.hpp"
 #include "replica/history/pager.hpp"
 #include "replica/history/resolutions.hpp"
+#include "replica/links/detour_sessions.hpp"
 #include "replica/links/expiry.hpp"
 #include "replica/links/holders.hpp"
-#include "replica/links/inbox.hpp"
 #include "replica/links/progress_watch.hpp"
 #include "replica/links/tombstone_collection.hpp"
 #include "replica/links/watchdog.hpp"
@@ -58,6 +58,7 @@ struct history_parts {
     weft::resolutions resolutions;
     state_transfer transfer;
     weft::pager pager;
+    weft::rejoin_replay rejoin_replay;
 };
 
 // The other members, and the links with them.
@@ -70,6 +71,7 @@ struct link_parts {
     weft::membership membership;
     weft::peers peers;
     weft::sessions sessions;
+    weft::detours detours;
     weft::expiry expiry;
     weft::tombstone_collection tombstone_collection;
     weft::holders holders;
@@ -92,11 +94,18 @@ struct link_parts {
     weft::watchdog watchdog;
     rights_claims claims;
     weft::removals removals;
-    weft::rejoin_replay rejoin_replay;
     weft::handshake handshake;
     weft::inbox inbox;
     progress_watch progress;
     std::unique_ptr<device_sessions> devices; // null until a device has linked with this area
+};
+
+// The sessions with members that have no link with this one.
+struct relay_parts {
+    relay_parts(basic_parts& basics, history_parts& data, link_parts& links);
+
+    poll_callers polls;
+    detour_sessions sessions;
 };
 
 // What only the common area has: it writes the list of members, follows the plan, and holds what the election

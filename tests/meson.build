@@ -29,11 +29,11 @@ programs = {
   'find': [unit['tests/find'], sqlite.found() ? 'find/sql_test.cpp' : []],
   'recovery': [unit['tests/recovery_disk'], unit['tests/recovery_archive']],
   'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_devices'], unit['tests/sim_recovery'],
-    unit['tests/sim_attachments']],
+    unit['tests/sim_attachments'], unit['tests/sim_relays']],
 }
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
     'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
-    'replica/presence', 'replica/primary', 'replica/runtime', 'replica/state']
+    'replica/detours', 'replica/presence', 'replica/primary', 'replica/runtime', 'replica/state']
   programs += {folder: unit['tests' / folder.underscorify()]}
 endforeach
 if on_windows
@@ -54,7 +54,7 @@ foreach folder, sources : programs
   parts = {name: []}
   if name == 'sim'
     suites = {
-      'sim_worlds': 'simulated_worlds',
+      'sim_worlds': 'simulated_worlds,relayed_calls,detour_stories',
       'sim_disks': 'simulated_archive,crash_images_of_a_life,disk_faults_in_a_life',
       'sim_links': 'simulated_election,simulated_presence,differences,thin_lines,devices_that_write,devices_ways_out',
       'sim_areas': 'simulated_areas,simulated_bootstrap,simulated_attachments,attachments_of_devices',

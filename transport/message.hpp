@@ -59,6 +59,8 @@ inline constexpr std::uint64_t feature_rare_pings = 2'097'152;
 inline constexpr std::uint64_t feature_comparisons = 4'194'304;
 // Bit 23: it knows the map of links.
 inline constexpr std::uint64_t feature_link_map = 8'388'608;
+// Bit 24: it takes detours, and passes them on if it is a full member.
+inline constexpr std::uint64_t feature_detours = 16'777'216;
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -279,6 +281,12 @@ struct link_map_message {
     shared_bytes content;
 };
 
+// About a session through relays. replica/detours/detour_frame.hpp reads the content.
+struct detour_message {
+    shared_bytes content;
+    bool is_urgent = false; // it passes what waits for the line. This field is not sent
+};
+
 // Whether a replica's history has a run with that end and hash.
 enum class finding : std::uint8_t {
     same,
@@ -342,7 +350,7 @@ using message =
                  notice_message, digests_message, check_message, state_request, state_chunk,
                  relay_message, removals_message, raft_message, address_message, area_message,
                  presence_message, fork_message, difference_message, preface_message,
-                 unknown_message, link_map_message>;
+                 unknown_message, link_map_message, detour_message>;
 
 // Whether it carries changes or parts of a state.
 [[nodiscard]] inline bool carries_data(const message& what) {

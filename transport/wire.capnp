@@ -62,6 +62,9 @@ struct Message {
     linkMap @20 :Data;
     # docs/internals/protocol.md, "The map of links".  Only a member whose Hello has bit 23 of `features`
     # gets this.
+
+    detour @21 :Data;
+    # docs/internals/protocol.md, "Detours".  Only a member whose Hello has bit 24 of `features` gets this.
   }
 }
 

@@ -407,6 +407,7 @@ message read(wire::Message::Reader from, const shared_bytes& body, reading_rules
         case wire::Message::PREFACE:
             return preface_message{from.getPreface().getFormats(), from.getPreface().getApplied()};
         case wire::Message::LINK_MAP: return link_map_message{part_of(body, from.getLinkMap())};
+        case wire::Message::DETOUR: return detour_message{part_of(body, from.getDetour())};
         case wire::Message::RAFT: return read(from.getRaft(), rules);
         case wire::Message::STATE_REQUEST: return read(from.getStateRequest(), rules);
         case wire::Message::STATE_CHUNK: return read(from.getStateChunk(), body, rules);

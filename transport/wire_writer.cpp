@@ -70,6 +70,7 @@ std::size_t variable_words(const state_request&) { return 0; }
 std::size_t variable_words(const state_chunk& m) { return words_for(m.data.view.size()); }
 std::size_t variable_words(const presence_message& m) { return words_for(m.records.view.size()); }
 std::size_t variable_words(const difference_message& m) { return words_for(m.data.view.size()); }
+std::size_t variable_words(const detour_message& m) { return words_for(m.content.view.size()); }
 std::size_t variable_words(const link_map_message& m) { return words_for(m.content.view.size()); }
 std::size_t variable_words(const preface_message&) { return 0; }
 std::size_t variable_words(const fork_message& m) {
@@ -349,6 +350,10 @@ void write(wire::Message::Builder out, const difference_message& m) {
 
 void write(wire::Message::Builder out, const link_map_message& m) {
     out.setLinkMap(data_of(m.content));
+}
+
+void write(wire::Message::Builder out, const detour_message& m) {
+    out.setDetour(data_of(m.content));
 }
 
 void write(wire::Message::Builder out, const preface_message& m) {

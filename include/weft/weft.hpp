@@ -31,4 +31,5 @@
 #include "replica/api/replica.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "replica/api/scoped_subscription.hpp"
+#include "replica/api/verification.hpp"
 // IWYU pragma: end_exports

@@ -2,6 +2,7 @@
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/terminal.hpp"
+#include "replica/types/primary_status.hpp"
 
 #include <chrono>
 #include <optional>
@@ -31,7 +32,8 @@ std::string weakness(const json::object& now) {
         return "there is only one voter: if it is lost, no primary can be elected. With three "
                "members or more, two others become voters";
     std::string away = names_of(now.at("voters").as_array(), false);
-    if (away.empty()) return {};
+    const json::value* relay = now.if_contains("sole_relay");
+    if (away.empty()) return relay != nullptr ? sole_relay_warning(plain(*relay)) : "";
     return away + ": of " + std::to_string(voters) + " voters " + std::to_string(voters / 2 + 1) +
            " are needed";
 }

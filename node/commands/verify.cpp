@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace weft {
 namespace json = boost::json;
@@ -37,9 +38,31 @@ void drop_unlinked(json::value& compared) {
     peers.erase(std::remove_if(peers.begin(), peers.end(), is_away), peers.end());
 }
 
+// A node of 0.5.0 does not know `linked`, and compares only linked peers anyway.
+result<json::value> compare(client& node, std::string_view peer, std::string_view area,
+                            bool only_linked) {
+    auto out = node.ask(
+        "POST", target_of({"verify"},
+                          {{"peer", peer}, {"area", area}, {"linked", only_linked ? "true" : ""}}));
+    if (out || !only_linked || out.error().code != errc::invalid_argument) return out;
+    return compare(node, peer, area, false);
+}
+
+// Names each such member once, although it may be left out in many areas.
+void print_left_out(const json::value& compared, std::set<std::string>& named) {
+    const json::value* all = compared.as_object().if_contains("left_out");
+    if (all == nullptr) return;
+    const json::value* area = compared.as_object().if_contains("area");
+    for (const json::value& one : all->as_array()) {
+        if (const std::string name = plain(one.at("peer")); named.insert(name).second)
+            print_error("weft: " + name + (area != nullptr ? ", area " + plain(*area) : "") + ": " +
+                        line_of(one.as_object()));
+    }
+}
+
 // Compares each area that the node holds. With `only`, the areas that this peer holds too, with it alone.
-// Gives {"area", "peers", "error"} for each.
-result<json::array> verify_areas(client& node, const std::string& only) {
+// Gives {"area", "peers", "error"} for each, and perhaps "left_out".
+result<json::array> verify_areas(client& node, const std::string& only, bool only_linked) {
     std::vector<std::string> names;
     auto listed = each_area(node, "", [&](const json::object& area) {
         const json::array& holders = area.at("holders").as_array();
@@ -53,13 +76,15 @@ result<json::array> verify_areas(client& node, const std::string& only) {
     for (const std::string& name : names) {
         if (progress.due())
             progress.show(std::to_string(out.size()) + " of " + counted(names.size(), "area"));
-        auto answer = node.ask("POST", target_of({"verify"}, {{"peer", only}, {"area", name}}));
+        auto answer = compare(node, only, name, only_linked);
         if (!answer && answer.error().code == errc::unreachable) return fail(answer.error());
         if (!answer && answer.error().code == errc::not_held) continue; // released meanwhile
         out.push_back(
             json::object{{"area", name},
                          {"peers", answer ? answer->at("peers") : json::array()},
                          {"error", answer ? json::value() : json_of(answer.error()).at("error")}});
+        if (answer && answer->as_object().contains("left_out"))
+            out.back().as_object()["left_out"] = answer->at("left_out");
     }
     return out;
 }
@@ -97,8 +122,7 @@ void print_verified_areas(const json::array& areas) {
 int run(const verify_command& args) {
     auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
-    auto answer = node->ask(
-        "POST", target_of({"verify"}, {{"peer", args.peer}, {"area", args.area.value_or("")}}));
+    auto answer = compare(*node, args.peer, args.area.value_or(""), args.only_linked);
     if (!answer) return complain(answer.error());
     if (args.only_linked) drop_unlinked(*answer);
     const json::array peers = answer->at("peers").as_array();
@@ -107,11 +131,14 @@ int run(const verify_command& args) {
             print_line(plain(one.at("peer")) + ": " + line_of(one.as_object()));
         if (peers.empty()) print_error("weft: there is no peer to compare with");
     }
+    std::set<std::string> left_out;
+    if (!args.only_linked) print_left_out(*answer, left_out);
     bool differs = any_is(peers, "differs");
     bool unknown = peers.empty() || any_is(peers, "not_compared");
     if (!args.area && !peers.empty()) {
         // --peer may be a URL or an id, and areas list their holders by name.
-        auto areas = verify_areas(*node, args.peer.empty() ? "" : plain(peers[0].at("peer")));
+        auto areas = verify_areas(*node, args.peer.empty() ? "" : plain(peers[0].at("peer")),
+                                  args.only_linked);
         if (!areas) { // a difference that was found still counts
             (void)complain(
                 {areas.error().code, "the areas were not compared: " + areas.error().detail});
@@ -119,7 +146,7 @@ int run(const verify_command& args) {
             areas = json::array();
         }
         for (json::value& area : *areas) {
-            if (args.only_linked) drop_unlinked(area);
+            args.only_linked ? drop_unlinked(area) : print_left_out(area, left_out);
             differs = differs || any_is(area.at("peers").as_array(), "differs");
             unknown = unknown || !area.at("error").is_null() ||
                       any_is(area.at("peers").as_array(), "not_compared");

@@ -3,7 +3,6 @@
 #include "base/limits.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
-#include "replica/areas/area_exposure.hpp"
 #include "replica/areas/area_release.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
@@ -152,27 +151,6 @@ result<std::vector<area_status>> replica::areas() const {
     return statuses_of(*ties_of(*common).all);
 }
 
-// Each area has a task of its own, so that many areas do not stall the loop.
-result<std::vector<region_exposure>>
-replica::exposure(const std::optional<std::string>& archive_region) const {
-    std::shared_ptr<driver> common = member();
-    if (holds_an_area_lock(*common)) return common_exposure(*common, archive_region);
-    std::vector<region_exposure> out;
-    auto names = on_loop_of<std::vector<std::string>>(*common, [&](area_set& all) {
-        out = common_exposure(*common, archive_region);
-        return all.names();
-    });
-    if (!names) return fail(names.error());
-    for (const std::string& name : *names) {
-        auto added = on_loop_of<void>(*common, [&](area_set& all) {
-            add_exposure(all, name, archive_region, out);
-            return result<void>{};
-        });
-        if (!added) return fail(added.error());
-    }
-    return out;
-}
-
 result<void> replica::hold(std::string_view area) {
     if (auto good = check_area_name(area); !good) return good;
     std::shared_ptr<driver> common = member();
@@ -212,15 +190,17 @@ result<void> replica::release(std::string_view area, std::int64_t timeout_ms) {
 }
 
 // The area may have no channels now.
-void replica::once_linked(std::function<void(replica&)> then) {
-    std::shared_ptr<driver> common = member();
-    if (driver_->is_common() || driver_->closed() || common->closed()) return then(*this);
-    common->run().post([view = view_of(driver_), then = std::move(then)] {
-        if (view->driver_->closed()) return then(*view);
-        ties_of(*view->driver_).all->links().when_linked(view->area_name(), [view, then] {
-            then(*view);
+void once_linked(replica& area, std::function<void(replica&)> then) {
+    driver& engine = area.engine();
+    std::shared_ptr<driver> common = common_driver_of(engine);
+    if (engine.is_common() || engine.closed() || !common || common->closed()) return then(area);
+    common->run().post(
+        [view = area_set::view_of(engine.shared_from_this()), then = std::move(then)] {
+            if (view->engine().closed()) return then(*view);
+            ties_of(view->engine()).all->links().when_linked(view->area_name(), [view, then] {
+                then(*view);
+            });
         });
-    });
 }
 
 // ---- changes in several areas

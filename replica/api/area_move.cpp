@@ -220,7 +220,7 @@ error waits_for(const std::vector<std::string>& holders, const std::string& what
     }
     return {errc::unreachable, what + ", and '" + holders.front() +
                                    "' may have edited it: move it when all holders are linked with "
-                                   "this member and have caught up"};
+                                   "this member or reached through others, and have caught up"};
 }
 
 // One try at a batch, inside its transaction.

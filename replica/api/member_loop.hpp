@@ -22,6 +22,9 @@ result<Outcome> on_loop_of(driver& member, Work work) {
     });
 }
 
+// Calls `then` with that area once it has a channel in the link with each of its holders, or a little later.
+void once_linked(replica& area, std::function<void(replica&)> then);
+
 // Whether this thread is inside a transaction or a read of any area.
 inline bool holds_an_area_lock(const driver& member) {
     return member.inside() || driver::entered_area() != nullptr;

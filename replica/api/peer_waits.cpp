@@ -1,8 +1,11 @@
 // replica::when_peer and replica::wait_for_peer.
+#include "replica/api/member_loop.hpp"
+#include "replica/api/relayed_members.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
+#include "replica/detours/areas_wait.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
@@ -17,6 +20,7 @@ namespace {
 bool needs_link_first(driver& member, const std::string& peer, bool is_of_area) {
     auto needs = member.with_open_core([&](core& c) -> result<bool> {
         const peers& all = c.links.peers;
+        if (const auto name = member_named(c, peer); name && may_be_relayed(c, *name)) return false;
         if (const auto id = all.find(peer)) {
             return is_of_area && std::ranges::none_of(c.links.sessions, [&](const auto& e) {
                        return e.second.open && e.second.name == all[*id].name;
@@ -57,11 +61,8 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
     }
     if (!driver_->is_common() && !driver_->inside() && !driver_->closed()) {
         // Only the member knows its addresses to join by.
-        auto name = member()->with_open_core([&](core& c) -> result<std::string> {
-            return c.links.peers.find(peer).map([&](peer_id id) { return c.links.peers[id].name; });
-        });
-        if (name && !name->empty() && *name != peer)
-            return when_peer(*name, what, timeout_ms, std::move(done));
+        const std::optional<std::string> name = member_named(*driver_, peer);
+        if (name && *name != peer) return when_peer(*name, what, timeout_ms, std::move(done));
     }
     done = driver_->outward(std::move(done));
     if (!driver_->closed()) {
@@ -71,7 +72,9 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
                 until = driver_->now().after_ms(timeout_ms)](const result<void>& common) {
             auto engine = weak.lock();
             if (!common || !engine) return done(common);
+            const std::optional<std::string> known = member_named(*engine, peer);
             auto name = engine->with_open_core([&](core& c) -> result<std::string> {
+                if (known) return *known;
                 return c.links.peers.find(peer).map(
                     [&](peer_id id) { return c.links.peers[id].name; });
             });
@@ -84,21 +87,38 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
                                              : changes);
                 local_member_of(*all).work().when_peer_has_rest(member, area, until, done);
             };
-            engine->is_common() ? ties_of(*engine).all->links().when_peer(*name, what, until, then)
-                                : then({});
+            if (!engine->is_common()) return then({});
+            when_peer_in_areas(*ties_of(*engine).all, local_member_of(*engine).detours(), *name,
+                               what, until, then);
         };
     }
-    once_linked([peer = std::string(peer), what, timeout_ms, done = std::move(done)](
+    once_linked(*this,
+                [peer = std::string(peer), what, timeout_ms, done = std::move(done)](
                     replica& linked) { linked.when_peer_now(peer, what, timeout_ms, done); });
 }
 
 void replica::when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                             std::function<void(result<void>)> done) {
     auto found = peer_of(peer);
-    if (!found) return done(fail(found.error()));
+    const std::optional<std::string> name = member_named(*driver_, peer);
+    if (!found && (!name || driver_->options().is_device())) return done(fail(found.error()));
     auto asked = driver_->with_open_core([&](core& c) -> result<void> {
         instant now = driver_->now();
-        c.wait_for_peer(*found, what, now, now.after_ms(timeout_ms), std::move(done));
+        const instant until = now.after_ms(timeout_ms);
+        if (found) {
+            // An address that was never reached may be that of a listed member.
+            const bool is_relayed = name && driver_->is_common() && may_be_relayed(c, *name);
+            c.wait_for_peer({*found, is_relayed ? *name : ""}, what, now, until, std::move(done));
+            return {};
+        }
+        c.wait_for_peer({.member = *name}, what, now, until,
+                        [done, unknown = found.error()](const result<void>& outcome) {
+                            if (outcome || (outcome.error().code != errc::not_held &&
+                                            outcome.error().code != errc::incompatible))
+                                return done(outcome);
+                            done(
+                                fail(unknown.code, unknown.detail + "; " + outcome.error().detail));
+                        });
         return {};
     });
     if (!asked) done(asked);

@@ -3,10 +3,13 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/api/link_progress.hpp"
+#include "replica/api/member_loop.hpp"
+#include "replica/api/relayed_members.hpp"
 #include "replica/api/subscribing.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_waits.hpp"
 #include "replica/core.hpp"
+#include "replica/links/limits.hpp"
 #include "replica/member/area_host.hpp"
 #include "replica/member/elector.hpp"
 #include "replica/member/local_member.hpp"
@@ -369,38 +372,6 @@ result<snapshot_info> replica::snapshot() {
                                         [&](auto answer) { snapshot(std::move(answer)); });
 }
 
-result<std::vector<peer_verification>> replica::verify(std::string_view peer) {
-    return blocking_call<std::vector<peer_verification>>(
-        *driver_, [&](auto answer) { verify(peer, std::move(answer)); });
-}
-
-void replica::verify(std::string_view peer,
-                     std::function<void(result<std::vector<peer_verification>>)> done) {
-    once_linked([peer = std::string(peer), done = driver_->outward(std::move(done))](
-                    replica& linked) { linked.verify_now(peer, done); });
-}
-
-void replica::verify_now(std::string_view peer,
-                         std::function<void(result<std::vector<peer_verification>>)> done) {
-    auto asked = driver_->with_open_core([&](core& c) -> result<void> {
-        if (c.basics.options.is_device())
-            return fail(errc::forbidden,
-                        "a device cannot ask a member to verify. It compares digests by itself: "
-                        "see 'weft status --area AREA'");
-        std::optional<peer_id> callback;
-        if (!peer.empty()) {
-            auto found = c.links.peers.find(peer);
-            if (!found) return fail(found.error());
-            callback = *found;
-        }
-        c.links.digests.verify(
-            callback, driver_->now().after_ms(limits::check_ms_max),
-            [done](std::vector<peer_verification> all) { done(std::move(all)); });
-        return {};
-    });
-    if (!asked) done(fail(asked.error()));
-}
-
 namespace {
 
 // Has the member's common area check, for a claim in `area`, that those members are not reached.
@@ -436,8 +407,8 @@ result<void> replica::claim_rights(const std::vector<std::string>& gone) {
 }
 
 void replica::claim_rights(std::vector<std::string> gone, std::function<void(result<void>)> done) {
-    once_linked([gone = std::move(gone),
-                 done = driver_->outward(std::move(done))](replica& linked) {
+    once_linked(*this, [gone = std::move(gone),
+                        done = driver_->outward(std::move(done))](replica& linked) {
         driver& engine = linked.engine();
         const instant deadline = engine.now().after_ms(limits::check_ms_max);
         auto asked = engine.with_open_core([&](core& c) -> result<void> {
@@ -538,7 +509,21 @@ void replica::take_bundle(bytes data, std::function<void(result<bundle_outcome>)
 }
 
 result<version_vector> replica::known_to(std::string_view member) const {
-    return driver_->with_open_core([&](core& c) { return c.links.holders.known_to(member); });
+    const std::optional<std::string> name = member_named(*driver_, member);
+    if (name) {
+        const poll_outcome asked =
+            ask_members(*driver_, relayed_among(*driver_, {*name}), detour_purpose::background,
+                        limits::detour_report_ms_max);
+        if (const auto given = asked.answers.find(*name);
+            given != asked.answers.end() && given->second)
+            return given->second->applied;
+    }
+    return driver_->with_open_core([&](core& c) -> result<version_vector> {
+        auto out = c.links.holders.known_to(member);
+        // Nothing is known of a holder that is neither a peer nor reached.
+        const bool is_holder = name && std::ranges::count(c.links.expiry.holders(), *name) > 0;
+        return out || !is_holder ? out : c.links.holders.known_to(*name).value_or(version_vector());
+    });
 }
 
 result<replica_id> replica::id_of(std::string_view member) const {

@@ -360,14 +360,15 @@ public:
     void snapshot(std::function<void(result<snapshot_info>)> done);
 
     // Checks whether this replica and its peers hold equal states. It recounts the whole state, and compares
-    // it with that of `peer`. An empty `peer` means all peers that are linked or configured.
+    // it with that of `peer`. An empty `peer` means all peers that are linked or configured, and the
+    // members that relays reach. verify_members also names those that are left out.
     // It covers only this area, and neither devices nor the bytes of attachments.
     // Both sides compare frozen copies, at a version vector that both reach, while writes go on. A copy costs
     // memory for the pages that are overwritten meanwhile.
     // Waits for all outcomes, at most twice limits::check_ms_max, and as much again for each GiB of state.
     // not_found lists the known peers.
     //
-    //   unreachable   the peer is not linked      timed_out   what it has did not come here, or it is slow
+    //   unreachable   no way leads to the peer    timed_out   what it has did not come here, or it is slow
     //   incompatible  it is older than checks     outdated    a state transfer came between
     //   over_limit    it compares with others     link_lost, dot_reused
     [[nodiscard]] result<std::vector<peer_verification>> verify(std::string_view peer = "");
@@ -399,7 +400,7 @@ public:
     // follow by themselves. The replica takes a new id, and inherits no rights on bounded counters.
     // On a device nothing stays that the member lacks: its own such changes are listed as void.
     //
-    //   unreachable    that member is not linked. incompatible: its release is too old
+    //   unreachable    no way leads to that member. incompatible: its release is too old
     //   outdated       something would be lost (reset_options::accept_loss), or a reset is in progress
     //   link_lost, disk_full   nothing was changed; call again
     result<reset_summary> reset(const reset_options& asked);
@@ -521,6 +522,7 @@ public:
     // For each region: what would be missing now if all its members were lost, as far as this member knows.
     // The archive counts as lost with `archive_region`. Inside a transaction only the common area counts.
     // It counts changes, and not the bytes of attachments. What devices have does not count as safe.
+    // Where the caller can wait, relayed members are asked, but not over metered links.
     [[nodiscard]] result<std::vector<region_exposure>>
     exposure(const std::optional<std::string>& archive_region = {}) const;
     // Who is the primary, as it is known here. Costs a lock and a copy.
@@ -558,6 +560,7 @@ public:
     result<void> remove_peer(std::string_view name_url_or_id);
     // Calls `done` once, on the loop, when a peer has everything that is here now, or this replica has
     // everything that the peer has now; see peer_wait. timed_out says whether there is a link at all.
+    // The peer can be any member: one without a link is asked through relays.
     // At the member this covers all areas that both hold, and at an area only that one. For a full member,
     // `until_it_has_all` also waits for the attachments that are only here.
     void when_peer(std::string_view name_url_or_id, peer_wait what, std::int64_t timeout_ms,
@@ -588,7 +591,7 @@ public:
     // Applies bundles, as encode_bundle wrote them. bad_message if they are damaged.
     void take_bundle(bytes data, std::function<void(result<bundle_outcome>)> done);
     // What a member is known to have of this area, for the `since` of a bundle. Give its name, URL or id.
-    // not_found names the peers.
+    // A relayed member is asked as in `exposure`. not_found names the peers.
     [[nodiscard]] result<version_vector> known_to(std::string_view member) const;
 
     // Stops and restarts replication with one peer, given by name, URL or id; not_found names the peers.
@@ -658,10 +661,6 @@ private:
     result<void> with_presence(bool sends, const std::function<result<void>(core&)>& use) const;
     [[nodiscard]] commit commit_of(dot first, std::uint64_t end, hlc stamp,
                                    bool waited_for = true) const;
-    // Calls `then` with this area once it is linked with its holders, as far as they can be reached.
-    void once_linked(std::function<void(replica&)> then);
-    void verify_now(std::string_view peer,
-                    std::function<void(result<std::vector<peer_verification>>)> done);
     void when_peer_now(std::string_view peer, peer_wait what, std::int64_t timeout_ms,
                        std::function<void(result<void>)> done);
     // With `waited_for` false the commit does not refer to the driver, so that threads do not contend for the

@@ -1,11 +1,34 @@
 // The calls of `replica` about forks.
+#include "replica/api/member_loop.hpp"
+#include "replica/api/relayed_members.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/links/limits.hpp"
 #include "replica/member/area_host.hpp"
 #include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
 
 namespace weft {
+namespace {
+
+// `giver` has an answer only if that member has no link with this one.
+void begin_reset(driver& engine, const reset_options& asked, const poll_outcome& giver,
+                 const std::function<void(result<reset_summary>)>& done) {
+    if (engine.closed()) return done(fail(engine.why_closed()));
+    for (const auto& [name, given] : giver.answers) {
+        if (!given && given.error().detail != no_way_to(name).detail)
+            return done(fail(errc::unreachable, "'" + name + "' is not linked with this member: " +
+                                                    given.error().detail));
+    }
+    engine.run().post([weak = engine.weak_from_this(), asked, done, lease = giver.lease] {
+        auto self = weak.lock();
+        if (!self || self->closed()) return done(fail(errc::closed, "the replica is closed"));
+        host_of(*self).resets().reset(
+            asked, [done, lease](result<reset_summary> outcome) { done(std::move(outcome)); });
+    });
+}
+
+} // namespace
 
 result<reset_summary> replica::reset(const reset_options& asked) {
     return blocking_call<reset_summary>(*driver_,
@@ -13,17 +36,15 @@ result<reset_summary> replica::reset(const reset_options& asked) {
 }
 
 void replica::reset(reset_options asked, std::function<void(result<reset_summary>)> done) {
-    once_linked(
-        [asked = std::move(asked), done = driver_->outward(std::move(done))](replica& linked) {
-            driver& engine = linked.engine();
-            if (engine.closed()) return done(fail(engine.why_closed()));
-            engine.run().post([weak = engine.weak_from_this(), asked, done] {
-                auto self = weak.lock();
-                if (!self || self->closed())
-                    return done(fail(errc::closed, "the replica is closed"));
-                host_of(*self).resets().reset(asked, done);
-            });
-        });
+    once_linked(*this, [asked = std::move(asked),
+                        done = driver_->outward(std::move(done))](replica& linked) {
+        driver& engine = linked.engine();
+        if (engine.closed()) return done(fail(engine.why_closed()));
+        ask_members(engine, relayed_among(engine, {asked.from}), detour_purpose::call,
+                    limits::detour_open_ms_max, [&engine, asked, done](const poll_outcome& giver) {
+                        begin_reset(engine, asked, giver, done);
+                    });
+    });
 }
 
 result<std::vector<void_change>> replica::void_changes() {
@@ -51,7 +72,7 @@ void replica::settle_void(void_action what, std::vector<dot> which,
         });
     };
     const bool asks_member = what == void_action::retry && driver_->options().is_device();
-    asks_member ? once_linked(settle) : settle(*this);
+    asks_member ? once_linked(*this, settle) : settle(*this);
 }
 
 } // namespace weft

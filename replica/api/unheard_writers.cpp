@@ -1,6 +1,7 @@
 #include "replica/api/unheard_writers.hpp"
 
 #include "replica/api/member_loop.hpp"
+#include "replica/api/relayed_members.hpp"
 #include "replica/areas/driver_ties.hpp"
 #include "replica/devices/device_serving.hpp"
 #include "replica/links/device_sessions.hpp"
@@ -47,10 +48,9 @@ void when_holder_gave_all(replica& area, const std::string& holder,
     driver& engine = area.engine();
     if (!engine.is_common()) return area.when_peer(holder, what, writers_answer_ms, done);
     const auto asked = engine.with_open_core([&](core& c) -> result<void> {
-        return c.links.peers.find(holder).map([&](peer_id peer) {
-            c.wait_for_peer(peer, what, engine.now(), engine.now().after_ms(writers_answer_ms),
-                            done);
-        });
+        c.wait_for_peer({.member = holder}, what, engine.now(),
+                        engine.now().after_ms(writers_answer_ms), done);
+        return {};
     });
     if (!asked) done(asked);
 }
@@ -158,8 +158,19 @@ result<writer_names> unheard_writers(replica& area, writer_check how) {
     auto out = area.holders_without_link();
     std::shared_ptr<driver> member = common_driver_of(area.engine());
     // The caller's transaction says why it cannot run inside of another one.
-    if (!out || !out->empty() || !member || holds_an_area_lock(*member)) return out;
+    if (!out || !member || holds_an_area_lock(*member)) return out;
     const bool can_wait = member->may_wait().has_value();
+    // Nothing is known of a relayed holder until it is asked.
+    const writer_names relayed = can_wait ? relayed_among(area.engine(), *out) : writer_names();
+    for (const std::string& name : relayed) std::erase(*out, name);
+    if (!out->empty()) return out;
+    // Their sessions open first, so that they have as long to give their changes as linked ones have.
+    const poll_outcome opened = ask_members(area.engine(), how.asks ? relayed : writer_names(),
+                                            detour_purpose::call, 2 * writers_answer_ms);
+    for (const auto& [name, given] : opened.answers) {
+        if (!given) out->push_back(name);
+    }
+    if (!out->empty()) return out;
     if (how.asks)
         out = can_wait ? late_holders(*member, area) : holders_with_backlog(*member, area.engine());
     if (!out || !out->empty() || !how.with_devices) return out;

@@ -8,9 +8,9 @@ namespace weft {
 
 struct writer_check {
     bool with_devices = true;
-    // Each linked writer must say what it has now, and that must arrive within a few seconds. A link alone
+    // Each writer must say what it has now, and that must arrive within a few seconds. A link alone
     // proves little: it may have lost its signal, or carry a backlog. Where the caller cannot wait, the last
-    // word of each writer counts.
+    // word of each linked writer counts, and relayed ones are unheard.
     bool asks = false;
 };
 

@@ -74,8 +74,11 @@ std::optional<std::pair<instant, instant>> area_links::catching_up_after(instant
 }
 
 // First every area that differs gets its channel and catches up. Then each channel is asked as a link is.
-void area_links::when_peer(const std::string& peer, peer_wait what, instant until,
-                           area_answer done) {
+void area_links::when_peer(const std::string& peer, peer_wait what, instant until, area_answer done,
+                           const std::function<void()>& unlinked) {
+    if (unlinked && areas_.is_running() &&
+        !has_session(areas_.member(), peer, [](const session&) { return true; }))
+        return unlinked();
     if (!areas_.is_running() || !(areas_.in_use() || awaits_first_offers(peer))) return done({});
     for (const std::string& name : std::set(areas_.open_names())) {
         if (auto engine = areas_.engine_of(name); engine && engine->has_unlogged())
@@ -96,17 +99,21 @@ void area_links::when_peer(const std::string& peer, peer_wait what, instant unti
         what == peer_wait::until_it_gave_all ? link_of() : std::nullopt;
     const auto question = asked ? offers_.find(*asked)->compared.ask() : std::nullopt;
     if (asked && question) channels_->send(*asked, *question);
-    auto have_caught_up = [this, link_of, what, asked, number = question ? question->number : 0] {
+    auto have_caught_up = [this, link_of, what, asked, unlinked,
+                           number = question ? question->number : 0] {
         const auto id = link_of();
+        if (!id && unlinked) return true;
         // Own work asks for its channels by itself, so it need not wait for an older peer's silence.
         const instant now = what == peer_wait::until_it_gave_all ? areas_.now() : instant::never();
         return id && has_caught_up(*id) &&
                offers_.find(*id)->compared.is_done(now, id == asked ? number : 0);
     };
-    auto ask_channels = [this, link_of, peer, what, until, done = std::move(done)](bool in_time) {
+    auto ask_channels = [this, link_of, peer, what, until, unlinked,
+                         done = std::move(done)](bool in_time) {
         if (!areas_.is_running()) return done(fail(errc::closed, "the replica is closed"));
         if (!in_time)
             return done(fail(errc::timed_out, "the peer's areas did not catch up in time"));
+        if (!link_of() && unlinked) return unlinked();
         auto outcome = std::shared_ptr<result<void>>(new result<void>, [done](result<void>* first) {
             done(*std::unique_ptr<result<void>>(first));
         });
@@ -117,7 +124,7 @@ void area_links::when_peer(const std::string& peer, peer_wait what, instant unti
                 auto entry = c.links.peers.named(peer);
                 if (!entry || !c.links.peers[*entry].session) return;
                 c.wait_for_peer(
-                    *entry, what, areas_.now(), until, [outcome, name](const result<void>& one) {
+                    {*entry}, what, areas_.now(), until, [outcome, name](const result<void>& one) {
                         if (one || !*outcome) return;
                         *outcome =
                             fail(one.error().code, "area '" + name + "': " + one.error().detail);

@@ -26,7 +26,8 @@ bool survives(const std::string& member, const region_exposure& lost) {
 
 // What the members outside that region have confirmed, and the archive.
 version_vector safe_without(driver& engine, const region_exposure& lost, bool archive_stays,
-                            const std::set<std::string>& gone) {
+                            const std::set<std::string>& gone,
+                            const std::map<std::string, version_vector>& stated) {
     return read_core(engine, [&](core& c) {
         const auto& archived = c.data.marks.archived();
         version_vector out = archive_stays && archived ? archived->upto : version_vector();
@@ -35,9 +36,14 @@ version_vector safe_without(driver& engine, const region_exposure& lost, bool ar
                    !c.links.membership.listed().is_gone(member);
         };
         if (stays(c.name())) out.join(c.links.holders.confirmed_by(c.name()));
-        for (const peer_entry& one : c.links.peers) {
-            if (stays(one.name)) out.join(c.links.holders.confirmed_by(one.name));
-        }
+        auto add = [&](const std::string& member) {
+            // A member may have lost its disk since it confirmed, so its newest word counts.
+            if (stays(member))
+                out.join(stated.contains(member) ? stated.at(member)
+                                                 : c.links.holders.confirmed_by(member));
+        };
+        for (const peer_entry& one : c.links.peers) add(one.name);
+        for (const listed_member& one : c.links.membership.listed().members) add(one.what.name);
         return out;
     });
 }
@@ -76,9 +82,9 @@ void add_missing(region_exposure& sum, const region_exposure& more) {
 
 // A closed area does not remember who confirmed it. If in doubt, all of it counts as missing.
 region_exposure exposure_of(area_set& areas, held_area& area, const region_exposure& lost,
-                            bool archive_stays) {
+                            bool archive_stays, const relayed_copies& copies) {
     area_summary summary = summary_now(areas, area);
-    if (summary.hash == 0 ||
+    if (summary.hash == 0 || copies.equal_areas.contains(area.name) ||
         (archive_stays && areas.archive().hash != 0 && summary.archived_at == areas.archive().hash))
         return {};
     // Whether those who confirmed the area before it was opened are outside of the region.
@@ -94,12 +100,15 @@ region_exposure exposure_of(area_set& areas, held_area& area, const region_expos
     }
     if (confirmed_outside && summary.only_here == 0) return {};
     bool was_closed = !area.open;
-    if (was_closed && area.whole_loss && area.whole_loss->first == summary.hash)
+    const auto copied = copies.of_areas.find(area.name);
+    if (was_closed && copied == copies.of_areas.end() && area.whole_loss &&
+        area.whole_loss->first == summary.hash)
         return area.whole_loss->second;
     if (!areas.open_area(area)) return {{}, {}, {summary.only_here, summary.only_here, 0}, {}, {}};
     std::shared_ptr<driver> engine = area.open->engine;
     version_vector safe;
-    if (!was_closed) safe = safe_without(*engine, lost, archive_stays, areas.circle()->gone);
+    if (!was_closed) safe = safe_without(*engine, lost, archive_stays, areas.circle()->gone, {});
+    if (copied != copies.of_areas.end()) safe.join(copied->second);
     if (confirmed_outside) safe.join(area.open->confirmed);
     region_exposure out = missing_beyond(*engine, *area.open->shown, safe);
     if (safe.empty())
@@ -111,14 +120,16 @@ region_exposure exposure_of(area_set& areas, held_area& area, const region_expos
 } // namespace
 
 std::vector<region_exposure> common_exposure(driver& member,
-                                             const std::optional<std::string>& archive_region) {
+                                             const std::optional<std::string>& archive_region,
+                                             const relayed_copies& copies) {
     std::map<std::string, std::vector<std::string>> members;
     std::vector<std::string> unlinked;
     read_core(member, [&](core& c) {
         for (const listed_member& one : c.links.membership.listed().members) {
             members[one.what.region].push_back(one.what.name);
             auto known = c.links.peers.named(one.what.name);
-            if (one.what.name != c.name() && !(known && c.links.peers[*known].session))
+            if (one.what.name != c.name() && !copies.of_common.contains(one.what.name) &&
+                !(known && c.links.peers[*known].session))
                 unlinked.push_back(one.what.name);
         }
     });
@@ -128,20 +139,21 @@ std::vector<region_exposure> common_exposure(driver& member,
         out.push_back({region, std::move(names), {}, {}, unlinked});
     auto shown = area_set::view_of(member.shared_from_this());
     for (region_exposure& lost : out)
-        add_missing(lost,
-                    missing_beyond(member, *shown,
-                                   safe_without(member, lost, archive_region != lost.region, {})));
+        add_missing(lost, missing_beyond(member, *shown,
+                                         safe_without(member, lost, archive_region != lost.region,
+                                                      {}, copies.of_common)));
     return out;
 }
 
 void add_exposure(area_set& areas, const std::string& name,
-                  const std::optional<std::string>& archive_region,
+                  const std::optional<std::string>& archive_region, const relayed_copies& copies,
                   std::vector<region_exposure>& regions) {
     if (areas.is_running() && areas.view().is_stale()) areas.links().follow_member();
     for (region_exposure& lost : regions) {
         held_area* area = !areas.is_running() ? nullptr : areas.find(name);
         if (area != nullptr && !survives(areas.member_name(), lost))
-            add_missing(lost, exposure_of(areas, *area, lost, archive_region != lost.region));
+            add_missing(lost,
+                        exposure_of(areas, *area, lost, archive_region != lost.region, copies));
     }
 }
 

@@ -505,10 +505,12 @@ void area_links::open_channel(session_id over, held_area& area) {
 }
 
 void area_links::adopt_channel(const std::string& name, std::unique_ptr<weft::link> channel,
-                               std::shared_ptr<device_account> device) {
+                               std::shared_ptr<device_account> device,
+                               std::shared_ptr<const detour_up> detour) {
     held_area::in_memory& open = *areas_.find(name)->open;
     ++open.channels_to_come;
     auto adopt = [weak = open.engine->weak_from_this(), device = std::move(device),
+                  detour = std::move(detour),
                   fresh = std::make_shared<std::unique_ptr<weft::link>>(std::move(channel))](
                      const result<void>& synced) {
         auto engine = weak.lock();
@@ -516,7 +518,7 @@ void area_links::adopt_channel(const std::string& name, std::unique_ptr<weft::li
         held_area::in_memory& still = *ties_of(*engine).held->open;
         still.durable = true;
         --still.channels_to_come;
-        engine->links().adopt(std::move(*fresh), std::nullopt, device);
+        engine->links().adopt(std::move(*fresh), std::nullopt, device, detour);
     };
     if (open.durable) return areas_.member().run().post([adopt] { adopt({}); });
     areas_.store().sync_later(adopt);

@@ -14,6 +14,7 @@
 
 namespace weft {
 
+struct detour_up;
 struct device_account;
 
 // Owns what linked members have offered, and the channels of areas in their links. Decides which area needs a
@@ -68,9 +69,10 @@ public:
     void link_now(const std::string& name);
     void link_unconfirmed(const std::vector<held_area*>& areas);
     void on_caught_up(const std::string& name);
-    // Gives the channel to the open area, once the area's files are durable. `device` is as in link_up.
+    // Gives the channel to the open area, once the area's files are durable. The rest is as in link_up.
     void adopt_channel(const std::string& name, std::unique_ptr<weft::link> channel,
-                       std::shared_ptr<device_account> device = {});
+                       std::shared_ptr<device_account> device = {},
+                       std::shared_ptr<const detour_up> detour = {});
     // What this member says when it closes a channel of that area.
     [[nodiscard]] channel_close closing_of(const std::string& name);
     // Calls `then` once the area has a session with each linked member that holds it, or a little later.
@@ -78,8 +80,10 @@ public:
 
     // ---- whether a peer has more: area_catch_up.cpp
 
-    // As replica::when_peer, for all areas that the peer holds.
-    void when_peer(const std::string& peer, peer_wait what, instant until, area_answer done);
+    // As replica::when_peer, for all areas that the peer holds. If there is no link, or it ends, `unlinked`
+    // is called in place of `done`. Without `unlinked` the call waits for the next link.
+    void when_peer(const std::string& peer, peer_wait what, instant until, area_answer done,
+                   const std::function<void()>& unlinked = {});
     // Whether each area that differed when that link began has its channel, or is known to need one.
     [[nodiscard]] bool is_compared(session_id id) const;
     // Whether that linked member has announced areas, and none has come yet.

@@ -143,6 +143,7 @@ const char* why_in_use(const core& decisions) {
         return "it has subscribers";
     if (links.progress.is_watched() || data.durability.has_callers()) return "a caller waits";
     if (links.acks.is_relaying()) return "a caller at another member waits";
+    if (!decisions.relayed.sessions.is_idle()) return "it has a detour";
     if (data.snapshots.in_progress()) return "a snapshot is written";
     if (takes_state) return "it takes a state";
     if (data.history.held().runs() > 0) return "runs are held back";

@@ -2,6 +2,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/attachments/attachment_keeper.hpp"
 #include "replica/core.hpp"
+#include "replica/detours/detour_routes.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/attachment_marks.hpp"
 
@@ -118,8 +119,14 @@ std::vector<unnoted_files::name> attachment_keeper::unnoted_for(const std::strin
     std::vector<unnoted_files::name> out;
     if (outgoing_.sizes.empty()) return out;
     follow_member();
-    if (std::ranges::none_of(
-            links_, [&](const auto& e) { return e.second.is_full && e.second.name == peer; }))
+    const bool is_relayed =
+        !member_.options().is_device() && areas_.is_running() && member_.with_core([&](core& c) {
+            const listed_member* one = c.links.membership.listed().find(peer);
+            return one != nullptr && !one->what.partial && link_with(c, peer) == nullptr;
+        });
+    if (!is_relayed && std::ranges::none_of(links_, [&](const auto& e) {
+            return e.second.is_full && e.second.name == peer;
+        }))
         return out;
     for (const auto& [file, size] : outgoing_.sizes) {
         if (area.empty() || file.first == area) out.push_back(file);

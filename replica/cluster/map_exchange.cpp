@@ -110,6 +110,7 @@ void map_exchange::poll() {
 
 void map_exchange::refresh() {
     is_stale_ = false;
+    ++revision_;
     seen_news_ = membership_.news();
     seen_question_ = reach_.asked();
     next_batch_ = step_.now.after_ms(limits::map_batch_ms);
@@ -262,7 +263,7 @@ void map_exchange::report(const map_reach& alive) {
     found.listed.erase(options_.name);
     found.alive.erase(options_.name);
     adopt_stops(found.working);
-    reach_.follow(std::move(found), step_.now);
+    if (reach_.follow(std::move(found), step_.now)) membership_.note_news();
     peers_.forget_stops();
     wake_at(reach_.next_away(step_.now));
 }

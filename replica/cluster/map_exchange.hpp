@@ -47,6 +47,8 @@ public:
     void cancel(const error& why);
 
     [[nodiscard]] const link_map& map() const { return map_; }
+    // Grows whenever the map may have changed.
+    [[nodiscard]] std::uint64_t revision() const { return revision_; }
     // Whether it has the records of others. An edge usually knows only its own links.
     [[nodiscard]] bool wants_records() const { return wants_records_; }
     // Whom this member is to search for, as its neighbours say. Nothing if its own map shows that.
@@ -125,6 +127,7 @@ private:
     std::vector<std::pair<instant, std::function<void(result<void>)>>> callers_;
 
     bool is_stale_ = true;
+    std::uint64_t revision_ = 0;
     std::uint64_t seen_news_ = 0;
     std::uint64_t seen_question_ = 0;
     instant next_batch_;

@@ -33,13 +33,15 @@ bool on_probation(const peer_entry& p) { return p.plan.away && p.session; }
 
 neighbours::neighbours(const replica_options& options, random_generator& random, step_context& step,
                        durability& durability, membership& membership, peers& peers,
-                       sessions& sessions, interests& interests, const addresses& addresses,
-                       session_teardown& session_teardown, const rights_claims& claims,
-                       removals& removals, const member_formats& formats, const map_exchange& map)
+                       sessions& sessions, detours& detours, interests& interests,
+                       const addresses& addresses, session_teardown& session_teardown,
+                       const rights_claims& claims, removals& removals,
+                       const member_formats& formats, const map_exchange& map)
     : options_(options), random_(random), step_(step), durability_(durability),
-      membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
-      addresses_(addresses), teardown_(session_teardown), claims_(claims), removals_(removals),
-      formats_(formats), map_(map), search_(options, random, step, membership, peers) {}
+      membership_(membership), peers_(peers), sessions_(sessions), detours_(detours),
+      interests_(interests), addresses_(addresses), teardown_(session_teardown), claims_(claims),
+      removals_(removals), formats_(formats), map_(map),
+      search_(options, random, step, membership, peers) {}
 
 void neighbours::follow_list() {
     trust_again();
@@ -47,6 +49,7 @@ void neighbours::follow_list() {
     if (membership_.take(stale::links)) {
         find_links();
         removals_.leave_removed();
+        keep_voters_in_touch();
     } else if (is_map_stale) {
         follow_map();
     } else {
@@ -398,6 +401,20 @@ void neighbours::find_links() {
     choose_join_addresses(peers_, membership_.listed(), options_.line, alone, step_.now);
 }
 
+// Two voters without a link keep a detour. The one with the lower name opens it.
+void neighbours::keep_voters_in_touch() {
+    auto before = std::exchange(voters_without_link_, {});
+    const listed_member* self = membership_.listed().find(options_.name);
+    if (self == nullptr || !self->what.votes) return;
+    for (const listed_member& one : membership_.listed().members) {
+        const std::string& name = one.what.name;
+        if (!one.what.votes || name <= options_.name) continue;
+        if (auto entry = peers_.named(name); entry && peers_[*entry].session) continue;
+        voters_without_link_[name] =
+            before.contains(name) ? before[name] : detours_.need({name, detour_purpose::votes});
+    }
+}
+
 void neighbours::trust_again() {
     for (peer_entry& p : peers_) {
         if (!on_probation(p) || step_.now < p.plan.trusted_at) continue;
@@ -483,8 +500,11 @@ void neighbours::on_peer_command(const peer_command& command) {
         p.dialing.next_dial = step_.now;
         return;
     }
-    teardown_.drop_those([&](const session& s) { return s.peer == command.peer; },
-                         {errc::closed, "paused by an operator"}, true);
+    teardown_.drop_those(
+        [&](const session& s) {
+            return s.peer == command.peer || (s.detour && s.detour->end.member == p.name);
+        },
+        {errc::closed, "paused by an operator"}, true);
 }
 
 void neighbours::on_network_change() {

@@ -45,9 +45,9 @@ class neighbours {
 public:
     neighbours(const replica_options& options, random_generator& random, step_context& step,
                durability& durability, membership& membership, peers& peers, sessions& sessions,
-               interests& interests, const addresses& addresses, session_teardown& session_teardown,
-               const rights_claims& claims, removals& removals, const member_formats& formats,
-               const map_exchange& map);
+               detours& detours, interests& interests, const addresses& addresses,
+               session_teardown& session_teardown, const rights_claims& claims, removals& removals,
+               const member_formats& formats, const map_exchange& map);
 
     // Follows the list of members, if the list or a link changed.
     void follow_list();
@@ -80,6 +80,7 @@ private:
     [[nodiscard]] bool joins(const peer_entry& p) const;
     void count_members();
     void find_links();
+    void keep_voters_in_touch();
     void trust_again();
     [[nodiscard]] bool may_leave(const peer_entry& p, const session& s) const;
     void leave_links();
@@ -93,6 +94,7 @@ private:
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
+    detours& detours_;
     interests& interests_;
     const addresses& addresses_;
     session_teardown& teardown_;
@@ -106,6 +108,7 @@ private:
         std::int64_t wait_ms = 0;
     };
     std::map<std::string, spare_link> spare_; // as in link_survey
+    std::map<std::string, detour_lease> voters_without_link_;
 
     struct {
         std::set<std::string> linked; // members that this replica should be linked with

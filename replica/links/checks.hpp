@@ -1,6 +1,6 @@
 #pragma once
 #include "replica/history/log_tail.hpp"
-#include "replica/links/session.hpp"
+#include "replica/links/sessions.hpp"
 #include "replica/links/state_check.hpp"
 #include "replica/step/event.hpp"
 #include "replica/step/step_context.hpp"
@@ -43,7 +43,7 @@ public:
         const version_vector& applied;
         const version_vector& floor;
         replica_id self{};
-        std::map<session_id, session>& sessions;
+        weft::sessions& sessions;
         checked_replica& replica;
     };
 

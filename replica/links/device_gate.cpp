@@ -126,6 +126,7 @@ public:
     }
     verdict operator()(const presence_message&) const { return closes("presence"); }
     verdict operator()(const link_map_message&) const { return closes("the map of links"); }
+    verdict operator()(const detour_message&) const { return closes("a detour"); }
     verdict operator()(const preface_message&) const { return closes("a preface"); }
     verdict operator()(const unknown_message&) const {
         return closes("a message of an unknown kind");
@@ -215,6 +216,7 @@ struct outward_gate {
     verdict operator()(area_message&) const { return {}; }
     verdict operator()(presence_message&) const { return {}; }
     verdict operator()(link_map_message&) const { return {}; }
+    verdict operator()(detour_message&) const { return {}; }
     verdict operator()(preface_message&) const { return {}; }
     verdict operator()(unknown_message&) const { return {}; }
 };

@@ -28,8 +28,9 @@ device_sessions::device_sessions(const replica_options& options, step_context& s
                                  const member_formats& formats, own_ids& ids,
                                  durability& durability, history& history, snapshots& snapshots,
                                  membership& membership, peers& peers, sessions& of_members,
-                                 expiry& expiry, forks& forks, old_members& old_members,
-                                 heartbeats& heartbeats, const handshake& handshake)
+                                 detours& detours, expiry& expiry, forks& forks,
+                                 old_members& old_members, heartbeats& heartbeats,
+                                 const handshake& handshake)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       snapshots_(snapshots), expiry_(expiry), forks_(forks), heartbeats_(heartbeats),
       handshake_(handshake), table_(options, step, durability, history, peers),
@@ -39,7 +40,8 @@ device_sessions::device_sessions(const replica_options& options, step_context& s
       giver_(options, step, ids, durability, history, snapshots, table_, forks, old_members,
              differences_),
       intake_(options, step, durability, history, forks, expiry.holds(), table_),
-      roll_call_(options, step, history, of_members, expiry, forks), greeted_as_(ids.id()) {}
+      roll_call_(options, step, history, of_members, detours, expiry, forks),
+      greeted_as_(ids.id()) {}
 
 // ---- beginning and ending
 

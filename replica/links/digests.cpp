@@ -9,7 +9,23 @@ digests::digests(step_context& step, const own_ids& ids, const durability& durab
     : step_(step), ids_(ids), durability_(durability), history_(history), peers_(peers),
       sessions_(sessions) {}
 
-void digests::verify(std::optional<peer_id> callback, instant deadline, verify_callback done) {
+std::vector<digests::compared_peer> digests::peers_to_compare(std::optional<peer_id> only) const {
+    std::vector<compared_peer> out;
+    for (const peer_entry& p : peers_) {
+        // A peer that is not configured is compared only while it is linked.
+        if (only ? peers_.id_of(p) != *only : !(p.configured && p.plan.should_link) && !p.session)
+            continue;
+        std::string why = p.paused       ? ": paused here by an operator"
+                          : p.last_error ? ": " + p.last_error->detail
+                                         : std::string();
+        out.push_back({p.shown_name(), p.id, fail(errc::unreachable, "not linked" + why)});
+        if (p.session) out.back().over = *p.session;
+    }
+    return out;
+}
+
+void digests::verify(const std::vector<compared_peer>& peers, instant deadline,
+                     verify_callback done) {
     struct gathered {
         std::vector<peer_verification> all;
         std::size_t open = 0;
@@ -17,26 +33,19 @@ void digests::verify(std::optional<peer_id> callback, instant deadline, verify_c
     };
     auto all = std::make_shared<gathered>();
     all->done = std::move(done);
-    for (const peer_entry& p : peers_) {
-        // A peer that is not configured is compared only while it is linked.
-        if (callback ? peers_.id_of(p) != *callback
-                     : !(p.configured && p.plan.should_link) && !p.session)
-            continue;
+    for (const compared_peer& p : peers) {
         std::size_t place = all->all.size();
-        all->all.push_back({p.shown_name(), p.id, {}});
+        all->all.push_back({p.name, p.id, {}});
         ++all->open;
         auto gather = [all, place](result<comparison> outcome) {
             all->all[place].outcome = std::move(outcome);
             if (--all->open == 0) all->done(std::move(all->all));
         };
-        if (p.session) {
-            checks_.want(step_, *p.session, deadline, std::move(gather));
+        if (p.over && sessions_.find(*p.over) != nullptr) {
+            checks_.want(step_, *p.over, deadline, std::move(gather));
             continue;
         }
-        std::string why = p.paused       ? ": paused here by an operator"
-                          : p.last_error ? ": " + p.last_error->detail
-                                         : std::string();
-        error unlinked{errc::unreachable, "not linked" + why};
+        error unlinked = p.over ? error{errc::link_lost, "the way to it broke"} : p.over.error();
         step_.ask(answer{[gather, unlinked](const result<void>&) { gather(fail(unlinked)); }, {}});
     }
     if (all->open == 0) step_.ask(answer{[all](const result<void>&) { all->done({}); }, {}});

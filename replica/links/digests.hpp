@@ -21,12 +21,19 @@ public:
     digests(step_context& step, const own_ids& ids, const durability& durability, history& history,
             const peers& peers, sessions& sessions);
 
-    // Compares this state with that of one peer, or of all that are linked or configured. Each comparison is
+    struct compared_peer {
+        std::string name;
+        replica_id id{};
+        result<session_id> over;
+    };
+    // That peer, or all that are linked or should be.
+    [[nodiscard]] std::vector<compared_peer> peers_to_compare(std::optional<peer_id> only) const;
+    // Compares this state with that of each peer, over a link or a detour. Each comparison is
     // at a version vector that both sides reach, while everything goes on. Calls back, through an effect,
     // when all outcomes are known. A comparison that has not begun by `deadline` is timed_out; one that has
     // begun may take check_ms_max.
     using verify_callback = std::function<void(std::vector<peer_verification>)>;
-    void verify(std::optional<peer_id> callback, instant deadline, verify_callback done);
+    void verify(const std::vector<compared_peer>& peers, instant deadline, verify_callback done);
     // Compares the digest in a heartbeat, if the peer's version vector is ours.
     void compare(session& s, const heartbeat_message& beat);
     // When two digests were compared last; before 0 if never.
@@ -49,12 +56,7 @@ public:
 
 private:
     [[nodiscard]] checks::view for_checks() {
-        return {step_,
-                history_.tail(),
-                history_.applied(),
-                history_.floor(),
-                ids_.id(),
-                sessions_.all(),
+        return {step_, history_.tail(), history_.applied(), history_.floor(), ids_.id(), sessions_,
                 *this};
     }
     [[nodiscard]] state_image freeze() override;

@@ -56,7 +56,7 @@ void forks::note_more(session& s, replica_id which, std::uint64_t theirs) {
     // If the peer's log no longer reaches back, no run would show a fork, and its state would cover it up.
     dot newest{which, history_.applied().at(which)};
     auto doubted = ids_.doubted_from(which);
-    if (!doubted || newest.counter < *doubted || is_confirmed(newest)) return;
+    if (s.detour || !doubted || newest.counter < *doubted || is_confirmed(newest)) return;
     s.fork.doubted = true;
     ask_again(s);
     step_.ask(mend{s.id});
@@ -107,7 +107,8 @@ bool forks::found(session& s, replica_id which, const error& why) {
         sessions_.send(s, std::move(evidence));
     }
     step_.ask(mend{s.id});
-    return has_verdict || stop_spreading(which, why);
+    // Some link on the way of a detour has the same fork, and its two ends mend it.
+    return has_verdict || s.detour || stop_spreading(which, why);
 }
 
 fork_message forks::evidence_for(const session& s) const {
@@ -215,6 +216,7 @@ std::optional<version_vector> forks::archived() {
     if (options_.archive.url.empty()) return version_vector();
     auto is_newer = [this](const auto& e) { return e.second.opened > *listing_.made; };
     if (listing_.made && std::ranges::none_of(sessions_, is_newer) &&
+        std::ranges::none_of(sessions_.detours(), is_newer) &&
         step_.now.ms_since(*listing_.made) <
             (listing_.newest ? listing_holds_ms : failure_holds_ms))
         return listing_.newest;

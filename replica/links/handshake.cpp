@@ -107,7 +107,8 @@ hello_message handshake::make_hello() const {
                      feature_attachments | feature_many_parts |
                      (options_.is_common() ? feature_comparisons : 0) | stated_features_ |
                      (options_.is_partial() ? 0 : feature_full);
-    if (options_.is_common() && !options_.is_device()) hello.features |= feature_link_map;
+    if (options_.is_common() && !options_.is_device())
+        hello.features |= feature_link_map | feature_detours;
     if (options_.is_common() && initial_sync_.polls()) hello.features |= feature_is_new;
     if (options_.is_common() && initial_sync_.is_on_its_way())
         hello.features |= feature_state_comes;
@@ -387,18 +388,10 @@ void handshake::open(session& s, const hello_message& hello) {
 
     s.open = true;
     membership_.note_news();
-    s.name = hello.name;
-    s.their_id = hello.id;
-    s.greeting.nonce = hello.process_nonce;
-    s.greeting.their_start = s.their_applied = s.known = std::move(has);
-    s.greeting.our_start = history_.applied();
-    s.greeting.our_end = history_.tail().end();
+    s.take_hello(hello, history_.applied(), history_.tail().end());
     s.greeting.gives_whole =
         !options_.is_common() && options_.is_partial() && initial_sync_.awaits();
     s.lag.probe_stale = true;
-    s.greeting.their_floor = hello.floor;
-    s.greeting.rules_version = hello.rules_version;
-    s.greeting.features = hello.features;
     bool may_offer = s.is_full() && (s.has(feature_offers) || !s.has(feature_ends_offers));
     if (may_offer && options_.is_common() && !options_.is_partial())
         initial_sync_.meet_area_giver();
@@ -415,8 +408,6 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};
     if (hello.observer) s.greeting.states.observer = true;
     if (s.is_partial()) s.greeting.states.partial = true;
-    s.greeting.rights = hello.rights;
-    s.greeting.claims = hello.claims;
     if (s.greeting.rules_version != arbiter_.conflicts().rules().version()) {
         step_.report_rate_limited(
             severity::warning, "conflict.other_rules", hello.name,

@@ -87,7 +87,8 @@ std::string holders::fetchers_of(log_index snapshot) const {
     for (const peer_entry& p : peers_) {
         if (p.fetching && p.fetching->at == snapshot && step_.now < p.fetching_until) add(p.name);
     }
-    for (const auto& [id, s] : sessions_) {
+    for (const session* each : sessions_.with_detours()) {
+        const session& s = *each;
         if (!s.state.serving || s.state.serving->at != snapshot) continue;
         bool all_sent = s.state.serve_next == s.state.serving->size;
         // The peer verifies, joins and writes the state now. Then it needs the log from there on.
@@ -136,7 +137,7 @@ version_vector holders::of_others() const {
 version_vector holders::confirmed_by(const std::string& member) const {
     if (member == options_.name) return durability_.durable();
     auto known = peers_.named(member);
-    if (!known) return {};
+    if (!known) return durability_.of_members().seen_by(member); // as relays have passed it on
     const peer_entry& p = peers_[*known];
     version_vector out = p.durable;
     if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));

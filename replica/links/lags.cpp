@@ -27,11 +27,15 @@ const member_way* lags::unmeasured_way(const peer_entry& p, instant now) const {
     return membership_.complete_mesh() && way->hops == 2 ? nullptr : way;
 }
 
+std::int64_t lags::lag_ms(const session& s, instant now) const {
+    bool lacks = s.lag.probing && !s.their_applied.covers(history_.applied());
+    return lacks ? now.ms_since(s.lag.probe_at) : 0;
+}
+
 std::int64_t lags::lag_ms(const peer_entry& p, instant now) const {
     if (p.session) {
         const session& s = sessions_.at(*p.session);
-        bool lacks = s.lag.probing && !s.their_applied.covers(history_.applied());
-        std::int64_t lag = lacks ? now.ms_since(s.lag.probe_at) : 0;
+        std::int64_t lag = lag_ms(s, now);
         std::int64_t silent =
             options_.is_common() && !s.is_quiet() ? now.ms_since(s.last_heard) : 0;
         return silent >= silent_ms_min ? std::max(lag, silent) : lag;

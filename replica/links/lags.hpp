@@ -24,6 +24,8 @@ public:
     // it was last heard. For a peer without a link, another member may confirm that it has this replica's
     // changes; then the lag counts from that confirmation.
     [[nodiscard]] std::int64_t lag_ms(const peer_entry& p, instant now) const;
+    // For how long the peer has lacked something, by its acknowledgements.
+    [[nodiscard]] std::int64_t lag_ms(const session& s, instant now) const;
     // The way to a peer without a link, if its lag cannot be measured from here. Then the peer has the level
     // of that way, and lag_ms is the bound of that level.
     [[nodiscard]] const member_way* unmeasured_way(const peer_entry& p, instant now) const;

@@ -6,7 +6,7 @@
 
 namespace weft {
 
-void member_reach::follow(findings found, instant now) {
+bool member_reach::follow(findings found, instant now) {
     const map_reach& working = found.working;
     std::erase_if(members_, [&](const auto& e) {
         return !found.listed.contains(e.first) && !working.members.contains(e.first) &&
@@ -35,6 +35,11 @@ void member_reach::follow(findings found, instant now) {
     alive_ = std::move(found.alive);
     older_ = std::move(found.working.older);
     is_complete_ = found.is_complete && older_.empty();
+    const auto before = std::exchange(distant_, {});
+    for (const auto& [name, one] : members_) {
+        if (relayed(name) != nullptr || is_away(name, now)) distant_[name] = one.is_reached;
+    }
+    return distant_ != before;
 }
 
 bool member_reach::note_missing(const std::set<std::string>& names, instant now) {

@@ -25,7 +25,10 @@ public:
         bool is_second_hand = false;
         std::set<std::string> lost;
     };
-    void follow(findings found, instant now);
+    // True if `distant` has changed.
+    bool follow(findings found, instant now);
+    // The members that are relayed (true) or away (false).
+    [[nodiscard]] const std::map<std::string, bool>& distant() const { return distant_; }
 
     struct known_member {
         member_way way; // the last one
@@ -72,6 +75,7 @@ private:
     std::map<std::string, known_member, std::less<>> members_;
     std::map<std::string, std::string> alive_;
     std::set<std::string> older_;
+    std::map<std::string, bool> distant_;
     missing_members missing_;
     bool is_complete_ = false;
     std::uint64_t asked_ = 0;

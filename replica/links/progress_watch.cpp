@@ -7,9 +7,10 @@
 
 namespace weft {
 
-void progress_watch::wait(peer_id peer, peer_wait what, const version_vector& here, instant now,
-                          instant deadline, callback done) {
-    waiter one{peer, what, {}, now, deadline, std::move(done)};
+void progress_watch::wait(const awaited_peer& peer, peer_wait what, const version_vector& here,
+                          instant now, instant deadline, callback done) {
+    waiter one{peer.entry, what, {}, now, deadline, std::move(done)};
+    one.member = peer.member;
     if (what == peer_wait::until_it_has_all) one.target = here;
     waiting_.push_back(std::move(one));
 }
@@ -31,7 +32,7 @@ subscription_id progress_watch::subscribe(progress_callback on_progress) {
 // Asks these peers what they have: as soon as all was sent to them, and then again and again, because some of
 // it may come to them from others. An answer takes as long as the way there and back.
 void progress_watch::ask(waiter& one, const std::vector<session*>& with, instant now) {
-    if (with.empty()) {
+    if (with.empty() || with.front()->detour) {
         one.next_question = instant::never();
         return;
     }
@@ -60,13 +61,32 @@ bool progress_watch::reached(waiter& one, const std::vector<session*>& with,
     }
     bool all = std::all_of(with.begin(), with.end(),
                            [&](const session* s) { return s->their_applied.covers(*one.target); });
-    if (all && (!with.empty() || !one.peer)) return true;
+    if (all && (!with.empty() || one.is_for_all())) return true;
     ask(one, with, step.now);
     return false;
 }
 
+// Adds the detour to the waiter's member once it can be believed. Until then it gives the obstacle, if one is
+// known. A detour is asked only once, and answers when the changes have arrived.
+const error* progress_watch::add_detour(waiter& one, detours& relayed,
+                                        std::vector<session*>& with) {
+    const detour_end end{one.member, detour_purpose::call};
+    if (!one.detour) one.detour = relayed.need(end);
+    session* s = relayed.session_with(end);
+    if (s == nullptr || !s->detour) return relayed.refusal(end);
+    if (!s->shares_history()) return s->blocked ? &*s->blocked : nullptr;
+    with.push_back(s);
+    if (one.what == peer_wait::until_it_has_all && !s->their_applied.covers(*one.target) &&
+        !s->detour->awaited_there.covers(*one.target)) {
+        s->detour->awaited_there.join(*one.target);
+        s->beats.next_heartbeat = s->opened;
+    }
+    return nullptr;
+}
+
 void progress_watch::poll(step_context& step, std::map<session_id, session>& sessions,
-                          const peer_table& peers, const version_vector& applied) {
+                          const peer_table& peers, detours& relayed,
+                          const version_vector& applied) {
     if (!is_watched()) return;
     bool linking = std::any_of(peers.begin(), peers.end(), [](const peer_entry& p) {
         return p.dialing.connecting && !p.ever_open && p.dialing.failures == 0;
@@ -77,24 +97,39 @@ void progress_watch::poll(step_context& step, std::map<session_id, session>& ses
             const peer_entry& entry = peers[*at->peer];
             at->member = entry.joins ? entry.dialing.led_to : entry.name;
         }
+        // An entry that only the plan has made may pass to another member.
+        const bool has_entry = at->peer && (at->member.empty() || peers[*at->peer].given);
         std::vector<session*> with;
         for (auto& [id, s] : sessions) {
-            bool meant = at->peer ? s.peer == at->peer || s.name == at->member : !s.forked;
+            bool meant = at->is_for_all()
+                             ? !s.forked
+                             : (has_entry && s.peer == at->peer) || s.name == at->member;
             if (s.open && meant) with.push_back(&s);
         }
+        const error* obstacle =
+            with.empty() && !at->member.empty() ? add_detour(*at, relayed, with) : nullptr;
+        const bool is_hopeless =
+            obstacle != nullptr && !at->peer &&
+            (obstacle->code == errc::not_held || obstacle->code == errc::incompatible);
         bool done = reached(*at, with, step, applied);
         if (done && linking && at->awaits_dials) {
             done = false;
             at->next_question = instant::never(); // linked peers have all: there is nothing to ask
         }
-        if (!done && step.now < at->deadline) {
+        if (!done && !is_hopeless && step.now < at->deadline) {
             ++at;
             continue;
         }
         result<void> outcome;
-        if (!done)
-            outcome = fail(errc::timed_out, with.empty() ? "there is no link with that peer"
-                                                         : "the peer did not catch up in time");
+        if (!done && is_hopeless) {
+            outcome = fail(*obstacle);
+        } else if (!done) {
+            std::string why = with.empty() ? "there is no link with that peer"
+                                           : "the peer did not catch up in time";
+            if (obstacle != nullptr && obstacle->detail != no_way_to(at->member).detail)
+                why += ": " + obstacle->detail;
+            outcome = fail(errc::timed_out, std::move(why));
+        }
         step.ask(answer{std::move(at->done), std::move(outcome)});
         at = waiting_.erase(at);
     }

@@ -24,8 +24,8 @@ void removals::leave_removed() {
         return;
     }
     std::vector<session_id> gone;
-    for (const auto& [id, s] : sessions_) {
-        if (s.open && keeps_out(s.name, s.their_id, s.greeting.rights)) gone.push_back(id);
+    for (const session* s : sessions_.with_detours()) {
+        if (s->open && keeps_out(s->name, s->their_id, s->greeting.rights)) gone.push_back(s->id);
     }
     for (session_id id : gone) {
         session& s = sessions_.at(id);

@@ -8,10 +8,10 @@ rights_claims::rights_claims(const replica_options& options, step_context& step,
                              const durability& durability, history& history,
                              const initial_sync& initial_sync, local_changes& changes,
                              membership& membership, const peers& peers, const sessions& sessions,
-                             session_teardown& session_teardown)
+                             detours& detours, session_teardown& session_teardown)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
-      sessions_(sessions), teardown_(session_teardown) {}
+      sessions_(sessions), detours_(detours), teardown_(session_teardown) {}
 
 void rights_claims::claim(std::vector<std::string> gone, instant deadline,
                           std::function<void(result<void>)> callback, absence_check check_absence) {
@@ -91,11 +91,11 @@ void rights_claims::tick() {
     if (!waits.empty() && !late) return;
     if (outcome && waits.empty()) outcome = check_gone(claim_->gone);
     if (!waits.empty()) {
-        outcome =
-            fail(errc::timed_out, "nothing was claimed: it waits for " + waits +
-                                      ". Start them; of two members that only dial, one needs "
-                                      "--listen. Name only those that are gone for good: "
-                                      "'weft claim --gone NAME'");
+        outcome = fail(
+            errc::timed_out,
+            "nothing was claimed: it waits for " + waits +
+                ". Start them, or repair the way to them. Name only those that are gone for good: "
+                "'weft claim --gone NAME'");
     } else if (outcome) {
         outcome = check_spent();
         // An id that never wrote may have been another member's, which spent its rights and forgot
@@ -121,7 +121,7 @@ result<void> rights_claims::check_gone(std::span<const std::string> gone) const 
         });
         if (linked || name == options_.name)
             return fail(errc::invalid_argument, "member '" + name + "' is not gone: it is here");
-        bool known = peers_.find(name).has_value() ||
+        bool known = peers_.find(name).has_value() || membership_.listed().find(name) != nullptr ||
                      std::any_of(history_.origins().begin(), history_.origins().end(),
                                  [&](const auto& e) { return e.second.who.member == name; });
         if (!known) return fail(errc::not_found, "there was never a member '" + name + "'");
@@ -148,16 +148,18 @@ result<void> rights_claims::announce_claim() {
                          }
                      });
     claim_->announced = true;
+    claim_->poll.emplace(detours_, detour_purpose::call, step_.now);
     membership_.mark(stale::plan); // everybody is to be linked
     teardown_.drop_all({errc::closed, "this replica claims rights"});
     return {};
 }
 
-// Which linked member spends the rights of an id, or may claim them; empty if none.
+// Which member with a session spends the rights of an id, or may claim them; empty if none.
 std::string_view rights_claims::holder_of(replica_id which) const {
     auto known = history_.origins().find(which);
     std::string_view by_name;
-    for (const auto& [id, s] : sessions_) {
+    for (const session* each : sessions_.with_detours()) {
+        const session& s = *each;
         if (!s.open) continue;
         for (const auto* held : {&s.greeting.rights, &s.greeting.claims}) {
             if (std::binary_search(held->begin(), held->end(), which)) return s.name;
@@ -169,9 +171,8 @@ std::string_view rights_claims::holder_of(replica_id which) const {
     return by_name;
 }
 
-// What the claim waits for: first members that did not answer, then changes that are missing here. Empty if
-// nothing. Once all members answered, the ids whose rights others hold are taken out of the claim.
-std::string rights_claims::claim_waits_for() {
+// The members that must answer, and have not.
+std::vector<std::string> rights_claims::silent_members() {
     std::set<std::string_view> silent;
     for (const auto& [id, known] : history_.origins()) silent.insert(known.who.member);
     for (const peer_entry& p : peers_) {
@@ -181,22 +182,46 @@ std::string rights_claims::claim_waits_for() {
     for (const peer_entry& p : peers_) {
         if (claim_->ids.contains(p.id) && !claim_->is_gone(p.url)) silent.insert(p.name);
     }
+    // A holder may have claimed rights without ever writing.
+    std::set<std::string_view> only_listed;
+    for (const listed_member& one : membership_.listed().members) {
+        if (!claim_->is_gone(one.what.url) && !peers_.named(one.what.name) &&
+            silent.insert(one.what.name).second)
+            only_listed.insert(one.what.name);
+    }
     for (const removal& gone : membership_.listed().removals) {
         if (membership_.listed().is_gone(gone.member)) silent.erase(gone.member);
     }
     silent.erase("");
     silent.erase(options_.name);
     for (const std::string& name : claim_->gone) silent.erase(name);
-    for (const auto& [id, s] : sessions_) {
-        if (s.open && s.sending.wanted) silent.erase(s.name);
-    }
+    holder_poll& poll = *claim_->poll;
+    std::vector<std::string> out = poll.unanswered(
+        {silent.begin(), silent.end()}, [](const session& s) { return s.sending.wanted; });
+    // Older releases take no detours, and do not ask such a holder either.
+    std::erase_if(out, [&](const std::string& name) {
+        return only_listed.contains(name) && (poll.is_refused_as(name, errc::incompatible) ||
+                                              poll.is_refused_as(name, errc::not_held));
+    });
+    return out;
+}
+
+// What the claim waits for: first members that did not answer, then changes that are missing here. Empty if
+// nothing. Once all members answered, the ids whose rights others hold are taken out of the claim.
+std::string rights_claims::claim_waits_for() {
     std::string names;
-    for (std::string_view name : silent) add_quoted(names, name);
+    for (const std::string& name : silent_members()) {
+        add_quoted(names, name);
+        const error* why = claim_->poll->refusal(name);
+        if (why != nullptr && why->detail != no_way_to(name).detail)
+            names += " (" + why->detail + ")";
+    }
     if (!names.empty()) return "members that are not linked to this one: " + names;
     std::erase_if(claim_->ids, [this](replica_id id) {
         return !ids_.rights().spends(id) && !holder_of(id).empty();
     });
-    for (const auto& [id, s] : sessions_) {
+    for (const session* each : sessions_.with_detours()) {
+        const session& s = *each;
         for (replica_id old : claim_->ids) {
             if (s.open && s.their_applied.at(old) > history_.applied().at(old))
                 return "changes of replica id " + to_string(old) + " that '" + s.name + "' has";
@@ -209,9 +234,8 @@ std::string rights_claims::claim_waits_for() {
 // held: it once claimed rights that look free now, and forgot its claim with its disk.
 result<void> rights_claims::check_spent() const {
     for (replica_id id : claim_->ids) {
-        auto forked = [id](const auto& e) { return e.second.fork.origins.contains(id); };
-        if (id != ids_.forked() && std::none_of(sessions_.begin(), sessions_.end(), forked))
-            continue;
+        auto forked = [id](const session* s) { return s->fork.origins.contains(id); };
+        if (id != ids_.forked() && std::ranges::none_of(sessions_.with_detours(), forked)) continue;
         return fail(errc::dot_reused, "replica id " + to_string(id) +
                                           " has two histories, so what was spent is not known: see "
                                           "the events session.blocked and identity.forked");

@@ -4,6 +4,7 @@
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/links/holder_poll.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
@@ -27,7 +28,7 @@ namespace weft {
 // A claim must not take rights that another member spends, nor overlook what was spent. So it closes all
 // links, and the Hellos of the new links name the claimed ids. The claim takes effect once every member has
 // read that Hello and sent its Interest. By then each member has said whose rights it spends, and which
-// changes of the claimed ids it has.
+// changes of the claimed ids it has. A member without a link does all that over a detour.
 // Of two concurrent claims at most one succeeds: each would need the other member's Interest from before that
 // member began its own claim.
 //
@@ -38,7 +39,7 @@ public:
     rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                   const durability& durability, history& history, const initial_sync& initial_sync,
                   local_changes& changes, membership& membership, const peers& peers,
-                  const sessions& sessions, session_teardown& session_teardown);
+                  const sessions& sessions, detours& detours, session_teardown& session_teardown);
 
     // Begins a check that the members are gone. Its result is to go to on_absence, with that number.
     using absence_check = std::function<void(std::uint64_t number)>;
@@ -68,6 +69,7 @@ private:
         std::uint64_t final_check = 0; // 0 while members have yet to answer
         bool is_absence_known = false;
         std::optional<error> refused;
+        std::optional<holder_poll> poll; // once it is announced
 
         [[nodiscard]] bool is_gone(std::string_view member) const {
             return std::find(gone.begin(), gone.end(), member) != gone.end();
@@ -79,6 +81,7 @@ private:
     [[nodiscard]] bool awaits_final_check(bool have_all_answered);
     [[nodiscard]] result<void> announce_claim();
     [[nodiscard]] std::string_view holder_of(replica_id which) const;
+    [[nodiscard]] std::vector<std::string> silent_members();
     [[nodiscard]] std::string claim_waits_for();
     [[nodiscard]] result<void> check_spent() const;
     [[nodiscard]] bool drop_ids_that_never_wrote();
@@ -93,6 +96,7 @@ private:
     membership& membership_;
     const peers& peers_;
     const sessions& sessions_;
+    detours& detours_;
     session_teardown& teardown_;
 
     std::optional<rights_claim> claim_;

@@ -11,19 +11,21 @@ constexpr std::int64_t roll_call_pause_ms = 300;
 
 // A quiet link may be dead, and its last news old. So only an answer counts.
 void roll_relay::ask_members(instant since, const std::vector<std::string>& absent) {
-    for (auto& [id, s] : of_members_) {
-        session_roll& roll = s.fork.roll;
-        if (!s.open || !s.has(feature_forks) || roll.question != 0 ||
-            (absent.empty() && roll.answered_as_of >= since) ||
-            (roll.asked && step_.now.ms_since(*roll.asked) < roll_call_pause_ms))
-            continue;
-        roll.asked = step_.now;
-        roll.question = ++s.fork.questions;
-        fork_message question{
-            .what = fork_message::step::ask, .number = roll.question, .writers = absent};
-        question.writers.resize(std::min(absent.size(), fork_writers_max));
-        of_members_.send(s, std::move(question));
-    }
+    for (auto& [id, s] : of_members_) ask(s, since, absent);
+}
+
+void roll_relay::ask(session& s, instant since, const std::vector<std::string>& absent) {
+    session_roll& roll = s.fork.roll;
+    if (!s.open || !s.has(feature_forks) || roll.question != 0 ||
+        (absent.empty() && roll.answered_as_of >= since) ||
+        (roll.asked && step_.now.ms_since(*roll.asked) < roll_call_pause_ms))
+        return;
+    roll.asked = step_.now;
+    roll.question = ++s.fork.questions;
+    fork_message question{
+        .what = fork_message::step::ask, .number = roll.question, .writers = absent};
+    question.writers.resize(std::min(absent.size(), fork_writers_max));
+    of_members_.send(s, std::move(question));
 }
 
 bool roll_relay::take_answer(session& s, const fork_message& answer) {

@@ -9,8 +9,8 @@
 
 namespace weft {
 
-// Asks the linked holders of an area what they have, for a holder_roll_call here or at a neighbour. A gateway
-// may be linked with only one of two offices, and that office then answers for it. Answers travel one hop.
+// Asks the holders of an area what they have, for a holder_roll_call here or at another member. No detour
+// of a roll call reaches a metered member, or one of an older release. So a neighbour answers for these.
 // Owns `session_fork::roll`.
 class roll_relay {
 public:
@@ -27,6 +27,8 @@ public:
     }
     // Asks those who have not answered since then. With `absent`, all are asked to answer for these members.
     void ask_members(instant since, const std::vector<std::string>& absent = {});
+    // The same for one session, which may be a detour.
+    void ask(session& s, instant since, const std::vector<std::string>& absent);
     // False if that answers no question of this class.
     [[nodiscard]] static bool take_answer(session& s, const fork_message& answer);
 

@@ -1,6 +1,7 @@
 #include "replica/links/session.hpp"
 
 #include "base/check.hpp"
+#include "replica/storage/mark_store.hpp"
 
 #include <algorithm>
 
@@ -32,10 +33,26 @@ std::size_t session::vector_bytes() const {
           &interest.lacked_at, &fork.lacked_past, &lag.probe}) {
         entries += each->size();
     }
+    if (detour) entries += detour->awaited_there.size() + detour->awaited_here.size();
     return entries * sizeof(version_vector::entry) +
            (sending.interest.except.size() + interest.asked.except.size() + greeting.rights.size() +
             greeting.claims.size()) *
                sizeof(replica_id);
+}
+
+void session::take_hello(const hello_message& hello, const version_vector& applied,
+                         log_index log_end) {
+    name = hello.name;
+    their_id = hello.id;
+    greeting.nonce = hello.process_nonce;
+    greeting.their_start = their_applied = known = vector_of(hello.applied);
+    greeting.their_floor = hello.floor;
+    greeting.our_start = applied;
+    greeting.our_end = log_end;
+    greeting.rules_version = hello.rules_version;
+    greeting.features = hello.features;
+    greeting.rights = hello.rights;
+    greeting.claims = hello.claims;
 }
 
 void session::take_interest(interest_message fresh) {
@@ -97,8 +114,9 @@ void session::check_invariants() const {
     // Who is there.
     WEFT_CHECK(!device || (!peer && !dialed));
     WEFT_CHECK(!tries || (dialed && !open));
-    WEFT_CHECK(!open ||
-               (greeting.greeted && !name.empty() && their_id != replica_id{} && (peer || device)));
+    WEFT_CHECK(!open || (greeting.greeted && !name.empty() && their_id != replica_id{} &&
+                         (peer || device || detour)));
+    WEFT_CHECK(!detour || (!peer && !device && flow.sent_bytes == 0 && flow.taken_bytes == 0));
     // Nothing moves before both Hellos.
     bool has_moved = caught_up || sending.wanted || sending.reading || interest.asked_once ||
                      state.serving || flow.sent_bytes > 0 || flow.taken_bytes > 0 ||

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/ids.hpp"
+#include "replica/step/detour_end.hpp"
 #include "replica/types/status.hpp"
 #include "transport/message.hpp"
 
@@ -72,6 +73,8 @@ struct session_flow {
     // The end of the last frame that carried runs or bytes of a state.
     std::uint64_t owed_end = 0;
     instant link_moved; // when the link last took something, or had taken all
+
+    std::size_t counted_bytes = 0; // of the session's vectors, in the sum over all
 };
 
 // The cursor into our log. Of `sender`.
@@ -218,6 +221,13 @@ struct session_lag {
     log_index probed_end{0}; // where the log ended at the last look
 };
 
+// Of a session through relays. Of `detour_sessions`.
+struct session_detour : detour_up {
+    version_vector awaited_there = {}; // a caller here waits until the peer has this
+    version_vector awaited_here = {};  // and the other way round
+    instant acked_at = {};
+};
+
 // The protocol state of two replicas over one link. It lives as long as the link; what must outlive a
 // reconnect is in the peer's entry (peer_entry.hpp). All parts read the fields at the top, which say who the
 // peer is and what it has. Each group of fields is owned by the part that the comment on its type names.
@@ -226,9 +236,10 @@ struct session {
     session_id id{};
     std::optional<peer_id> peer; // the peer table's entry
     std::shared_ptr<device_account>
-        device;          // at a member, if the peer is a device; then it has no entry
-    bool dialed = false; // by this side
-    bool tries = false;  // it was dialed only to see where the URL leads
+        device; // at a member, if the peer is a device; then it has no entry
+    std::optional<session_detour> detour; // if relays carry it; then it has no entry
+    bool dialed = false;                  // by this side
+    bool tries = false;                   // it was dialed only to see where the URL leads
     std::string url;
     std::optional<std::vector<std::string>> certified; // as link::certified
     instant opened;
@@ -255,7 +266,6 @@ struct session {
     session_acks acks;
     session_beats beats;
     session_lag lag;
-    std::size_t counted_bytes = 0; // of vectors, in the sum of `sessions`
 
     // For people: the peer's URL until its name is known.
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }
@@ -282,6 +292,14 @@ struct session {
     [[nodiscard]] bool is_partial() const { return knows_areas() && !is_full(); }
     // While the two may have different histories, no run and no state passes, and no Ack counts.
     [[nodiscard]] bool stands_still() const { return forked || fork.compares > 0 || fork.doubted; }
+    // Whether the peer's counters name the same changes as ours. On a detour no run would show a fork, so the
+    // peer's Interest must say that it has found none.
+    [[nodiscard]] bool shares_history() const {
+        return !stands_still() && (!detour || sending.wanted);
+    }
+    [[nodiscard]] bool carries_votes() const {
+        return detour && detour->end.purpose == detour_purpose::votes;
+    }
     // What the vectors of this session take.
     [[nodiscard]] std::size_t vector_bytes() const;
     // Whether runs of `origin` are wanted on this link.
@@ -292,6 +310,8 @@ struct session {
     }
     // Whether runs of `origin` were asked for on this link.
     [[nodiscard]] bool asked_for(replica_id origin) const;
+    // Notes who the peer is and what it has. `applied` and `log_end` are ours.
+    void take_hello(const hello_message& hello, const version_vector& applied, log_index log_end);
     // Takes a new Interest. The cursor is then to be rewound to the first run that is lacked now.
     void take_interest(interest_message fresh);
     void take_ack(const ack_message& ack);

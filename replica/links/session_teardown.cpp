@@ -13,9 +13,11 @@ constexpr std::int64_t forgiven_ms = 600'000;
 
 session_teardown::session_teardown(step_context& step, clocks& clocks, const history& history,
                                    membership& membership, peers& peers, sessions& sessions,
-                                   interests& interests, addresses& addresses, digests& digests)
+                                   detours& detours, interests& interests, addresses& addresses,
+                                   digests& digests)
     : step_(step), clocks_(clocks), history_(history), membership_(membership), peers_(peers),
-      sessions_(sessions), interests_(interests), addresses_(addresses), digests_(digests) {}
+      sessions_(sessions), detours_(detours), interests_(interests), addresses_(addresses),
+      digests_(digests) {}
 
 void session_teardown::drop(session_id id, const error& why, bool notifies_peer) {
     session* s = sessions_.find(id);
@@ -28,8 +30,10 @@ void session_teardown::drop(session_id id, const error& why, bool notifies_peer)
 void session_teardown::drop_those(const std::function<bool(const session&)>& chosen,
                                   const error& why, bool notifies_peer) {
     std::vector<session_id> all;
-    for (const auto& [id, s] : sessions_) {
-        if (chosen(s)) all.push_back(id);
+    for (const auto* table : {&sessions_.all(), &sessions_.detours()}) {
+        for (const auto& [id, s] : *table) {
+            if (chosen(s)) all.push_back(id);
+        }
     }
     for (session_id id : all) drop(id, why, notifies_peer);
 }
@@ -42,7 +46,7 @@ void session_teardown::keep_vectors_in_budget() {
     while (const session* large = sessions_.over_budget()) {
         error why{errc::over_limit,
                   large->shown_name() + ": its version vectors take " +
-                      std::to_string(large->counted_bytes) +
+                      std::to_string(large->flow.counted_bytes) +
                       " bytes, and those of all sessions are over the budget for buffers"};
         step_.report_rate_limited(severity::warning, "session.refused", large->url, why.detail);
         drop(large->id, why, true);
@@ -61,6 +65,10 @@ void session_teardown::forget(session_id id, const error& why) {
     const session& gone = *removed;
     interests_.forget(id);
     digests_.forget(id, {errc::link_lost, "the link ended: " + why.detail});
+    if (gone.detour) {
+        if (gone.open && gone.carries_votes()) membership_.note_news();
+        return detours_.on_ended(gone, why);
+    }
     peer_entry* entry = sessions_.entry_of(gone);
     if (entry != nullptr) {
         if (gone.dialed && !gone.open) entry->dialing.connecting = false;

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/history/history.hpp"
 #include "replica/links/addresses.hpp"
+#include "replica/links/detours.hpp"
 #include "replica/links/digests.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/membership.hpp"
@@ -17,8 +18,8 @@ namespace weft {
 class session_teardown {
 public:
     session_teardown(step_context& step, clocks& clocks, const history& history,
-                     membership& membership, peers& peers, sessions& sessions, interests& interests,
-                     addresses& addresses, digests& digests);
+                     membership& membership, peers& peers, sessions& sessions, detours& detours,
+                     interests& interests, addresses& addresses, digests& digests);
 
     // Closes a session from this side. With `tell`, the peer learns why first.
     void drop(session_id id, const error& why, bool notifies_peer);
@@ -41,6 +42,7 @@ private:
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
+    detours& detours_;
     interests& interests_;
     addresses& addresses_;
     digests& digests_;

@@ -21,18 +21,27 @@ sessions::sessions(const replica_options& options, step_context& step, durabilit
     : options_(options), step_(step), durability_(durability), history_(history), peers_(peers) {}
 
 std::optional<session> sessions::remove(session_id id) {
-    auto gone = all_.extract(id);
+    auto gone = (is_detour(id) ? detours_ : all_).extract(id);
     if (gone.empty()) return std::nullopt;
     ++durable_news_;
     session& s = gone.mapped();
     release_undrained(s);
-    vector_bytes_ -= s.counted_bytes;
+    vector_bytes_ -= s.flow.counted_bytes;
     return std::move(s);
 }
 
 session* sessions::find(session_id id) {
     auto found = all_.find(id);
-    return found == all_.end() ? nullptr : &found->second;
+    if (found != all_.end()) return &found->second;
+    return is_detour(id) ? &detours_.at(id) : nullptr;
+}
+
+std::vector<const session*> sessions::with_detours() const {
+    std::vector<const session*> out;
+    for (const auto* table : {&all_, &detours_}) {
+        for (const auto& [id, s] : *table) out.push_back(&s);
+    }
+    return out;
 }
 
 bool sessions::is_named_peer(const session& s) const { return s.peer && peers_[*s.peer].given; }
@@ -74,7 +83,7 @@ std::size_t sessions::room(const session& s) const {
     std::size_t share = limits::buffer_share(options_.buffer_bytes_max);
     std::size_t own = std::clamp(share / std::max<std::size_t>(all_.size(), 1),
                                  limits::batch_bytes_target, link_bytes_max);
-    if (!options_.is_common()) own = limits::batch_bytes_target; // many areas share one link
+    if (!options_.is_common() || s.detour) own = limits::batch_bytes_target; // many share one link
     own = std::min(own, s.state.difference.slice_bytes);
     std::uint64_t limit = s.flow.acked_bytes + limits::credit_bytes;
     if (s.flow.undrained_bytes >= own || sending_bytes_ >= share || s.flow.sent_bytes >= limit)
@@ -193,34 +202,36 @@ bool sessions::waits_for_room(const session& s) const {
 }
 
 bool sessions::waits_for_room() const {
-    return std::ranges::any_of(all_, [this](const auto& e) { return waits_for_room(e.second); });
+    return std::ranges::any_of(all_, [this](const auto& e) { return waits_for_room(e.second); }) ||
+           std::ranges::any_of(detours_,
+                               [](const auto& e) { return e.second.state.serving.has_value(); });
 }
 
 // ---- version vectors
 
 void sessions::count_vectors(session& s) {
     std::size_t bytes_now = s.vector_bytes();
-    vector_bytes_ += bytes_now - std::exchange(s.counted_bytes, bytes_now);
+    vector_bytes_ += bytes_now - std::exchange(s.flow.counted_bytes, bytes_now);
 }
 
 const session* sessions::over_budget() const {
     if (vector_bytes_ <= limits::buffer_share(options_.buffer_bytes_max)) return nullptr;
-    auto most = std::max_element(all_.begin(), all_.end(), [](auto& a, auto& b) {
-        return a.second.counted_bytes < b.second.counted_bytes;
-    });
-    return &most->second;
+    return std::ranges::max(with_detours(), {},
+                            [](const session* s) { return s->flow.counted_bytes; });
 }
 
 void sessions::check_invariants() const {
     std::size_t undrained = 0;
     std::size_t vectors = 0;
     std::size_t run_uses = 0;
-    for (const auto& [id, s] : all_) {
+    for (const session* each : with_detours()) {
+        const session& s = *each;
         s.check_invariants();
-        WEFT_CHECK(s.id == id && s.sending.cursor <= history_.tail().end());
-        WEFT_CHECK(!s.open || s.device || peers_[*s.peer].name == s.name);
+        WEFT_CHECK(s.detour.has_value() == is_detour(s.id));
+        WEFT_CHECK(&at(s.id) == each && s.sending.cursor <= history_.tail().end());
+        WEFT_CHECK(!s.open || s.device || s.detour || peers_[*s.peer].name == s.name);
         undrained += s.flow.undrained_bytes;
-        vectors += s.counted_bytes;
+        vectors += s.flow.counted_bytes;
         run_uses += s.flow.shared_runs.size();
     }
     for (const auto& [run, kept] : shared_runs_) {

@@ -8,25 +8,44 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 namespace weft {
 
 // Owns the sessions with members, or those with devices (device_sessions), and counts the bytes that are on
 // their way over each link. Decides how much may be handed to a link, and when a link counts as stalled.
+// A loop over this class visits only sessions over links. A part that wants the detours asks for them.
 class sessions {
 public:
     sessions(const replica_options& options, step_context& step, durability& durability,
              const history& history, peers& peers);
 
-    session& add(session fresh) { return all_.emplace(fresh.id, std::move(fresh)).first->second; }
+    session& add(session fresh) {
+        auto& table = fresh.detour ? detours_ : all_;
+        return table.emplace(fresh.id, std::move(fresh)).first->second;
+    }
     // Takes a session out. Only `session_teardown` does that.
     [[nodiscard]] std::optional<session> remove(session_id id);
-    void clear() { all_.clear(); }
+    void clear() {
+        all_.clear();
+        detours_.clear();
+    }
 
     // Null if the link is gone.
     [[nodiscard]] session* find(session_id id);
-    [[nodiscard]] session& at(session_id id) { return all_.at(id); }
-    [[nodiscard]] const session& at(session_id id) const { return all_.at(id); }
+    [[nodiscard]] session& at(session_id id) {
+        return is_detour(id) ? detours_.at(id) : all_.at(id);
+    }
+    [[nodiscard]] const session& at(session_id id) const {
+        return is_detour(id) ? detours_.at(id) : all_.at(id);
+    }
+    [[nodiscard]] bool is_detour(session_id id) const {
+        return !detours_.empty() && detours_.contains(id);
+    }
+    [[nodiscard]] std::map<session_id, session>& detours() { return detours_; }
+    [[nodiscard]] const std::map<session_id, session>& detours() const { return detours_; }
+    // The sessions over links, and then the detours.
+    [[nodiscard]] std::vector<const session*> with_detours() const;
     [[nodiscard]] std::map<session_id, session>& all() { return all_; }
     [[nodiscard]] auto begin() { return all_.begin(); }
     [[nodiscard]] auto end() { return all_.end(); }
@@ -110,6 +129,7 @@ private:
     peers& peers_;
 
     std::map<session_id, session> all_;
+    std::map<session_id, session> detours_;
     std::size_t sending_bytes_ = 0;
     std::uint64_t durable_news_ = 0;
     // How often each waits. Until then its memory is kept, so that no other run gets its address.

@@ -1,6 +1,7 @@
 #include "replica/links/tombstone_collection.hpp"
 
 #include "base/limits.hpp"
+#include "replica/links/limits.hpp"
 
 #include <algorithm>
 
@@ -8,6 +9,9 @@ namespace weft {
 namespace {
 
 constexpr std::size_t forgotten_at_once = 1'000;
+// The pause after relayed holders were asked doubles, up to about an hour.
+constexpr std::int64_t asking_pause_ms_min = 30'000;
+constexpr unsigned asking_doublings_max = 7;
 
 // Also in a hidden object.
 const summed_register* sums_at(const map_store& root, const std::vector<std::string>& path) {
@@ -27,9 +31,9 @@ const summed_register* sums_at(const map_store& root, const std::vector<std::str
 tombstone_collection::tombstone_collection(const replica_options& options, step_context& step,
                                            const own_ids& ids, history& history,
                                            local_changes& changes, const membership& membership,
-                                           const peers& peers, const sessions& sessions)
+                                           const peers& peers, detours& detours, expiry& expiry)
     : options_(options), step_(step), ids_(ids), history_(history), changes_(changes),
-      membership_(membership), peers_(peers), sessions_(sessions) {}
+      membership_(membership), peers_(peers), detours_(detours), expiry_(expiry) {}
 
 void tombstone_collection::find_all(const map_store& in, place& path) {
     for (const auto& child : in.children()) {
@@ -56,25 +60,58 @@ std::set<replica_id> tombstone_collection::ended_ids() const {
     return out;
 }
 
-// Of a complete mesh only the first member by name answers true.
-bool tombstone_collection::has_all_of(replica_id ended) const {
-    return membership_.knows_members() && std::ranges::all_of(peers_, [&](const peer_entry& p) {
-               if (!peers_.is_member(p)) return true;
-               const session* s = p.session ? &sessions_.at(*p.session) : nullptr;
-               bool goes_first = p.listed && membership_.complete_mesh() && p.name < options_.name;
-               return s != nullptr && s->caught_up && !(goes_first && s->is_full()) &&
-                      s->their_applied.at(ended) <= history_.applied().at(ended);
-           });
+// The ended ids of which no holder has more than is here. Of a complete mesh only the first member by name
+// finds any.
+std::set<replica_id> tombstone_collection::complete_ids(std::set<replica_id> ended) {
+    if (ended.empty() || !membership_.knows_members()) return {};
+    std::vector<std::string> others = expiry_.holders();
+    std::erase(others, options_.name);
+    for (const peer_entry& p : peers_) {
+        if (peers_.is_member(p) && !p.listed) others.push_back(p.shown_name());
+    }
+    auto has_answered = [&](session& s) {
+        std::erase_if(ended, [&](replica_id id) {
+            return s.their_applied.at(id) > history_.applied().at(id);
+        });
+        if (s.detour) return asked_ && asked_->has_stated(s);
+        const bool goes_first =
+            peers_[*s.peer].listed && membership_.complete_mesh() && s.name < options_.name;
+        return s.caught_up && !(goes_first && s.is_full());
+    };
+    const holder_poll of_linked(detours_, detour_purpose::background, step_.now);
+    if (!(asked_ ? asked_->unanswered(others, has_answered)
+                 : of_linked.unanswered_so_far(others, has_answered))
+             .empty())
+        return {};
+    return ended;
 }
 
-bool tombstone_collection::check_place(const place& where, const std::set<replica_id>& ended) {
+// If every holder asked, n members would open n * n detours.
+void tombstone_collection::plan_poll() {
+    if (!to_check_.empty()) return;
+    if (waiting_for_links_.empty()) {
+        asked_.reset();
+        askings_ = 0;
+    } else if (asked_) {
+        if (step_.now.ms_since(asked_->began()) >= limits::detour_report_ms_max) asked_.reset();
+    } else if (step_.now >= next_asking_) {
+        next_asking_ =
+            step_.now.after_ms(asking_pause_ms_min << std::min(askings_++, asking_doublings_max));
+        const std::vector<std::string>& holders = expiry_.holders();
+        if (!holders.empty() && holders.front() == options_.name)
+            asked_.emplace(detours_, detour_purpose::background, step_.now);
+    }
+}
+
+bool tombstone_collection::check_place(const place& where, const std::set<replica_id>& ended,
+                                       const std::set<replica_id>& complete) {
     const summed_register* sums = sums_at(history_.objects().resident(), where);
     if (sums == nullptr) return true;
     std::vector<replica_id> forgotten;
     bool all = true;
     for (const sum_row& row : sums->rows()) {
         if (row.live() || (row.replica != ids_.id() && !ended.contains(row.replica))) continue;
-        if (row.replica == ids_.id() || has_all_of(row.replica)) {
+        if (row.replica == ids_.id() || complete.contains(row.replica)) {
             forgotten.push_back(row.replica);
         } else {
             all = false;
@@ -93,30 +130,32 @@ instant tombstone_collection::next_poll() const {
 }
 
 void tombstone_collection::tick() {
-    if (!history_.objects().may_hold_sums() || step_.now < next_poll() || options_.is_device())
-        return;
+    if (!history_.objects().may_hold_sums()) return asked_.reset();
+    if (step_.now < next_poll() || options_.is_device()) return;
     next_poll_ = step_.now.after_ms(limits::tombstone_poll_ms);
     std::set<replica_id> ended = ended_ids();
     history::taken_sums taken = history_.take_taken_sums();
     to_check_.merge(taken.at);
+    if (ended_id_count_ != ended.size()) asked_.reset(); // the answers may be from before an end
     if (std::exchange(ended_id_count_, ended.size()) != ended.size() || taken.anywhere) {
         place path;
         find_all(history_.objects().resident(), path);
     }
-    bool may_end = !waiting_for_links_.empty() &&
-                   std::ranges::all_of(ended, [this](replica_id id) { return has_all_of(id); });
-    if (to_check_.empty() && may_end) to_check_.swap(waiting_for_links_);
+    if (to_check_.empty() && waiting_for_links_.empty()) return;
+    const std::set<replica_id> complete = complete_ids(ended);
+    if (to_check_.empty() && complete == ended) to_check_.swap(waiting_for_links_);
     for (std::size_t count = 0; count < forgotten_at_once && !to_check_.empty(); ++count) {
         auto next = to_check_.extract(to_check_.begin());
-        if (!check_place(next.value(), ended)) waiting_for_links_.insert(std::move(next));
+        if (!check_place(next.value(), ended, complete)) waiting_for_links_.insert(std::move(next));
     }
     if (!to_check_.empty()) next_poll_ = step_.now.after_ms(1);
+    plan_poll();
 }
 
 // Leftovers of ended ids wait for links, and links bring steps.
 instant tombstone_collection::due() const {
-    bool waits =
-        history_.objects().may_hold_sums() && (!to_check_.empty() || history_.has_taken_sums());
+    bool waits = history_.objects().may_hold_sums() &&
+                 (!to_check_.empty() || asked_ || history_.has_taken_sums());
     return waits && !options_.is_device() ? next_poll() : instant::never();
 }
 

@@ -51,6 +51,8 @@ void area_host::on_effect(effect& what) {
         all->on_part_ready(*engine_, *ready);
     } else if (auto* asked = std::get_if<compare_log>(&what)) {
         search_log(*engine_, std::move(*asked));
+    } else if (const auto* wanted = std::get_if<open_detour>(&what)) {
+        local_member_of(*all).detours().open(*engine_, wanted->with);
     } else if (const auto* news = std::get_if<mend>(&what)) {
         if (mender_) mender_->hear(*news);
     } else {

@@ -20,6 +20,7 @@ cluster_view view_of_cluster(core& c, instant now) {
     out.electorate = c.common->election_state.electorate();
     out.last_operation = c.data.history.last_operation();
     out.applied = c.applied();
+    out.distant = c.links.peers.reach.distant();
     out.removed = c.links.membership.is_removed();
     out.all_linked = c.links.membership.listed().shape.kind == plan_kind::mesh;
     for (const peer_entry& p : c.links.peers) {

@@ -48,6 +48,7 @@ void local_member::check_invariants() const {
     WEFT_CHECK(pending_.has_value() == (watch_ != nullptr));
     WEFT_CHECK(!areas_.is_running() || elector_ != nullptr);
     WEFT_CHECK(!check_ || areas_.is_running());
+    detours_.check_invariants();
 }
 
 // ---- start and end
@@ -68,6 +69,7 @@ void local_member::detach() {
 result<void> local_member::start() {
     driver& member = areas_.member();
     const replica_options& options = member.options();
+    detours_.start();
     attachments_ = std::make_shared<attachment_keeper>(areas_, member, std::move(make_worker_));
     auto given = options.is_device() ? read_invitation(options.invitation) : invitation();
     if (options.is_device() && given) device_.emplace(areas_, *attachments_, std::move(*given));
@@ -96,6 +98,7 @@ void local_member::before_member_closes() {
 
 void local_member::stop() {
     check_.reset();
+    detours_.stop();
     if (door_) door_->stop();
     if (device_) device_->waits().stop();
     if (watch_) watch_->stop();

@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/areas/area_set.hpp"
 #include "replica/attachments/attachment_keeper.hpp"
+#include "replica/detours/member_detours.hpp"
 #include "replica/devices/device_areas.hpp"
 #include "replica/devices/device_door.hpp"
 #include "replica/member/background_check.hpp"
@@ -45,6 +46,7 @@ public:
 
     [[nodiscard]] area_set& areas() { return areas_; }
     [[nodiscard]] endpoints& network() { return network_; }
+    [[nodiscard]] member_detours& detours() { return detours_; }
     // These two need the driver of the common area.
     [[nodiscard]] elector& election() const;
     [[nodiscard]] contact_file& contacts() const { return *contacts_; }
@@ -98,6 +100,7 @@ public:
 private:
     area_set areas_;                         // the named areas, and their channels in the links
     endpoints network_;                      // listeners, and dialing
+    member_detours detours_{areas_};         // sessions through relays
     std::shared_ptr<elector> elector_;       // the election of a primary
     std::unique_ptr<contact_file> contacts_; // when each member was last heard
     std::shared_ptr<attachment_keeper> attachments_;

@@ -69,13 +69,21 @@ bool member_host::take(const received& frame) {
         all->links().on_frame(frame.session, *carried);
         return true;
     }
+    if (const auto* relayed = std::get_if<detour_message>(&frame.what)) {
+        common.on_loop([&] { links.count_came(frame.session, frame.frame_bytes, common.now()); });
+        member_.detours().on_message(frame.session, *relayed);
+        return true;
+    }
     return false;
 }
 
-// The elector polls the core if links or members have changed.
+// Detours and the elector poll the core if links or members have changed.
 void member_host::after_effects() {
     const std::uint64_t news = last_glance().member_news;
-    if (std::exchange(polled_news_, news) != news) member_.election().refresh_cluster();
+    if (std::exchange(polled_news_, news) != news) {
+        member_.detours().on_links_changed();
+        member_.election().refresh_cluster();
+    }
     if (engine().options().checks_steps) member_.check_invariants();
 }
 

@@ -26,11 +26,20 @@ struct cluster_view {
     weft::consents consents;
     std::set<std::string> planned;       // the members that this replica is to link with
     std::vector<std::string> electorate; // the members whose consent counts
+    // As in member_reach. It decides what is shown and who is waited for, and nothing about votes.
+    std::map<std::string, bool> distant;
 
     // Null if there is no link with that member.
     [[nodiscard]] const linked_member* link_with(const std::string& member) const;
     [[nodiscard]] bool is_linked(const std::string& member) const {
         return link_with(member) != nullptr;
+    }
+    [[nodiscard]] bool is_relayed(const std::string& member) const {
+        return distant.contains(member) && distant.at(member);
+    }
+    // Whether others pass on what that member writes. Where the map does not say, the plan is believed.
+    [[nodiscard]] bool may_be_relayed(const std::string& member) const {
+        return !links.empty() && (distant.contains(member) ? distant.at(member) : !all_linked);
     }
     // Whether the replicated record wants that member to vote.
     [[nodiscard]] bool wants_as_voter(const std::string& member) const;

@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 
+#include <algorithm>
 #include <set>
 #include <tuple>
 
@@ -22,6 +23,16 @@ std::vector<linked_member> election_state::linked(instant now) const {
         out.push_back({s.id, s.name, (s.greeting.features & feature_election) != 0,
                        (s.greeting.features & feature_consent) != 0, s.caught_up,
                        lags_.lag_ms(p, now), s.their_applied});
+    }
+    for (const auto& [id, s] : sessions_.detours()) {
+        if (!s.carries_votes() || !s.open) continue;
+        if (auto direct = std::ranges::find(out, s.name, &linked_member::name);
+            direct != out.end()) {
+            direct->replaced = id;
+        } else {
+            out.push_back({id, s.name, true, true, s.caught_up, lags_.lag_ms(s, now),
+                           s.their_applied, s.detour->via});
+        }
     }
     return out;
 }

@@ -131,9 +131,10 @@ void group_bootstrap::count_consents() {
     }
     std::vector<std::string> silent = lacking(cluster_.consents, self, cluster_.electorate);
     auto is_there = [this](const std::string& name) {
-        return std::ranges::any_of(cluster_.links, [&](const linked_member& one) {
-            return one.name == name && one.consents;
-        });
+        return cluster_.is_relayed(name) ||
+               std::ranges::any_of(cluster_.links, [&](const linked_member& one) {
+                   return one.name == name && one.consents;
+               });
     };
     std::vector<std::string>& away = attempt_->away;
     away.clear();
@@ -164,7 +165,7 @@ std::string group_bootstrap::describe_lacking(const std::vector<std::string>& si
         const linked_member* link = cluster_.link_with(name);
         add_quoted(names, name);
         if (link == nullptr) {
-            names += " (not linked)";
+            if (!cluster_.is_relayed(name)) names += " (not linked)";
         } else if (!link->consents) {
             names += " (of an older release)";
         }

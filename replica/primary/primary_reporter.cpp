@@ -17,6 +17,9 @@ void primary_reporter::publish_if_changed() {
     primary_status fresh = make_status(here, heard);
     bool notifies = fresh.name != published_.name || fresh.token != published_.token ||
                     fresh.here != published_.here || fresh.enabled != published_.enabled;
+    if (const std::string relay = sole_relay(fresh);
+        !relay.empty() && relay != sole_relay(published_))
+        context_.log(severity::warning, "primary.one_relay", sole_relay_warning(relay));
     context_.add(publish_primary{fresh, describe_change(fresh), notifies});
     published_ = std::move(fresh);
 }
@@ -79,8 +82,9 @@ void primary_reporter::list_voters(primary_status& status) const {
     }
     bool votes = std::ranges::any_of(status.voters, &voter_status::self);
     for (voter_status& one : status.voters) {
-        one.relayed = !one.linked && !votes && !cluster_.all_linked && !cluster_.links.empty() &&
-                      !cluster_.planned.contains(one.name);
+        one.relayed = !one.linked && !votes && cluster_.may_be_relayed(one.name) &&
+                      (cluster_.is_relayed(one.name) || !cluster_.planned.contains(one.name));
+        if (const linked_member* link = cluster_.link_with(one.name)) one.via = link->via;
     }
     for (const std::string& name : record_.current().wanted) {
         if (std::ranges::count(status.voters, name, &voter_status::name) == 0)
@@ -92,12 +96,13 @@ void primary_reporter::list_voters(primary_status& status) const {
 // voters, or hears of them through other members.
 bool primary_reporter::would_hear_of_successor() const {
     bool votes = raft_.votes() && cluster_.wants_as_voter(context_.self());
-    if (cluster_.is_linked(record_.current().holder) ||
-        (!cluster_.all_linked && !votes && !cluster_.links.empty()))
-        return true;
+    auto hears_of = [&](const std::string& one) {
+        return cluster_.is_linked(one) || (!votes && cluster_.may_be_relayed(one));
+    };
+    if (hears_of(record_.current().holder)) return true;
     const std::vector<std::string>& voting = cluster_.copy.voting;
     auto there = std::count_if(voting.begin(), voting.end(), [&](const std::string& one) {
-        return one == context_.self() || cluster_.is_linked(one);
+        return one == context_.self() || hears_of(one);
     });
     return static_cast<std::size_t>(there) > voting.size() / 2;
 }

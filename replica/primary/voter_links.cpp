@@ -31,7 +31,9 @@ void voter_links::announce() {
 }
 
 bool voter_links::note_sender(const raft_received& got) {
-    auto link = std::ranges::find(cluster_.links, got.session, &linked_member::session);
+    auto link = std::ranges::find_if(cluster_.links, [&](const linked_member& one) {
+        return one.session == got.session || one.replaced == got.session;
+    });
     if (link == cluster_.links.end()) return false; // its Hello was refused, or its link is over
     names_[got.what.from] = link->name;
     if (got.what.what == raft_step::announce) announced_[link->name] = got.what.from;

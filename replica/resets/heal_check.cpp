@@ -78,7 +78,7 @@ std::optional<heal_refusal> rehearse_healing(const core& device, const state_ima
     copy->start({.id = who.id}, {}, device.basics.step.now);
     copy->data.changes.write_moments(true);
     (void)copy->data.history.start_afresh(state_image(given), who);
-    const rejoin_replay::outcome done = copy->links.rejoin_replay.write_own(all, wall_ms);
+    const rejoin_replay::outcome done = copy->data.rejoin_replay.write_own(all, wall_ms);
     if (!all.refused.empty())
         return heal_refusal{heal_obstacle::would_be_listed, all.refused.begin()->second};
     if (done.waiting > 0) return heal_refusal{heal_obstacle::follows_other_device};

@@ -193,14 +193,17 @@ result<fresh_start::order> mender::order_for(core& c, reset_options asked) const
     if (asked.from == c.name())
         return fail(errc::invalid_argument,
                     "'" + asked.from + "' is this member: name the one whose history stays");
-    for (const auto& [id, s] : c.links.sessions) {
+    for (const session* each : c.links.sessions.with_detours()) {
+        const session& s = *each;
         if (!s.open || (s.name != asked.from && !asked.from.empty())) continue;
+        if (s.detour && each != c.links.detours.session_with({s.name, detour_purpose::call}))
+            continue;
         if ((s.greeting.features & feature_forks) == 0) {
             return fail(errc::incompatible, "the release of '" + asked.from +
                                                 "' cannot compare two histories: upgrade it first");
         }
         asked.from = s.name;
-        return fresh_start::order{id, std::move(asked),
+        return fresh_start::order{s.id, std::move(asked),
                                   is_device ? reset_kind::given_up : reset_kind::ordered};
     }
     if (asked.from.empty()) {
@@ -287,7 +290,7 @@ void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& s
     std::uint64_t wall_ms = engine_.wall_ms();
     apply_valid(c, all);
     // Before the verdicts, so that the changes can keep their stamps.
-    rejoin_replay::outcome done = c.links.rejoin_replay.write_own(all, wall_ms);
+    rejoin_replay::outcome done = c.data.rejoin_replay.write_own(all, wall_ms);
     std::vector<dot> own;
     for (const void_branch& one : all.branches) {
         if (one.own) own.push_back({one.origin, one.first});
@@ -298,7 +301,7 @@ void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& s
         });
     }
     summary.written_again = done.written + done.waiting;
-    summary.listed = c.links.rejoin_replay.listed(all).size() - done.waiting;
+    summary.listed = c.data.rejoin_replay.listed(all).size() - done.waiting;
     c.data.history.seal();
     std::optional<dot> instead;
     if (!done.left_own) instead = c.data.history.last_operation();
@@ -328,7 +331,7 @@ void mender::tidy() {
                 apply_valid(c, all);
                 std::size_t refused = all.refused.size();
                 if (!engine_.takes_writes()) continue;
-                auto done = c.links.rejoin_replay.write_own(all, engine_.wall_ms());
+                auto done = c.data.rejoin_replay.write_own(all, engine_.wall_ms());
                 if (done.waiting > 0) next_count_ = engine_.now().after_ms(mender_retry_ms);
                 if (all.refused.size() > refused) all.passed = false; // so that they are stored
             }
@@ -344,7 +347,7 @@ void mender::tidy() {
     for (auto at = aside_.begin(); at != aside_.end();) {
         set_aside& all = at->second;
         bool is_needed = engine_.with_core([&](core& c) {
-            return !c.links.rejoin_replay.listed(all).empty() || !all.valid.empty();
+            return !c.data.rejoin_replay.listed(all).empty() || !all.valid.empty();
         });
         bool has_passed = std::exchange(all.passed, true);
         if (is_needed && !has_passed)
@@ -373,7 +376,7 @@ std::vector<void_change> mender::listed() {
     return engine_.with_core([this](core& c) {
         std::vector<void_change> out;
         for (const auto& [number, all] : aside_)
-            std::ranges::move(c.links.rejoin_replay.listed(all), std::back_inserter(out));
+            std::ranges::move(c.data.rejoin_replay.listed(all), std::back_inserter(out));
         return out;
     });
 }
@@ -458,7 +461,7 @@ result<std::uint64_t> mender::retry_now(const asking_retry& asked) {
         if (!settle_doubts(c, wanted, asked.answer)) wanted.clear();
         std::uint64_t out = 0;
         for (auto& [number, all] : aside_) {
-            out += c.links.rejoin_replay.retry(all, wanted, engine_.wall_ms()).written;
+            out += c.data.rejoin_replay.retry(all, wanted, engine_.wall_ms()).written;
             all.passed = false; // so that the reasons are stored
         }
         c.data.history.seal();

@@ -93,6 +93,12 @@ session_id connections::add(std::unique_ptr<link> fresh, bool of_device) {
     return id;
 }
 
+session_id connections::add_detour(std::unique_ptr<link> fresh) {
+    session_id id{next_session_++};
+    links_[id] = {std::move(fresh)};
+    return id;
+}
+
 packed_link* connections::packer(session_id id) const {
     auto found = links_.find(id);
     return found == links_.end() ? nullptr : found->second.packer;
@@ -173,7 +179,7 @@ void connections::on_frame(session_id id, bytes body) {
     if (auto parts = heard_.find(id);
         parts != heard_.end() && parts->second == 0 && is_message_of<heartbeat_message>(*decoded))
         heard_.erase(parts);
-    const auto* hello = std::get_if<hello_message>(&*decoded);
+    const auto* hello = over.packer != nullptr ? std::get_if<hello_message>(&*decoded) : nullptr;
     if (hello != nullptr && (hello->features & feature_pieces) != 0) begin_line(id, over);
     if (hello != nullptr && meter_) {
         over.member = hello->name;
@@ -223,7 +229,8 @@ void connections::send(session_id id, const message& what) {
         send_frame(id, over, what);
     }
     queued_since_check_ += std::max(over.queued_bytes(), before) - before;
-    check_queues();
+    // Such a frame may be sent from inside a call to another link, which must stay meanwhile.
+    if (!is_message_of<detour_message>(what)) check_queues();
 }
 
 void connections::send_frame(session_id id, open_link& over, const message& what) {
@@ -233,7 +240,10 @@ void connections::send_frame(session_id id, open_link& over, const message& what
     if (over.own_line) { // it counts the bytes as they leave
         const auto* step = std::get_if<difference_message>(&what);
         bool is_long = step != nullptr && step->data.view.size() > over.own_line->piece_bytes();
-        if (!is_data && !is_long && !is_message_of<presence_message, link_map_message>(what))
+        const auto* relayed = std::get_if<detour_message>(&what);
+        bool can_wait = is_message_of<presence_message, link_map_message>(what) ||
+                        (relayed != nullptr && !relayed->is_urgent);
+        if (!is_data && !is_long && !can_wait)
             return over.own_line->send_urgent(encode_message(what));
         return over.own_line->send({parts_of_message(what), is_data ? queued_frame::kind::data
                                                                     : queued_frame::kind::control});

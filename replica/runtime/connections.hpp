@@ -41,6 +41,8 @@ public:
     void use_pieces_for_devices(const env& environment);
     // Keeps a link, which delivers nothing before `start`.
     [[nodiscard]] session_id add(std::unique_ptr<link> fresh, bool of_device = false);
+    // The links that carry a detour pack, pace and count it.
+    [[nodiscard]] session_id add_detour(std::unique_ptr<link> fresh);
     [[nodiscard]] bool is_of_device(session_id id) const;
     void start(session_id id); // does nothing if it was closed meanwhile
     // Does nothing if the session is gone.

@@ -236,7 +236,8 @@ void driver::perform(effect& what) {
             } else if constexpr (std::is_same_v<Effect, report>) {
                 parts_.environment.events.on(one.what);
             } else {
-                static_assert(is_effect_among<Effect, dial, part_ready, compare_log, mend>);
+                static_assert(
+                    is_effect_among<Effect, dial, open_detour, part_ready, compare_log, mend>);
                 host_->on_effect(what);
             }
         },

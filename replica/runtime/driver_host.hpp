@@ -37,8 +37,8 @@ public:
     virtual void in_step(const core& locked) = 0;
     virtual void after_step() = 0;
     virtual void after_effects() = 0;
-    // Performs `dial`, `part_ready`, `compare_log` and `mend`. Sees `append_log` and `send_message` before
-    // the driver performs them.
+    // Performs `dial`, `open_detour`, `part_ready`, `compare_log` and `mend`. Sees `append_log` and
+    // `send_message` before the driver performs them.
     virtual void on_effect(effect& what) = 0;
     // Asked before runs are appended. Its error counts as one of the log.
     [[nodiscard]] virtual result<void> before_runs() = 0;

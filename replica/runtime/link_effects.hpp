@@ -18,9 +18,10 @@ public:
         : driver_(of), writes_(writes), table_(buffer_bytes_max) {}
 
     void start();
-    // `device` is as in link_up.
+    // `device` and `detour` are as in link_up.
     void adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer,
-               std::shared_ptr<device_account> device = {});
+               std::shared_ptr<device_account> device = {},
+               std::shared_ptr<const detour_up> detour = {});
     [[nodiscard]] connections& table() { return table_; }
 
     void perform(send_message& what);

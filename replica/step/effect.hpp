@@ -3,6 +3,7 @@
 #include "replica/state/change_codec.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/state_image.hpp"
+#include "replica/step/detour_end.hpp"
 #include "replica/storage/mark_store.hpp"
 #include "replica/storage/transfer_store.hpp"
 #include "replica/types/options.hpp"
@@ -100,6 +101,9 @@ struct dial { // answered with link_up or dial_failed
     peer_id peer{};
     std::string url;
 };
+struct open_detour { // answered with link_up or detours::on_refused_here
+    detour_end with;
+};
 struct send_message {
     session_id session{};
     message what;
@@ -160,6 +164,6 @@ using effect =
                  read_state, stage_state, join_state, discard_staged, note_mark, release_state,
                  dial, send_message, close_link, notify, notify_conflict, record_audit, answer,
                  part_ready, compare_log, mend, join_difference, work_in_slices, share_dictionaries,
-                 pack_link, report>;
+                 pack_link, open_detour, report>;
 
 } // namespace weft

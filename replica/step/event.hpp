@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "replica/step/detour_end.hpp"
 #include "replica/storage/log.hpp"
 #include "replica/storage/snapshot_store.hpp"
 #include "replica/storage/transfer_store.hpp"
@@ -24,6 +25,7 @@ struct link_up { // dialed, if there is a peer, or accepted
     std::string url;
     std::optional<std::vector<std::string>> certified = {}; // as link::certified
     std::shared_ptr<device_account> device = {};            // the channel of a device, at a member
+    std::shared_ptr<const detour_up> detour = {};
 };
 struct dial_failed {
     peer_id peer{};

@@ -12,9 +12,10 @@ namespace weft {
 struct voter_status {
     std::string name;
     bool self = false;
-    bool linked = false; // with this replica
-    // The plan has no link between the two, so this replica cannot tell whether the voter is away.
+    bool linked = false; // with this replica; between two voters, also through relays
+    // This replica is no voter, and has no link with that one, which is not known to be away.
     bool relayed = false;
+    std::string via = {}; // the first relay, if votes pass through others
 };
 
 // The primary of the cluster, as this replica knows it.
@@ -40,5 +41,10 @@ struct primary_status {
 
 // The callback of replica::on_primary_change.
 using primary_callback = std::function<void(const primary_status&)>;
+
+// The relay without which this voter would reach no majority of the voters; empty if there is none.
+[[nodiscard]] std::string sole_relay(const primary_status& status);
+// What that means, and the remedy, for people.
+[[nodiscard]] std::string sole_relay_warning(const std::string& relay);
 
 } // namespace weft

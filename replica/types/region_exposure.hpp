@@ -22,7 +22,8 @@ struct region_exposure {
         std::string area = {};
     };
     std::vector<part> parts; // the first 1,000
-    // Members that this member has no link with. What they have or wrote meanwhile is not counted.
+    // Members that have no link with this one, and have not answered through relays. What they have or wrote
+    // meanwhile is not counted.
     std::vector<std::string> unknown;
     // When the oldest missing change was made, in Unix milliseconds; 0 if the log does not reach back so far.
     std::optional<std::uint64_t> since_ms = {};

@@ -6,6 +6,7 @@
 #include "json/places.hpp"
 #include "json/text.hpp"
 #include "json/values.hpp"
+#include "replica/api/verification.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
 #include "server/http/object_pages.hpp"
@@ -339,6 +340,8 @@ bool api::reads_long(const http_request& request) {
                (request.path[1] == "areas" && request.method == "DELETE");
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
+    // These two may wait for relayed members.
+    if (name == "dr" || name == "bundle") return request.method == "GET";
     return name == "sql" || name == "collect" || name == "move" || name == "tables" ||
            (name == "keys" && request.query.contains("count"));
 }
@@ -541,14 +544,12 @@ void api::snapshot(const http_request& request, const reply_function& reply) {
 }
 
 void api::verify(const http_request& request, const reply_function& reply) {
-    area_of(request).verify(request.parameter("peer"),
-                            [reply](result<std::vector<peer_verification>> all) {
-                                if (!all) return reply(refusal(all.error()));
-                                json::array peers;
-                                for (const peer_verification& one : *all)
-                                    peers.push_back(json_of(one));
-                                reply(ok(json::object{{"peers", std::move(peers)}}));
-                            });
+    auto only_linked = flag(request, "linked");
+    if (!only_linked) return reply(refusal(only_linked.error()));
+    verify_members(area_of(request), {std::string(request.parameter("peer")), *only_linked},
+                   [reply](const result<verification>& found) {
+                       reply(found ? ok(json_of(*found)) : refusal(found.error()));
+                   });
 }
 
 void api::claim(const http_request& request, const reply_function& reply) {

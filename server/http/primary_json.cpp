@@ -56,24 +56,28 @@ json::object json_of(const failover& how) {
 
 json::object json_of(const primary_status& now) {
     json::array voters;
-    for (const voter_status& one : now.voters)
+    for (const voter_status& one : now.voters) {
         voters.push_back(json::object{{"name", one.name},
                                       {"self", one.self},
                                       {"linked", one.linked},
                                       {"relayed", one.relayed}});
+        if (!one.via.empty()) voters.back().as_object()["via"] = one.via;
+    }
     json::array past;
     for (const failover& one : now.past) past.push_back(json_of(one));
-    return {{"enabled", now.enabled},
-            {"primary", text_or_null(now.name)},
-            {"here", now.here},
-            {"heard", now.heard},
-            {"token", now.token},
-            {"since", time_or_null(now.since_ms)},
-            {"why", now.why},
-            {"voters", std::move(voters)},
-            {"waiting", json::array(now.waiting.begin(), now.waiting.end())},
-            {"settings", json_of(now.settings)},
-            {"failovers", std::move(past)}};
+    json::object out{{"enabled", now.enabled},
+                     {"primary", text_or_null(now.name)},
+                     {"here", now.here},
+                     {"heard", now.heard},
+                     {"token", now.token},
+                     {"since", time_or_null(now.since_ms)},
+                     {"why", now.why},
+                     {"voters", std::move(voters)},
+                     {"waiting", json::array(now.waiting.begin(), now.waiting.end())},
+                     {"settings", json_of(now.settings)},
+                     {"failovers", std::move(past)}};
+    if (const std::string relay = sole_relay(now); !relay.empty()) out["sole_relay"] = relay;
+    return out;
 }
 
 result<void> read_primary_settings(const json::value& input, primary_settings& how) {

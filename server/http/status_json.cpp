@@ -139,6 +139,17 @@ json::object json_of(const snapshot_info& snapshot) {
     return {{"log_run", static_cast<std::uint64_t>(snapshot.at)}, {"bytes", snapshot.size_bytes}};
 }
 
+json::object json_of(const verification& found) {
+    auto listed = [](const std::vector<peer_verification>& all) {
+        json::array out;
+        for (const peer_verification& one : all) out.push_back(json_of(one));
+        return out;
+    };
+    json::object out{{"peers", listed(found.peers)}};
+    if (!found.left_out.empty()) out["left_out"] = listed(found.left_out);
+    return out;
+}
+
 json::object json_of(const peer_verification& one) {
     json::object out{{"peer", one.peer},
                      {"replica_id", to_string(one.id)},

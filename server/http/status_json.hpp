@@ -1,5 +1,6 @@
 #pragma once
 #include "json/values.hpp"
+#include "replica/api/verification.hpp"
 #include "replica/types/status.hpp"
 #include "replica/types/subscription.hpp"
 
@@ -13,6 +14,7 @@ namespace weft {
 [[nodiscard]] boost::json::object json_of(const replica_status& status);
 [[nodiscard]] boost::json::object json_of(const area_status& area);
 [[nodiscard]] boost::json::object json_of(const peer_verification& one);
+[[nodiscard]] boost::json::object json_of(const verification& found);
 
 // The lines for the change from its object `at` on; advances `at`. Each key gets one line with its newline,
 // or several if one would be long. Gives at least one line, and stops once there are

@@ -20,7 +20,7 @@ std::span<const target> targets() {
         target{"packed", packed},     target{"difference", difference},
         target{"mdns", mdns},         target{"admitted", admitted},
         target{"yjs", yjs},           target{"blocks", blocks},
-        target{"links", links},
+        target{"links", links},       target{"detours", detour_frames},
     };
     return all;
 }

@@ -35,7 +35,8 @@ void packed(byte_view data);     // compressed frames of a link
 void blocks(byte_view data);     // a block of packed keys, a checkpoint, or a state that is packed
 void mdns(byte_view data);       // a packet from the local network
 void links(byte_view data);      // a frame of the map of links
-void yjs(byte_view data);        // an update of an editor
+void detour_frames(byte_view data); // frames of detours, at a relay and at an end
+void yjs(byte_view data);           // an update of an editor
 void admitted(
     byte_view data); // well-formed runs of devices, and the state that the admitted ones make
 

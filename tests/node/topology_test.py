@@ -193,6 +193,27 @@ class Live(Case):
             metrics = connection.getresponse().read().decode()
         self.assertIn('weft_member_reached{member="there"} 0', metrics)
 
+    def test_commands_reach_a_member_behind_a_relay(self):
+        office = Node(self, "office")
+        here, there = (Node(self, name, "--join", office.url, "--hold", "site", "--region", name)
+                       for name in ("here", "there"))
+        eventually("it is reached", lambda: self.members(here).get("there", {}).get("via") == "office")
+        for node in (here, there):
+            node.do("set", "seen", "yes", "--area", "site")
+        eventually("it is compared", lambda: "there: equal in 1 area" in here.weft("verify").out)
+        self.assertEqual(here.do("verify", "--peer", "there"), "there: equal\nthere: equal in 1 area")
+        self.assertNotIn("there", here.do("verify", "--linked"))
+        there.do("set", "task", "sweep", "--area", "site")
+        self.assertEqual(here.http("GET", "/v1/link/there?until=gave_all&wait_ms=30000")[0], 200)
+        self.assertEqual(here.do("get", "task", "--area", "site"), "sweep")
+        eventually("all have answered", lambda: here.http("GET", "/v1/dr")[1]["regions"][0]["unknown"] == [])
+        there.kill()
+        done = here.weft("verify", "--json")
+        self.assertEqual((done.returncode, done.err.count("there: not compared")), (0, 1))
+        found = json.loads(done.out)
+        self.assertEqual([[one["peer"] for one in found[key]] for key in ("peers", "left_out")],
+                         [["office"], ["there"]])
+
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")
         a, b, c = nodes.values()

@@ -102,6 +102,10 @@ area_scenario area_scenario::draw(const world_options& options) {
     out.partial = 1 + random.below(4);
     out.areas = 3 + random.below(4);
     if (random.chance(0.5)) out.plan = static_cast<plan_kind>(random.below(3));
+    if (options.reach) {
+        out.full = 3;
+        out.plan = static_cast<plan_kind>(options.seed % 4);
+    }
     bool far = random.chance(0.3);
     out.network.latency_us_min = far ? 5'000 : 50;
     out.network.latency_us_max =

@@ -67,6 +67,8 @@ void area_world::build() {
         options.dir_key = options_.key_of(i);
         if (!drawn_.plan) options.peers = draw_peers(i, random);
         if (drawn_.plan && i > 0) options.join = {"sim:" + member_name(drawn_, 0)};
+        for (std::size_t office = 1; options_.reach && office < std::min(i, drawn_.full); ++office)
+            options.join.push_back("sim:" + member_name(drawn_, office));
         member_state fresh;
         fresh.full = i < drawn_.full;
         fresh.areas.resize(model_.areas());
@@ -132,6 +134,12 @@ void area_world::set_plan() {
     if (!cluster_.run_until(all_listed)) return problem("not all members join");
     auto set = at(0)->set_topology({.kind = *drawn_.plan, .fan_out = 2});
     if (!set) problem("no plan can be set: " + to_string(set.error()));
+    // Each gateway reaches the two ends of the line, so that it has an office while one is away.
+    for (std::size_t other = 2; options_.reach && other < members_.size(); ++other) {
+        const std::string& one = at(other < drawn_.full ? 0 : 1).name();
+        cluster_.network().set_reach(one, at(other).name(), sim_reach::refused);
+        cluster_.network().set_reach(at(other).name(), one, sim_reach::refused);
+    }
 }
 
 std::vector<std::size_t> area_world::open_stocks(bool spares_common) {

@@ -255,7 +255,7 @@ void area_world::put_back(std::size_t index, std::int64_t after) {
 void area_world::roll_back(std::size_t index, random_generator& random) {
     std::size_t keeper = (index + 1) % drawn_.full;
     std::size_t follower = (index + 2) % drawn_.full;
-    bool spreads = drawn_.plan == plan_kind::mesh &&
+    bool spreads = drawn_.plan == plan_kind::mesh && !options_.reach &&
                    drawn_.full > (members_[index].full ? 2U : 1U) && !options_.one_disk_lost &&
                    random.chance(0.7);
     std::vector<std::size_t> side{index};

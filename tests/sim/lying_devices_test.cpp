@@ -184,6 +184,7 @@ std::vector<lie> messages_of_members() {
         presence_message{},
         preface_message{1, 2},
         link_map_message{},
+        detour_message{},
         unknown_message{999, true}};
     std::vector<lie> out;
     for (const message& what : all) {

@@ -6,6 +6,8 @@ namespace weft::sim {
 
 // Members that join by one address.
 struct member_story : story {
+    using story::story;
+
     // Starts a member that knows one address, or none.
     host& join(const std::string& name, const std::string& by) {
         host& fresh = add(name, {});

@@ -159,6 +159,7 @@ std::string command_line(const world_options& options) {
     if (options.values) out += " --values";
     if (options.devices) out += " --devices";
     if (options.reach) out += " --reach";
+    if (options.relays) out += " --relays";
     if (options.encrypted) out += " --encrypted";
     if (options.presence) out += " --presence";
     if (options.areas) out += options.one_disk_lost ? " --one-disk-lost" : " --areas";

@@ -1,5 +1,6 @@
 #include "tests/sim/area_world.hpp"
 #include "tests/sim/device_world.hpp"
+#include "tests/sim/relay_world.hpp"
 #include "tests/sim/shrink.hpp"
 #include "tests/sim/sparse_world.hpp"
 #include "tests/sim/speed.hpp"
@@ -60,6 +61,10 @@ outcome run_here(const world_options& options) {
         device_world world(options);
         return run_and_tell(world);
     }
+    if (options.relays) {
+        relay_world world(options);
+        return run_and_tell(world);
+    }
     if (options.reach) {
         sparse_world world(options);
         return run_and_tell(world);
@@ -111,7 +116,7 @@ void write_trace(world_options options, const std::string& ending) {
 
 void shrink_and_tell(const world_options& failing, const outcome& how) {
     // These end with their first problem, and --verbose tells each change.
-    if (failing.values || failing.devices || failing.reach) return;
+    if (failing.values || failing.devices || failing.reach || failing.relays) return;
     auto fails = [&how](const world_options& smaller) {
         outcome now = run_apart(smaller, "/dev/null");
         return !now.good && now.failure == how.failure;
@@ -160,6 +165,8 @@ int usage(const char* wrong) {
         "  --values         increments of registers, documents and expiry\n"
         "  --devices        honest devices and a liar, with changing grants\n"
         "  --reach          a sparse network under all plans; 4 to 24 members, or --replicas\n"
+        "                   With areas, the offices reach each other only along a line\n"
+        "  --relays         claims, elections, waits and a healing device, behind dying relays\n"
         "  --presence       members put entries and publish messages; also with --plans, --areas\n"
         "  --encrypted      directories have keys; not with --values\n"
         "  --mixed          of 16 seeds two have areas, two values, one devices, one all "
@@ -199,6 +206,7 @@ int main(int count, char** words) {
                                              {"--values", &options.values},
                                              {"--devices", &options.devices},
                                              {"--reach", &options.reach},
+                                             {"--relays", &options.relays},
                                              {"--mixed", &mixed},
                                              {"--shrink", &shrinks},
                                              {"--no-fork", &stays_here}};

@@ -14,8 +14,9 @@ namespace weft::sim {
 
 // A cluster for a story told by hand.
 struct story : cluster {
-    explicit story(sim_network_options network = {.latency_us_min = 1'000, .latency_us_max = 1'000})
-        : cluster({.seed = seeds::unit, .network = network}) {}
+    explicit story(sim_network_options network = {.latency_us_min = 1'000, .latency_us_max = 1'000},
+                   bool blocking_calls = false)
+        : cluster({.seed = seeds::unit, .network = network, .blocking_calls = blocking_calls}) {}
 
     host& open(const std::string& name, const std::vector<std::string>& peers,
                sync_policy sync = sync_policy::commit) {

@@ -20,5 +20,6 @@
 #include "topology/plan.cpp"
 #include "topology/planner.cpp"
 #include "topology/regions.cpp"
+#include "topology/relay_ways.cpp"
 #include "topology/star.cpp"
 #include "topology/tree.cpp"

@@ -12,5 +12,6 @@
 #include "replica/step/step_context.cpp"
 #include "replica/step/subscribers.cpp"
 #include "replica/types/area_status.cpp"
+#include "replica/types/primary_status.cpp"
 #include "replica/types/state_digest.cpp"
 #include "replica/types/status.cpp"

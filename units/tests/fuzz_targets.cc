@@ -1,6 +1,7 @@
 #include "tests/fuzz/admitted.cpp"
 #include "tests/fuzz/blocks.cpp"
 #include "tests/fuzz/codecs.cpp"
+#include "tests/fuzz/detour_frames.cpp"
 #include "tests/fuzz/differences.cpp"
 #include "tests/fuzz/http.cpp"
 #include "tests/fuzz/http_node.cpp"

@@ -4,3 +4,4 @@
 #include "tests/topology/link_survey_test.cpp"
 #include "tests/topology/mesh_test.cpp"
 #include "tests/topology/plans_test.cpp"
+#include "tests/topology/relay_ways_test.cpp"

@@ -127,11 +127,12 @@ struct two_sides {
     }
     using answered = std::optional<result<comparison>>;
     static void ask(side& by, answered& out) {
-        by.e.decisions.links.digests.verify(std::nullopt, by.e.now.after_ms(limits::check_ms_max),
-                                            [&out](std::vector<peer_verification> all) {
-                                                BOOST_REQUIRE(all.size() == 1U);
-                                                out = all.front().outcome;
-                                            });
+        by.e.decisions.links.digests.verify(
+            by.e.decisions.links.digests.peers_to_compare(std::nullopt),
+            by.e.now.after_ms(limits::check_ms_max), [&out](std::vector<peer_verification> all) {
+                BOOST_REQUIRE(all.size() == 1U);
+                out = all.front().outcome;
+            });
     }
     // Until it is answered; meanwhile `between` happens before each step.
     answered verify(side& by, const std::function<void()>& between) {
@@ -162,7 +163,8 @@ struct with_peer : engine {
         receives(run_of(writer));
     }
     void verify() {
-        decisions.links.digests.verify(std::nullopt, now.after_ms(limits::check_ms_max),
+        decisions.links.digests.verify(decisions.links.digests.peers_to_compare(std::nullopt),
+                                       now.after_ms(limits::check_ms_max),
                                        [this](std::vector<peer_verification> all) {
                                            outcomes = std::move(all);
                                            answered = true;
@@ -309,8 +311,9 @@ BOOST_AUTO_TEST_CASE(who_is_not_linked_or_knows_no_checks_is_named_at_once) {
     engine alone({.name = "a", .peers = {"test:b"}});
     std::vector<peer_verification> all;
     auto ask = [&](std::optional<peer_id> callback) {
-        alone.decisions.links.digests.verify(callback, instant::never(),
-                                             [&](auto outcomes) { all = outcomes; });
+        alone.decisions.links.digests.verify(
+            alone.decisions.links.digests.peers_to_compare(callback), instant::never(),
+            [&](auto outcomes) { all = outcomes; });
         alone.happens(woken{});
         for (effect& e : alone.asked) {
             if (auto* due = std::get_if<answer>(&e)) due->callback(due->outcome);
@@ -449,10 +452,11 @@ BOOST_AUTO_TEST_CASE(a_state_that_takes_the_place_of_ours_ends_checks) {
     a.happens(state_joined{joined});
     a.happens(log_synced{a.decisions.data.history.tail().end()});
     BOOST_REQUIRE(a.count<write_snapshot>() == 1U);
-    a.decisions.links.digests.verify(peer_id{0}, instant::never(), [&](auto all) {
-        a.outcomes = all;
-        a.answered = true;
-    });
+    a.decisions.links.digests.verify(a.decisions.links.digests.peers_to_compare(peer_id{0}),
+                                     instant::never(), [&](auto all) {
+                                         a.outcomes = all;
+                                         a.answered = true;
+                                     });
     a.happens(woken{});
     BOOST_REQUIRE(checks_in(a.asked).size() == 1U);
     a.happens(snapshot_written{{joined.image.header.at, 3}, {}});
@@ -532,8 +536,8 @@ BOOST_AUTO_TEST_CASE(only_so_many_are_compared_at_a_time) {
                            checking_hello("p" + std::to_string(i), replica_id{100 + i}), 100});
     }
     std::optional<std::vector<peer_verification>> outcomes;
-    a.decisions.links.digests.verify(std::nullopt, instant::never(),
-                                     [&](auto all) { outcomes = all; });
+    a.decisions.links.digests.verify(a.decisions.links.digests.peers_to_compare(std::nullopt),
+                                     instant::never(), [&](auto all) { outcomes = all; });
     std::map<session_id, std::uint64_t> begun;
     auto see = [&] {
         for (effect& e : a.asked) {

@@ -11,7 +11,7 @@ BOOST_AUTO_TEST_CASE(who_waits_for_all_that_a_peer_has_gets_what_it_had_then) {
     engine a({.name = "a", .peers = {"test:b"}});
     a.meets("b", replica_id{20}, peer_id{0});
     bool given = false;
-    a.decisions.wait_for_peer(peer_id{0}, peer_wait::until_it_gave_all, a.now.after_ms(1),
+    a.decisions.wait_for_peer({peer_id{0}}, peer_wait::until_it_gave_all, a.now.after_ms(1),
                               instant::never(),
                               [&](const result<void>& outcome) { given = outcome.has_value(); });
     auto says = [&](const message& what) {

@@ -1,0 +1,219 @@
+// What is special about sessions through relays. relayed_calls_test.cpp has what is not.
+#include "replica/api/verification.hpp"
+#include "tests/sim/attaching.hpp"
+#include "tests/sim/fork_story.hpp"
+#include "tests/sim/line_story.hpp"
+#include "tests/sim/relay_world.hpp"
+
+namespace weft::sim {
+
+BOOST_AUTO_TEST_SUITE(detour_stories)
+
+constexpr peer_wait has_all = peer_wait::until_it_has_all;
+constexpr peer_wait gave_all = peer_wait::until_it_gave_all;
+
+BOOST_AUTO_TEST_CASE(a_wait_outlives_its_relay_and_leaves_nothing_behind) {
+    line_story s;
+    for (int at = 0; at < 40; ++at) s.add_in(s.a(), "site:" + std::to_string(at));
+    std::optional<result<void>> outcome;
+    s.a()->when_peer("z", has_all, 60'000, [&](const result<void>& how) { outcome = how; });
+    s.run_ms(35);
+    s.at("c").kill(true);
+    s.run_ms(10'000);
+    BOOST_TEST(!outcome);
+    s.start(s.at("c"));
+    s.wait_until([&] { return outcome.has_value(); });
+    must_be(*outcome);
+    for (int at = 0; at < 40; ++at)
+        BOOST_TEST(s.count_in(s.z(), "site:" + std::to_string(at)) == 1);
+    BOOST_TEST(s.detours_at(s.at("b")) > 0U);
+    s.run_ms(2 * limits::detour_idle_ms);
+    for (const auto& one : s.all())
+        BOOST_TEST(s.detours_at(*one) + archiving_office::open_areas(*one) == 0U);
+    // Equal areas stay closed, and a new one of the peer is found.
+    s.add_in(s.z(), "new");
+    must_be(s.a()->wait_for_peer("z", gave_all));
+    BOOST_TEST(s.count_in(s.a(), "new") == 1);
+    BOOST_TEST(archiving_office::open_areas(s.a()) == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(only_a_call_passes_a_metered_link_and_a_wait_costs_under_5_kilobytes) {
+    for (const std::string metered : {"a", "z"}) {
+        line_story s({"a", "b", "c", "z"}, plan_kind::links, [&](replica_options& its) {
+            if (its.name == metered) its.line = line_kind::metered;
+        });
+        for (const auto& one : s.all()) s.add_in(*one, "site");
+        s.expect_equal();
+        const std::vector<std::string> unknown = must_be(s.a()->exposure()).at(0).unknown;
+        BOOST_TEST(unknown.back() == "z");
+        must_be(s.a()->known_to("z"));
+        BOOST_TEST(must_be(verify_members(*s.a(), {.only_linked = true})).left_out.size() == 2U);
+        BOOST_TEST(s.detours_at(s.at(metered)) == 0U);
+        s.run_ms(3'000);
+        std::size_t size = 0;
+        const auto watch = std::exchange(s.network().on_frame,
+                                         [&](const auto& from, const auto& to, byte_view body) {
+                                             if (from == metered || to == metered)
+                                                 size += limits::frame_header_bytes + body.size();
+                                         });
+        s.at("c").set_sync_ms(500, 500); // so that the area differs when it is surveyed
+        s.z().set_sync_ms(500, 500);
+        s.add_in(s.a(), "site");
+        must_be(s.a()->wait_for_peer("z", has_all));
+        BOOST_TEST(s.count_in(s.z(), "site") == 5);
+        s.run_ms(limits::detour_idle_ms + 5'000);
+        s.network().on_frame = watch;
+        BOOST_TEST_MESSAGE("a wait with '" << metered << "' metered: " << size << " bytes");
+        BOOST_TEST(size < 5'000U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_partial_member_hears_of_no_other_area_and_relays_no_session) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::links, [](replica_options& its) {
+        its.packed = codec::none;
+        if (its.name == "c") its.hold = {"site"};
+    });
+    s.network().on_frame = [](const std::string&, const std::string& to, byte_view body) {
+        if (to == "c") BOOST_REQUIRE(as_text(body).find("payroll") == std::string_view::npos);
+    };
+    s.add_in(s.a(), "payroll");
+    s.add_in(s.a(), "site");
+    must_be(s.a()->wait_for_peer("c", has_all));
+    BOOST_TEST(s.count_in(s.at("c"), "site") == 1);
+    must_be(s.at("c")->wait_for_peer("a", gave_all));
+    BOOST_TEST(code_text(s.a()->area("payroll").wait_for_peer("c", has_all)) == "not_found");
+    const result<void> behind = s.a()->area("payroll").wait_for_peer("z", has_all, 1'000);
+    BOOST_REQUIRE(!behind);
+    BOOST_TEST(behind.error().detail.ends_with("no way through full members leads to 'z'"));
+}
+
+BOOST_AUTO_TEST_CASE(a_pause_at_either_end_binds_a_detour) {
+    line_story s;
+    must_be(s.a()->wait_for_peer("z", gave_all));
+    must_be(s.z()->pause_peer("a"));
+    s.run_ms(100);
+    for (const auto& [from, to] : {std::pair("a", "z"), {"z", "a"}}) {
+        const result<void> waited = s.at(from)->wait_for_peer(to, gave_all, 1'000);
+        BOOST_REQUIRE(!waited);
+        BOOST_TEST(waited.error().detail.ends_with("is paused at 'z'"));
+    }
+    must_be(s.z()->resume_peer("a"));
+    must_be(s.a()->wait_for_peer("z", gave_all));
+}
+
+BOOST_AUTO_TEST_CASE(verify_names_an_absent_member_apart_from_those_that_it_compares) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::links);
+    s.z().kill(true); // nobody knows yet
+    const verification found = must_be(verify_members(*s.a()));
+    BOOST_TEST((found.peers.size() == 2 && found.left_out.size() == 1));
+    BOOST_TEST(found.left_out.at(0).peer == "z");
+    BOOST_TEST(must_be(s.a()->verify()).size() == 2U);
+}
+
+// Without the tombstone, the late increment would bring back the 5 that the write has replaced.
+BOOST_AUTO_TEST_CASE(a_tombstone_stays_while_a_relayed_member_may_have_more_of_its_row) {
+    line_story s({"a", "b", "c", "z", "y"}, plan_kind::links);
+    auto sum_at = [&](const char* name) { return s.at(name)->lww_register<std::int64_t>("sum"); };
+    must_be(sum_at("y").increment(5));
+    s.expect_equal();
+    s.cut("c", "z");
+    s.run_ms(10'000);
+    must_be(sum_at("y").increment(2));
+    s.run_ms(1'000);
+    s.at("y").kill(true);
+    must_be(s.a()->remove_member("y"));
+    must_be(sum_at("a").set(100));
+    s.run_ms(60'000);
+    BOOST_TEST(s.sum_rows(s.a(), "") == 1U);
+    s.heal();
+    s.expect_equal(90'000);
+    for (const char* name : {"a", "z"}) BOOST_TEST((must_be(sum_at(name).get()) == 102));
+}
+
+BOOST_AUTO_TEST_CASE(a_relayed_holder_that_never_wrote_keeps_the_rights_that_it_has_claimed) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::links);
+    must_be(s.z()->area("shop").bounded_counter("stock").create_at_least(0, 10));
+    s.expect_equal();
+    s.z().kill(true);
+    for (const auto& [name, rights] : {std::pair("c", 10U), {"a", 0U}}) {
+        replica shop = s.at(name)->area("shop");
+        s.run_ms(15'000);
+        must_be(shop.claim_rights({"z"}));
+        BOOST_TEST(must_be(shop.bounded_counter("stock").rights()) == rights);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_fork_fails_a_wait_and_a_reset_passes_the_link_that_it_has_blocked) {
+    line_story s({"b", "a", "c", "z"}, plan_kind::links);
+    must_be(s.at("b").stop());
+    forking::lose(s.a(), [&] {
+        for (const char* word : {"lost", "and", "more"}) forking::add_word(s.a(), word);
+        s.expect_equal();
+    });
+    s.cut("a", "c");
+    s.start(s.a());
+    s.start(s.at("b"));
+    forking::add_word(s.a(), "forked");
+    s.run_ms(10'000);
+    s.heal();
+    s.run_ms(30'000);
+    BOOST_REQUIRE(!s.equal());
+    // Its counters cover those of "b".
+    BOOST_TEST(code_text(s.at("b")->wait_for_peer("z", has_all, 2'000)) == "timed_out");
+    BOOST_TEST(code_text(must_be(s.at("b")->verify("z")).at(0).outcome) == "dot_reused");
+    must_be(s.a()->reset({.from = "z"}));
+    s.expect_equal(90'000);
+    BOOST_TEST(forking::members(s.at("b")).size() == 4U);
+}
+
+BOOST_AUTO_TEST_CASE(voters_behind_a_relay_fail_over_and_say_that_they_depend_on_it) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::mesh,
+                 [](replica_options& its) { its.observer = its.name == "z"; });
+    must_be(s.enable_primary());
+    s.run_ms(5'000);
+    BOOST_TEST(s.a()->primary().voters.at(2).via == "b");
+    BOOST_TEST(reported(s.a(), "primary.one_relay", "only through 'b'"));
+    BOOST_TEST(sole_relay(s.at("b")->primary()).empty());
+    BOOST_TEST(s.z()->primary().name == "a");
+    s.a().kill(true);
+    s.wait_until([&] { return s.at("b")->primary().here || s.at("c")->primary().here; }, 10'000);
+    s.run_ms(15'000);
+    BOOST_TEST(!s.z()->primary().voters.at(0).relayed);
+    // A link replaces the detour without an election.
+    s.start(s.a());
+    s.wait_until([&] { return s.a()->primary().heard && s.detours_at(s.at("b")) == 1; });
+    must_be(s.transfer_primary("a"));
+    s.run_ms(2'000);
+    const std::uint64_t token = s.a()->primary().token;
+    s.network().set_reach("a", "c", sim_reach::open);
+    s.run_ms(30'000);
+    BOOST_TEST((s.detours_at(s.at("b")) == 0 && s.a()->primary().token == token));
+}
+
+BOOST_AUTO_TEST_CASE(votes_pass_a_large_change_on_each_thin_link) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::links, [](replica_options& its) {
+        its.observer = its.name == "b";
+        its.rate_bytes_per_s = 50'000;
+    });
+    must_be(s.enable_primary());
+    s.run_ms(10'000);
+    const primary_status before = s.a()->primary();
+    BOOST_REQUIRE(before.voters.size() == 3U);
+    must_be(s.a()->map("large").put("noise", value::of_bytes(noise_of(600'000, 3))));
+    s.expect_equal(120'000);
+    BOOST_TEST((s.a()->primary().token == before.token && !reported(s.a(), "primary.lost")));
+}
+
+BOOST_AUTO_TEST_CASE(worlds_with_dying_relays) {
+    for (const std::uint64_t seed : seeds::relays) {
+        relay_world world({.seed = seed});
+        world.run();
+        BOOST_TEST(world.converged(), "./dev sim "
+                                          << seed << " --relays: "
+                                          << (world.converged() ? "" : world.found().front()));
+    }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+} // namespace weft::sim

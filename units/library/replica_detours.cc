@@ -1,0 +1,7 @@
+#include "replica/detours/area_survey.cpp"
+#include "replica/detours/areas_wait.cpp"
+#include "replica/detours/detour_frame.cpp"
+#include "replica/detours/detour_link.cpp"
+#include "replica/detours/detour_router.cpp"
+#include "replica/detours/detour_routes.cpp"
+#include "replica/detours/member_detours.cpp"

@@ -1,0 +1,3 @@
+// The stories about members behind relays.
+#include "tests/sim/detours_test.cpp"
+#include "tests/sim/relayed_calls_test.cpp"
