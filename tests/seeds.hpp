@@ -28,7 +28,7 @@ inline constexpr std::array<std::uint64_t, 14> sparse{1, 2, 3,  4,  5,  6,  7,
                                                       8, 9, 10, 11, 12, 16, 30};
 
 // Those with calls through dying relays.
-inline constexpr std::array<std::uint64_t, 5> relays{1, 2, 3, 4, 5};
+inline constexpr std::array<std::uint64_t, 6> relays{2, 3, 5, 6, 24, 33};
 
 // Those under rules for conflicts.
 inline constexpr auto conflicts = [] {

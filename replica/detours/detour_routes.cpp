@@ -18,6 +18,23 @@ relay_kind kind_as_relay(const core& c, std::string_view name) {
     return one->what.metered ? relay_kind::metered : relay_kind::free;
 }
 
+// The map travels in batches, so a member's changes can be here before the way to it is.
+bool may_be_mapped_soon(const core& c, const std::string& member) {
+    constexpr std::int64_t map_delay_ms = 8 * limits::map_batch_ms;
+    const member_reach::known_member* known = c.links.peers.reach.find(member);
+    if (known == nullptr) return c.links.membership.listed().find(member) != nullptr;
+    return !known->is_reached && !known->stopped && known->away_from != instant::never() &&
+           c.basics.step.now < known->away_from.after_ms(map_delay_ms - limits::away_ms);
+}
+
+// For the same reason the last way to a member that is away is worth a try, if it is free.
+const session* former_relay_to(const core& c, const std::string& member) {
+    const member_reach::known_member* known = c.links.peers.reach.find(member);
+    const session* s =
+        known != nullptr && !known->is_reached ? link_with(c, known->way.via) : nullptr;
+    return s != nullptr && !c.links.sessions.is_metered(*s) ? s : nullptr;
+}
+
 error too_old_for_detours(const std::string& name) {
     return {errc::incompatible, "the release of '" + name +
                                     "' is too old for sessions through relays: upgrade weft there"};
@@ -25,6 +42,7 @@ error too_old_for_detours(const std::string& name) {
 
 error why_no_relay(const core& c, const std::string& member) {
     const member_reach& reach = c.links.peers.reach;
+    if (may_be_mapped_soon(c, member)) return {errc::link_lost, no_way_to(member).detail};
     if (!reach.older().empty()) return too_old_for_detours(*reach.older().begin());
     const auto way = reach.alive().find(member);
     const auto& listed = c.links.membership.listed().members;
@@ -67,11 +85,12 @@ const session* link_with(const core& common, const std::string& member) {
 bool may_be_relayed(const core& common, const std::string& member) {
     const member_reach& reach = common.links.peers.reach;
     if (common.basics.options.is_device() || link_with(common, member) != nullptr) return false;
-    // Over a quiet link, news of other members comes only when it is asked for.
-    return std::ranges::any_of(common.links.sessions, [&](const auto& e) {
-        return can_relay(e.second) && (reach.alive().contains(member) || !reach.is_complete() ||
-                                       common.basics.options.line == line_kind::metered);
-    });
+    if (std::ranges::none_of(common.links.sessions,
+                             [](const auto& e) { return can_relay(e.second); }))
+        return false;
+    return reach.alive().contains(member) || !reach.is_complete() ||
+           !common.common->map_exchange.wants_records() || may_be_mapped_soon(common, member) ||
+           former_relay_to(common, member) != nullptr;
 }
 
 result<void> check_unpaused(const core& common, const std::string& member) {
@@ -94,7 +113,8 @@ const session* detour_routes::relay_to(const core& common, const std::string& me
                 first_relays(common.name(), map.map().links(way_over::any_links),
                              [&](std::string_view name) { return kind_as_relay(common, name); });
         const auto first = first_.find(member);
-        const session* s = first == first_.end() ? nullptr : link_with(common, first->second);
+        const session* s = first == first_.end() ? former_relay_to(common, member)
+                                                 : link_with(common, first->second);
         return s != nullptr && leads_on(*s) ? s : nullptr;
     }
     // A member without a map leaves the choice to a neighbour. They all reach each other, or it had one.

@@ -37,10 +37,12 @@ const primary_record& known_record::current() const {
 
 // A group counts only once its record is in the data. That is how all other members learn of it, so that they
 // bootstrap no group themselves.
+// A closed link starts an election before the lease ends. So the successor's record can come through relays
+// first, and `current` then has a token that is not this replica's.
 bool known_record::is_primary() const {
     return raft_.has_lease() && cluster_.copy.group == raft_.state().group &&
            newest_.holder == context_.self() && newest_.token == raft_.state().term &&
-           raft_.lease_end() > context_.now();
+           cluster_.copy.token <= newest_.token && raft_.lease_end() > context_.now();
 }
 
 void known_record::copy_if_due() {

@@ -18,7 +18,7 @@ void primary_reporter::publish_if_changed() {
     bool notifies = fresh.name != published_.name || fresh.token != published_.token ||
                     fresh.here != published_.here || fresh.enabled != published_.enabled;
     if (const std::string relay = sole_relay(fresh);
-        !relay.empty() && relay != sole_relay(published_))
+        !relay.empty() && warned_relays_.insert(relay).second)
         context_.log(severity::warning, "primary.one_relay", sole_relay_warning(relay));
     context_.add(publish_primary{fresh, describe_change(fresh), notifies});
     published_ = std::move(fresh);

@@ -4,6 +4,8 @@
 #include "replica/primary/known_record.hpp"
 
 #include <optional>
+#include <set>
+#include <string>
 
 namespace weft {
 
@@ -33,6 +35,7 @@ private:
     primary_status published_;
     instant published_lease_end_;
     bool outdated_ = true;
+    std::set<std::string> warned_relays_;
 };
 
 } // namespace weft

@@ -110,6 +110,21 @@ BOOST_AUTO_TEST_CASE(verify_names_an_absent_member_apart_from_those_that_it_comp
     BOOST_TEST(must_be(s.a()->verify()).size() == 2U);
 }
 
+BOOST_AUTO_TEST_CASE(a_member_is_compared_as_soon_as_its_changes_come_although_the_map_is_slower) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::tree);
+    s.z().kill(false);
+    s.run_ms(20'000);
+    s.start(s.z());
+    s.add_in(s.z(), "");
+    s.wait_until([&] { return s.count_in(s.a(), "") == 1; });
+    BOOST_TEST(code_text(must_be(s.a()->verify("z")).at(0).outcome) == "done");
+    s.network().set_reach("a", "y", sim_reach::refused);
+    s.network().set_reach("y", "a", sim_reach::refused);
+    s.join("y", "z");
+    s.wait_until([&] { return s.a()->cluster()->members.size() == 5; });
+    BOOST_TEST(code_text(must_be(s.a()->verify("y")).at(0).outcome) == "done");
+}
+
 // Without the tombstone, the late increment would bring back the 5 that the write has replaced.
 BOOST_AUTO_TEST_CASE(a_tombstone_stays_while_a_relayed_member_may_have_more_of_its_row) {
     line_story s({"a", "b", "c", "z", "y"}, plan_kind::links);

@@ -501,6 +501,17 @@ MAP_BUGS = [
      "    if (next == nullptr || (PLANTED && !is_minority_)) return nullptr;"),
 ]
 
+# In calls through relays. They are looked for in worlds with `--relays`.
+RELAY_BUGS = [
+    ("poll_passes_over_relayed_members", "replica/links/holder_poll.cpp",
+     "return s != nullptr && has_answered(*s);", "return s == nullptr ? PLANTED : has_answered(*s);"),
+    ("claim_overlooks_relayed_rights", "replica/links/rights_claims.cpp",
+     "if (!s.open) continue;", "if (!s.open || (PLANTED && s.detour)) continue;"),
+    ("relayed_wait_skips_areas", "replica/detours/areas_wait.cpp", "giver != 0", "giver != 0 && !PLANTED"),
+    ("old_primary_takes_the_new_token", "replica/primary/known_record.cpp",
+     "cluster_.copy.token <= newest_.token", "(PLANTED || cluster_.copy.token <= newest_.token)"),
+]
+
 # Where two features meet. They are looked for in worlds with `--features all`.
 FEATURE_BUGS = [
     ("new_member_does_not_wait_for_offers", "replica/links/handshake.cpp",
