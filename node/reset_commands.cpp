@@ -39,9 +39,7 @@ void describe_reset(CLI::App& app, const chosen_command& chosen) {
                  "On a device it gives up the changes that the member lacks, and lists them.\n"
                  "Exit status: 0 done, 2 not done, or some changes stay listed: see 'weft void'.");
     node_and_area(reset, args.dir, args.area);
-    reset
-        .add_option("--from", args.from,
-                    "the linked member whose history stays; a device needs none")
+    reset.add_option("--from", args.from, "the member whose history stays; a device needs none")
         ->type_name("MEMBER");
     reset.add_flag(
         "--write-again", args.write_again,

@@ -73,7 +73,7 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       watchdog(basics.options, basics.step, data.history, sessions, interests, session_teardown,
                lags, heartbeats, giver),
       claims(basics.options, basics.step, data.ids, data.durability, data.history,
-             data.initial_sync, data.changes, membership, peers, sessions, detours,
+             data.initial_sync, data.changes, membership, peers, sessions, detours, expiry,
              session_teardown),
       removals(basics.options, data.ids, membership, peers, sessions, session_teardown),
 

@@ -40,12 +40,33 @@ void drop_unlinked(json::value& compared) {
 
 // A node of 0.5.0 does not know `linked`, and compares only linked peers anyway.
 result<json::value> compare(client& node, std::string_view peer, std::string_view area,
-                            bool only_linked) {
-    auto out = node.ask(
-        "POST", target_of({"verify"},
-                          {{"peer", peer}, {"area", area}, {"linked", only_linked ? "true" : ""}}));
+                            bool only_linked, std::string_view skip = {}) {
+    auto out = node.ask("POST", target_of({"verify"}, {{"peer", peer},
+                                                       {"area", area},
+                                                       {"linked", only_linked ? "true" : ""},
+                                                       {"skip", skip}}));
     if (out || !only_linked || out.error().code != errc::invalid_argument) return out;
     return compare(node, peer, area, false);
+}
+
+// Adds the members that were left out to a list with commas, so that a slow one is waited for only once.
+void skip_left_out(const json::value& compared, std::string& skip) {
+    constexpr std::size_t skip_bytes_max = 2'000; // it is part of a request's first line
+    const json::value* all = compared.as_object().if_contains("left_out");
+    if (all == nullptr) return;
+    for (const json::value& one : all->as_array()) {
+        const std::string entry = plain(one.at("peer")) + ",";
+        if (skip.size() < skip_bytes_max && ("," + skip).find("," + entry) == std::string::npos)
+            skip += entry;
+    }
+}
+
+bool lacks_area(const result<json::value>& compared) {
+    if (!compared) return compared.error().code == errc::not_found;
+    return std::ranges::all_of(compared->at("peers").as_array(), [](const json::value& one) {
+        return one.at("outcome") == "not_compared" && (one.at("error").at("code") == "not_held" ||
+                                                       one.at("error").at("code") == "unreachable");
+    });
 }
 
 // Names each such member once, although it may be left out in many areas.
@@ -62,21 +83,28 @@ void print_left_out(const json::value& compared, std::set<std::string>& named) {
 
 // Compares each area that the node holds. With `only`, the areas that this peer holds too, with it alone.
 // Gives {"area", "peers", "error"} for each, and perhaps "left_out".
-result<json::array> verify_areas(client& node, const std::string& only, bool only_linked) {
+result<json::array> verify_areas(client& node, const std::string& only, bool only_linked,
+                                 std::string skip) {
     std::vector<std::string> names;
+    std::vector<std::string> others;
     auto listed = each_area(node, "", [&](const json::object& area) {
         const json::array& holders = area.at("holders").as_array();
         bool wanted = only.empty() ||
                       std::find(holders.begin(), holders.end(), json::value(only)) != holders.end();
-        if (wanted) names.push_back(plain(area.at("name")));
+        (wanted ? names : others).push_back(plain(area.at("name")));
     });
     if (!listed && listed.error().code != errc::not_found) return fail(listed.error());
+    // Without a list of members, no area names a relayed member as its holder.
+    const bool tries_all = names.empty() && !only_linked;
+    if (tries_all) names = std::move(others);
     progress_line progress = progress_line::for_terminal();
     json::array out;
     for (const std::string& name : names) {
         if (progress.due())
             progress.show(std::to_string(out.size()) + " of " + counted(names.size(), "area"));
-        auto answer = compare(node, only, name, only_linked);
+        auto answer = compare(node, only, name, only_linked, skip);
+        if (tries_all && lacks_area(answer)) continue;
+        if (answer) skip_left_out(*answer, skip);
         if (!answer && answer.error().code == errc::unreachable) return fail(answer.error());
         if (!answer && answer.error().code == errc::not_held) continue; // released meanwhile
         out.push_back(
@@ -136,9 +164,11 @@ int run(const verify_command& args) {
     bool differs = any_is(peers, "differs");
     bool unknown = peers.empty() || any_is(peers, "not_compared");
     if (!args.area && !peers.empty()) {
+        std::string skip;
+        skip_left_out(*answer, skip);
         // --peer may be a URL or an id, and areas list their holders by name.
         auto areas = verify_areas(*node, args.peer.empty() ? "" : plain(peers[0].at("peer")),
-                                  args.only_linked);
+                                  args.only_linked, skip);
         if (!areas) { // a difference that was found still counts
             (void)complain(
                 {areas.error().code, "the areas were not compared: " + areas.error().detail});

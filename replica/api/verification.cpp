@@ -5,6 +5,7 @@
 #include "replica/links/limits.hpp"
 
 #include <algorithm>
+#include <atomic>
 
 namespace weft {
 namespace {
@@ -49,42 +50,77 @@ void take_detours(verify_plan& plan, const poll_outcome& asked) {
         if (one.over || found == asked.answers.end()) continue;
         if (const result<member_answer>& given = found->second) {
             one = {one.name, given->id, given->session};
+        } else if (given.error().code == errc::not_held || given.error().code == errc::dot_reused) {
+            one.over = fail(given.error());
         } else if (one.over.error().detail == "not linked") {
             one.over.error().detail += ": " + given.error().detail;
         }
     }
 }
 
-void compare_with_all(driver& engine, const verify_plan& plan, const detour_lease& lease,
-                      const verification_callback& done) {
-    auto sort_out = [expected = plan.expected, lease, done](std::vector<peer_verification> all) {
-        verification out;
-        for (std::size_t at = 0; at < all.size(); ++at)
-            (at < expected || all[at].outcome ? out.peers : out.left_out)
-                .push_back(std::move(all[at]));
-        done(std::move(out));
+// One call's comparisons. Linked peers come in a batch of their own, because a link may close while the
+// detours open. A batch can end on the caller's thread or on the loop, and each fills other places.
+struct verify_run {
+    verify_plan plan;
+    verification_callback done;
+    std::vector<peer_verification> outcomes; // in the order of the plan
+    std::atomic<int> open_batches = 2;
+    std::atomic<bool> has_failed = false;
+};
+
+verification sorted_out(verify_run& run) {
+    verification out;
+    for (std::size_t at = 0; at < run.outcomes.size(); ++at) {
+        peer_verification& one = run.outcomes[at];
+        if (at < run.plan.expected || one.outcome || one.outcome.error().code == errc::dot_reused) {
+            out.peers.push_back(std::move(one));
+        } else if (one.outcome.error().code != errc::not_held) {
+            out.left_out.push_back(std::move(one));
+        }
+    }
+    return out;
+}
+
+void compare_batch(driver& engine, const std::shared_ptr<verify_run>& run,
+                   const std::vector<std::size_t>& places, const detour_lease& lease) {
+    auto take = [run, places, lease](std::vector<peer_verification> found) {
+        for (std::size_t at = 0; at < found.size(); ++at)
+            run->outcomes[places[at]] = std::move(found[at]);
+        if (--run->open_batches == 0) run->done(sorted_out(*run));
     };
+    std::vector<digests::compared_peer> batch;
+    batch.reserve(places.size());
+    for (const std::size_t at : places) batch.push_back(run->plan.all[at]);
     const auto asked = engine.with_open_core([&](core& c) -> result<void> {
-        c.links.digests.verify(plan.all, engine.now().after_ms(limits::check_ms_max), sort_out);
+        c.links.digests.verify(batch, engine.now().after_ms(limits::check_ms_max), take);
         return {};
     });
-    if (!asked) done(fail(asked.error()));
+    if (!asked && !run->has_failed.exchange(true)) run->done(fail(asked.error()));
 }
 
 void verify_now(driver& engine, const verify_options& how, const verification_callback& done) {
     const std::optional<std::string> member = member_named(engine, how.peer);
     auto plan = engine.with_open_core([&](core& c) { return plan_verification(c, how, member); });
     if (!plan) return done(fail(plan.error()));
-    std::vector<std::string> unlinked;
-    for (const digests::compared_peer& one : plan->all) {
-        if (!one.over && !how.only_linked) unlinked.push_back(one.name);
+    const auto run = std::make_shared<verify_run>();
+    run->plan = std::move(*plan);
+    run->done = done;
+    run->outcomes.resize(run->plan.all.size());
+    std::vector<std::size_t> linked;
+    std::vector<std::size_t> unlinked;
+    std::vector<std::string> to_ask;
+    for (std::size_t at = 0; at < run->plan.all.size(); ++at) {
+        const digests::compared_peer& one = run->plan.all[at];
+        (one.over ? linked : unlinked).push_back(at);
+        if (!one.over && !how.only_linked && std::ranges::count(how.skip, one.name) == 0)
+            to_ask.push_back(one.name);
     }
+    compare_batch(engine, run, linked, {});
     // The engine's own core keeps the callback.
-    ask_members(engine, relayed_among(engine, std::move(unlinked)), detour_purpose::call,
-                limits::detour_open_ms_max,
-                [&engine, plan = std::move(*plan), done](const poll_outcome& asked) mutable {
-                    take_detours(plan, asked);
-                    compare_with_all(engine, plan, asked.lease, done);
+    ask_members(engine, relayed_among(engine, std::move(to_ask)), detour_purpose::call,
+                limits::detour_open_ms_max, [&engine, run, unlinked](const poll_outcome& asked) {
+                    take_detours(run->plan, asked);
+                    compare_batch(engine, run, unlinked, asked.lease);
                 });
 }
 

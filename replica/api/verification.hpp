@@ -11,12 +11,13 @@ namespace weft {
 struct verify_options {
     std::string peer = {};    // a name, URL or replica id; empty for all holders of the area
     bool only_linked = false; // opens no session through relays
+    std::vector<std::string> skip = {}; // members that are not asked through relays
 };
 
 // What verify_members has found.
 struct verification {
     // What replica::verify gives: the members that were compared, and those that should have been, because
-    // they are named, linked, configured, or neighbours by the plan.
+    // they are named, linked, configured, or neighbours by the plan, or have a fork.
     std::vector<peer_verification> peers;
     // The other holders that could not be compared. Each `outcome` says why.
     std::vector<peer_verification> left_out;

@@ -32,6 +32,10 @@ version_vector safe_without(driver& engine, const region_exposure& lost, bool ar
         const auto& archived = c.data.marks.archived();
         version_vector out = archive_stays && archived ? archived->upto : version_vector();
         auto stays = [&](const std::string& member) {
+            // What a member confirmed before it released the area is erased there.
+            if (!engine.is_common() && !is_device_name(member) &&
+                std::ranges::count(c.links.expiry.holders(), member) == 0)
+                return false;
             return !member.empty() && survives(member, lost) && !gone.contains(member) &&
                    !c.links.membership.listed().is_gone(member);
         };

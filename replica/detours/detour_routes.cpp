@@ -43,7 +43,15 @@ error too_old_for_detours(const std::string& name) {
 error why_no_relay(const core& c, const std::string& member) {
     const member_reach& reach = c.links.peers.reach;
     if (may_be_mapped_soon(c, member)) return {errc::link_lost, no_way_to(member).detail};
-    if (!reach.older().empty()) return too_old_for_detours(*reach.older().begin());
+    constexpr std::uint32_t detours_level = 7;
+    if (reach.older().contains(member) ||
+        std::ranges::count(c.basics.formats.known_below(detours_level), member) > 0)
+        return too_old_for_detours(member);
+    // Not `incompatible`, which would let a claim pass over a member that is merely away.
+    if (!reach.older().empty()) {
+        return {errc::unreachable, "'" + member + "' is away, or is behind an older relay: " +
+                                       too_old_for_detours(*reach.older().begin()).detail};
+    }
     const auto way = reach.alive().find(member);
     const auto& listed = c.links.membership.listed().members;
     if (way == reach.alive().end() || link_with(c, way->second) == nullptr ||

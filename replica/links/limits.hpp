@@ -14,7 +14,7 @@ inline constexpr std::size_t detour_buffer_bytes_max = 16U << 20U;
 inline constexpr std::int64_t detour_idle_ms = 30'000;
 inline constexpr std::int64_t detour_open_ms_max = 15'000; // until both ends have said Hello
 // How long a report waits for the answers of relayed members.
-inline constexpr std::int64_t detour_report_ms_max = 5'000;
+inline constexpr std::int64_t detour_report_ms_max = 2'000;
 inline constexpr std::size_t detour_areas_at_once = 16; // that one call asks about
 
 } // namespace weft::limits

@@ -8,10 +8,10 @@ rights_claims::rights_claims(const replica_options& options, step_context& step,
                              const durability& durability, history& history,
                              const initial_sync& initial_sync, local_changes& changes,
                              membership& membership, const peers& peers, const sessions& sessions,
-                             detours& detours, session_teardown& session_teardown)
+                             detours& detours, expiry& expiry, session_teardown& session_teardown)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
-      sessions_(sessions), detours_(detours), teardown_(session_teardown) {}
+      sessions_(sessions), detours_(detours), expiry_(expiry), teardown_(session_teardown) {}
 
 void rights_claims::claim(std::vector<std::string> gone, instant deadline,
                           std::function<void(result<void>)> callback, absence_check check_absence) {
@@ -71,6 +71,7 @@ void rights_claims::cancel(const error& why) {
 }
 
 void rights_claims::tick() {
+    if (claim_ && step_.now >= claim_->relinked_at) claim_->relinked_at = instant::never();
     if (!claim_) return;
     bool late = step_.now >= claim_->deadline;
     result<void> outcome;
@@ -122,6 +123,7 @@ result<void> rights_claims::check_gone(std::span<const std::string> gone) const 
         if (linked || name == options_.name)
             return fail(errc::invalid_argument, "member '" + name + "' is not gone: it is here");
         bool known = peers_.find(name).has_value() || membership_.listed().find(name) != nullptr ||
+                     std::ranges::count(expiry_.holders(), name) > 0 ||
                      std::any_of(history_.origins().begin(), history_.origins().end(),
                                  [&](const auto& e) { return e.second.who.member == name; });
         if (!known) return fail(errc::not_found, "there was never a member '" + name + "'");
@@ -148,6 +150,7 @@ result<void> rights_claims::announce_claim() {
                          }
                      });
     claim_->announced = true;
+    claim_->relinked_at = step_.now.after_ms(limits::withdrawal_ms);
     claim_->poll.emplace(detours_, detour_purpose::call, step_.now);
     membership_.mark(stale::plan); // everybody is to be linked
     teardown_.drop_all({errc::closed, "this replica claims rights"});
@@ -189,6 +192,12 @@ std::vector<std::string> rights_claims::silent_members() {
             silent.insert(one.what.name).second)
             only_listed.insert(one.what.name);
     }
+    std::set<std::string_view> unlisted;
+    for (const std::string& name : expiry_.holders()) {
+        if (membership_.listed().find(name) == nullptr && !peers_.named(name) &&
+            silent.insert(name).second)
+            unlisted.insert(name);
+    }
     for (const removal& gone : membership_.listed().removals) {
         if (membership_.listed().is_gone(gone.member)) silent.erase(gone.member);
     }
@@ -200,8 +209,13 @@ std::vector<std::string> rights_claims::silent_members() {
         {silent.begin(), silent.end()}, [](const session& s) { return s.sending.wanted; });
     // Older releases take no detours, and do not ask such a holder either.
     std::erase_if(out, [&](const std::string& name) {
-        return only_listed.contains(name) && (poll.is_refused_as(name, errc::incompatible) ||
-                                              poll.is_refused_as(name, errc::not_held));
+        // Without a list nobody can be removed, so a member that has left must not block every claim.
+        if (unlisted.contains(name) && claim_->relinked_at == instant::never() &&
+            poll.is_refused_as(name, errc::unreachable))
+            return true;
+        return (only_listed.contains(name) || unlisted.contains(name)) &&
+               (poll.is_refused_as(name, errc::incompatible) ||
+                poll.is_refused_as(name, errc::not_held));
     });
     return out;
 }

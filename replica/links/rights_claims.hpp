@@ -4,6 +4,7 @@
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/local_changes.hpp"
 #include "replica/history/own_ids.hpp"
+#include "replica/links/expiry.hpp"
 #include "replica/links/holder_poll.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
@@ -39,7 +40,8 @@ public:
     rights_claims(const replica_options& options, step_context& step, own_ids& ids,
                   const durability& durability, history& history, const initial_sync& initial_sync,
                   local_changes& changes, membership& membership, const peers& peers,
-                  const sessions& sessions, detours& detours, session_teardown& session_teardown);
+                  const sessions& sessions, detours& detours, expiry& expiry,
+                  session_teardown& session_teardown);
 
     // Begins a check that the members are gone. Its result is to go to on_absence, with that number.
     using absence_check = std::function<void(std::uint64_t number)>;
@@ -54,7 +56,9 @@ public:
     // Makes this replica known to all members once it was sent rights.
     void answer_sent_rights();
     void tick();
-    [[nodiscard]] instant due() const { return claim_ ? claim_->deadline : instant::never(); }
+    [[nodiscard]] instant due() const {
+        return claim_ ? std::min(claim_->deadline, claim_->relinked_at) : instant::never();
+    }
     void cancel(const error& why);
 
 private:
@@ -70,6 +74,8 @@ private:
         bool is_absence_known = false;
         std::optional<error> refused;
         std::optional<holder_poll> poll; // once it is announced
+        // When the links that the claim has closed should be back; `never` once that has passed.
+        instant relinked_at = instant::never();
 
         [[nodiscard]] bool is_gone(std::string_view member) const {
             return std::find(gone.begin(), gone.end(), member) != gone.end();
@@ -97,6 +103,7 @@ private:
     const peers& peers_;
     const sessions& sessions_;
     detours& detours_;
+    expiry& expiry_; // knows the holders also where there is no list of members
     session_teardown& teardown_;
 
     std::optional<rights_claim> claim_;

@@ -93,7 +93,7 @@ void tombstone_collection::plan_poll() {
         asked_.reset();
         askings_ = 0;
     } else if (asked_) {
-        if (step_.now.ms_since(asked_->began()) >= limits::detour_report_ms_max) asked_.reset();
+        if (step_.now.ms_since(asked_->began()) >= limits::silence_ms_max) asked_.reset();
     } else if (step_.now >= next_asking_) {
         next_asking_ =
             step_.now.after_ms(asking_pause_ms_min << std::min(askings_++, asking_doublings_max));

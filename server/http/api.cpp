@@ -21,6 +21,7 @@
 #include <algorithm>
 #include <cctype>
 #include <chrono>
+#include <ranges>
 #include <thread>
 
 namespace weft {
@@ -546,10 +547,12 @@ void api::snapshot(const http_request& request, const reply_function& reply) {
 void api::verify(const http_request& request, const reply_function& reply) {
     auto only_linked = flag(request, "linked");
     if (!only_linked) return reply(refusal(only_linked.error()));
-    verify_members(area_of(request), {std::string(request.parameter("peer")), *only_linked},
-                   [reply](const result<verification>& found) {
-                       reply(found ? ok(json_of(*found)) : refusal(found.error()));
-                   });
+    verify_options how{std::string(request.parameter("peer")), *only_linked};
+    for (const auto name : std::views::split(request.parameter("skip"), ','))
+        how.skip.emplace_back(name.begin(), name.end());
+    verify_members(area_of(request), std::move(how), [reply](const result<verification>& found) {
+        reply(found ? ok(json_of(*found)) : refusal(found.error()));
+    });
 }
 
 void api::claim(const http_request& request, const reply_function& reply) {

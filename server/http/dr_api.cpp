@@ -12,17 +12,38 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
+// The largest group of voters that could still reach each other without that region.
+std::size_t voters_left(const region_exposure& lost, const primary_status& primary,
+                        const std::vector<member_status>& members) {
+    auto survives = [&](const std::string& name) {
+        return std::ranges::count(lost.members, name) == 0;
+    };
+    // Only a voter has sessions with all voters, and so knows who is away.
+    const auto self = std::ranges::find_if(primary.voters, &voter_status::self);
+    const bool knows_links = self != primary.voters.end();
+    std::size_t reached = 0;
+    std::size_t cut_off = 0; // their relay is lost
+    for (const voter_status& voter : primary.voters) {
+        if (!survives(voter.name) || (knows_links && !voter.linked)) continue;
+        const auto listed = std::ranges::find(members, voter.name, &member_status::name);
+        const bool loses_relay = knows_links && survives(self->name) && listed != members.end() &&
+                                 !survives(listed->via);
+        ++(loses_relay ? cut_off : reached);
+    }
+    const bool can_link =
+        members.empty() || std::ranges::any_of(members, [&](const member_status& one) {
+            return survives(one.name) && !one.partial && !one.url.empty();
+        });
+    return can_link ? std::max(reached, cut_off) : std::min<std::size_t>(reached, 1);
+}
+
 json::object json_of(const region_exposure& one, const primary_status& primary,
-                     std::uint64_t now_ms) {
+                     const std::vector<member_status>& members, std::uint64_t now_ms) {
     auto voters =
         static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
             return std::ranges::count(one.members, v.name) > 0;
         }));
-    // Only a voter has links with all voters, and so knows who is away.
-    bool knows_links = std::ranges::any_of(primary.voters, &voter_status::self);
-    auto left = static_cast<std::size_t>(std::ranges::count_if(primary.voters, [&](const auto& v) {
-        return (v.linked || !knows_links) && std::ranges::count(one.members, v.name) == 0;
-    }));
+    const std::size_t left = voters_left(one, primary, members);
     bool has_no_successor = primary.settings.stays_in_region && voters == 1 &&
                             std::ranges::count(one.members, primary.name) > 0;
     std::uint64_t since_ms = std::min(one.since_ms.value_or(now_ms), now_ms);
@@ -64,9 +85,10 @@ http_response api::disaster_report(const grant& by) const {
     auto regions = node_.exposure(archive_region);
     if (!regions) return refusal(regions.error());
     primary_status primary = node_.primary();
+    const std::vector<member_status> members = node_.cluster().value_or(cluster_status()).members;
     json::array all;
     for (const region_exposure& one : *regions)
-        all.push_back(json_of(one, primary, node_.wall_ms()));
+        all.push_back(json_of(one, primary, members, node_.wall_ms()));
     json::object places;
     for (const auto& [address, region] : dr_.places) places[address] = region;
     json::array stores;

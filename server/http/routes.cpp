@@ -100,7 +100,7 @@ const std::vector<route>& routes() {
          as::read,
          about::keys,
          {"since", "until", "key", "prefix", "strategy", "replica", "from", "limit", "area"}},
-        {"POST", "verify", 2, as::operate, about::cluster, {"peer", "area", "linked"}},
+        {"POST", "verify", 2, as::operate, about::cluster, {"peer", "area", "linked", "skip"}},
         {"POST", "claim", 2, as::operate, about::cluster, {"area"}, true},
         {"POST",
          "reset",

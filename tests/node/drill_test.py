@@ -28,8 +28,12 @@ class Drilled(Case):
     @staticmethod
     def linked(*nodes):
         for one in nodes if len(nodes) > 1 else []:
-            eventually("a mesh", lambda: len(nodes) <= sum(
-                m["state"] in ("self", "linked") for m in one.http("GET", "/v1/members")[1]["members"]))
+            Drilled.linked_with_all(one, len(nodes))
+
+    @staticmethod
+    def linked_with_all(node, count):
+        eventually("all are linked", lambda: count <= sum(
+            m["state"] in ("self", "linked") for m in node.http("GET", "/v1/members")[1]["members"]))
 
     @staticmethod
     def voters(node):
@@ -198,6 +202,28 @@ class Truth(Drilled):
         d = Node(self, "d", "--region", "west", "--join", a.url)
         eventually("all know", lambda: {self.voters(one) for one in (a, b, c, d)} in ({"acd"}, {"bcd"}))
         self.assertTrue(all(one["majority_left"] for one in self.regions(a).values()))
+
+    def test_voters_that_only_dial_have_no_majority_without_their_relay(self):
+        (hub,) = self.cluster(hub="middle")
+        a, b = (Node(self, name, "--region", name, "--join", hub.url, listen=None) for name in "ab")
+        self.linked_with_all(hub, 3)
+        self.elect(hub, a, b)
+        for node in (hub, a):
+            eventually("only the relay is needed", lambda node=node: ["middle"] == [
+                name for name, one in self.regions(node).items() if not one["majority_left"]])
+
+    def test_a_member_that_released_an_area_has_no_copy_of_it(self):
+        (hub,) = self.cluster(hub="north")
+        a = Node(self, "a", "--region", "north", "--join", hub.url, listen=None)
+        shop = Node(self, "shop", "--region", "south", "--join", hub.url, "--hold", SHOP[1], listen=None)
+        self.linked_with_all(hub, 3)
+
+        def is_exposed(node):
+            return any(part["area"] == SHOP[1] for part in self.regions(node)["north"]["parts"])
+        hub.do("set", "limit", 76, *SHOP, "--ack", "replicated=3")
+        eventually("the shop has a copy", lambda: not is_exposed(hub) and not is_exposed(a))
+        shop.do("release", SHOP[1])
+        eventually("only the north has it", lambda: is_exposed(hub) and is_exposed(a))
 
 
 if __name__ == "__main__":

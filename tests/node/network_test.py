@@ -300,7 +300,7 @@ class Network(Spaces):
             if pair != bridge:
                 self.cut(*pair)
         self.passes(nodes["a"], nodes[below])
-        self.assertIn(bridge[1], self.linked(nodes[bridge[0]]))
+        eventually("the bridge is linked", lambda: bridge[1] in self.linked(nodes[bridge[0]]))
         nodes[below].do("incr", "n", "--ack", "replicated=6")
         self.heal(*NAMES)
         eventually("only the tree is left", lambda: {name: self.linked(node) for name, node in nodes.items()} == tree)

@@ -110,6 +110,14 @@ BOOST_AUTO_TEST_CASE(verify_names_an_absent_member_apart_from_those_that_it_comp
     BOOST_TEST(must_be(s.a()->verify()).size() == 2U);
 }
 
+BOOST_AUTO_TEST_CASE(verify_skips_only_relayed_members) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::links);
+    const verification found = must_be(verify_members(*s.a(), {.skip = {"b", "z"}}));
+    BOOST_TEST(found.peers.size() == 2U);
+    BOOST_TEST(found.left_out.at(0).peer == "z");
+    BOOST_TEST(s.detours_at(s.z()) == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_member_is_compared_as_soon_as_its_changes_come_although_the_map_is_slower) {
     line_story s({"a", "b", "c", "z"}, plan_kind::tree);
     s.z().kill(false);

@@ -282,9 +282,13 @@ BOOST_AUTO_TEST_CASE(a_claim_takes_nothing_from_who_was_sent_rights_and_never_wr
     BOOST_REQUIRE(s.claim(hub)); // all links are closed for it
     BOOST_TEST(s.rights(hub) == 6U);
     s.expect_equal();
+    BOOST_REQUIRE(a.stop());
     auto waits = s.claim(b); // which has no link with `a`, and never had one
     BOOST_REQUIRE(!waits);
     BOOST_TEST(waits.error().detail.find("'a'") != std::string::npos);
+    s.start(a);
+    s.expect_equal();
+    BOOST_REQUIRE(s.claim(b)); // `a` answers through the hub
     BOOST_TEST(s.sell(b) == 0);
     BOOST_TEST(s.sell(a) == 4);
     BOOST_TEST(s.sell(hub) == 6);
@@ -301,13 +305,29 @@ BOOST_AUTO_TEST_CASE(rights_that_came_while_a_member_was_away_are_answered_too) 
     s.run_ms(100);
     s.start(a);
     s.expect_equal();
-    BOOST_TEST(!s.claim(b));
+    BOOST_REQUIRE(s.claim(b)); // `a` answers through the hub
+    BOOST_TEST(s.rights(b) == 0U);
     BOOST_TEST(s.sell(a) == 4);
     BOOST_REQUIRE(a.stop());
+    BOOST_TEST(!s.claim(b));
     s.start(a);
     s.expect_equal();
     BOOST_TEST(s.sell(hub) == 6);
     BOOST_TEST(s.sell(b) == 0);
+}
+
+BOOST_AUTO_TEST_CASE(two_relayed_members_without_a_list_do_not_claim_the_same_rights) {
+    sellers_around_a_hub s;
+    auto& [hub, a, b] = s.all;
+    host& gone = s.open_seller("gone", {"hub"});
+    s.create_seats(gone);
+    s.expect_equal();
+    BOOST_REQUIRE(gone.stop());
+    s.run_ms(10'000);
+    BOOST_REQUIRE(s.claim(a, {"gone"}));
+    BOOST_REQUIRE(s.claim(b, {"gone"}));
+    BOOST_TEST(s.rights(a) == 10U);
+    BOOST_TEST(s.rights(b) + s.rights(hub) == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(a_member_that_was_taken_for_gone_gives_way_when_it_returns) {
