@@ -204,7 +204,7 @@ class Truth(Drilled):
         self.assertTrue(all(one["majority_left"] for one in self.regions(a).values()))
 
     def test_voters_that_only_dial_have_no_majority_without_their_relay(self):
-        (hub,) = self.cluster(hub="middle")
+        (hub,) = self.cluster(h="middle")
         a, b = (Node(self, name, "--region", name, "--join", hub.url, listen=None) for name in "ab")
         self.linked_with_all(hub, 3)
         self.elect(hub, a, b)
