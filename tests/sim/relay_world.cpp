@@ -278,6 +278,18 @@ void relay_world::call_amid_trouble() {
 }
 
 void relay_world::check_calls() {
+    // A partial member relays changes but no detours, and a metered one searches slowly.
+    expect(
+        "each member is linked with a full one",
+        [this] {
+            return std::ranges::all_of(members_, [](host* one) {
+                return std::ranges::any_of(
+                    (*one)->cluster()->members, [](const member_status& other) {
+                        return other.state == member_state::linked && !other.partial;
+                    });
+            });
+        },
+        900'000);
     for (host* one : members_) wait_at(*one, any_member(), true);
     calm_down();
     verify_at(any_member(), true);
@@ -285,6 +297,13 @@ void relay_world::check_calls() {
         return calls_.use_count() == 1 &&
                std::ranges::any_of(members_, [](host* one) { return (*one)->primary().here; });
     });
+    for (host* one : members_) {
+        const primary_status seen = (*one)->primary();
+        std::string voters;
+        for (const voter_status& voter : seen.voters)
+            voters += " " + voter.name + (voter.linked ? "" : " (away)");
+        note(one->name() + " has the voters" + voters + ": " + seen.why);
+    }
 }
 
 void relay_world::lose_member() {
