@@ -5,6 +5,7 @@
 #include "node/terminal.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <set>
 
@@ -12,6 +13,8 @@ namespace weft {
 namespace json = boost::json;
 
 namespace {
+
+constexpr std::chrono::seconds slow_answer{10};
 
 std::string line_of(const json::object& peer) {
     std::string_view outcome = peer.at("outcome").as_string();
@@ -64,9 +67,20 @@ void skip_left_out(const json::value& compared, std::string& skip) {
 bool lacks_area(const result<json::value>& compared) {
     if (!compared) return compared.error().code == errc::not_found;
     return std::ranges::all_of(compared->at("peers").as_array(), [](const json::value& one) {
-        return one.at("outcome") == "not_compared" && (one.at("error").at("code") == "not_held" ||
-                                                       one.at("error").at("code") == "unreachable");
+        return one.at("outcome") == "not_compared" && one.at("error").at("code") == "not_held";
     });
+}
+
+// Whether that member is reached, and has no link with the node.
+bool is_relayed(client& node, const json::value& compared) {
+    if (compared.at("outcome") == "not_compared") return false;
+    const auto status = node.ask("GET", target_of({"status"}, {}));
+    return status &&
+           std::ranges::none_of(status->at("peers").as_array(), [&](const json::value& one) {
+               const bool is_linked =
+                   one.at("state") == "active" || one.at("state") == "catching_up";
+               return is_linked && one.at("name") == compared.at("peer");
+           });
 }
 
 // Names each such member once, although it may be left out in many areas.
@@ -81,10 +95,13 @@ void print_left_out(const json::value& compared, std::set<std::string>& named) {
     }
 }
 
-// Compares each area that the node holds. With `only`, the areas that this peer holds too, with it alone.
+// Compares each area that the node holds. `with` is the outcome of --peer in the common area: then only the
+// areas that this peer holds too are compared, and only with it.
 // Gives {"area", "peers", "error"} for each, and perhaps "left_out".
-result<json::array> verify_areas(client& node, const std::string& only, bool only_linked,
+result<json::array> verify_areas(client& node, const json::value* with, bool only_linked,
                                  std::string skip) {
+    // --peer may be a URL or an id, and areas list their holders by name.
+    const std::string only = with == nullptr ? "" : plain(with->at("peer"));
     std::vector<std::string> names;
     std::vector<std::string> others;
     auto listed = each_area(node, "", [&](const json::object& area) {
@@ -95,16 +112,20 @@ result<json::array> verify_areas(client& node, const std::string& only, bool onl
     });
     if (!listed && listed.error().code != errc::not_found) return fail(listed.error());
     // Without a list of members, no area names a relayed member as its holder.
-    const bool tries_all = names.empty() && !only_linked;
+    const bool tries_all = with != nullptr && names.empty() && !others.empty() && !only_linked &&
+                           is_relayed(node, *with);
     if (tries_all) names = std::move(others);
     progress_line progress = progress_line::for_terminal();
     json::array out;
     for (const std::string& name : names) {
         if (progress.due())
             progress.show(std::to_string(out.size()) + " of " + counted(names.size(), "area"));
+        const auto begun = std::chrono::steady_clock::now();
         auto answer = compare(node, only, name, only_linked, skip);
         if (tries_all && lacks_area(answer)) continue;
-        if (answer) skip_left_out(*answer, skip);
+        // A quick refusal may concern only this area, such as a damaged one.
+        if (answer && std::chrono::steady_clock::now() - begun >= slow_answer)
+            skip_left_out(*answer, skip);
         if (!answer && answer.error().code == errc::unreachable) return fail(answer.error());
         if (!answer && answer.error().code == errc::not_held) continue; // released meanwhile
         out.push_back(
@@ -166,8 +187,7 @@ int run(const verify_command& args) {
     if (!args.area && !peers.empty()) {
         std::string skip;
         skip_left_out(*answer, skip);
-        // --peer may be a URL or an id, and areas list their holders by name.
-        auto areas = verify_areas(*node, args.peer.empty() ? "" : plain(peers[0].at("peer")),
+        auto areas = verify_areas(*node, args.peer.empty() ? nullptr : &peers.front(),
                                   args.only_linked, skip);
         if (!areas) { // a difference that was found still counts
             (void)complain(

@@ -111,7 +111,11 @@ region_exposure exposure_of(area_set& areas, held_area& area, const region_expos
     if (!areas.open_area(area)) return {{}, {}, {summary.only_here, summary.only_here, 0}, {}, {}};
     std::shared_ptr<driver> engine = area.open->engine;
     version_vector safe;
-    if (!was_closed) safe = safe_without(*engine, lost, archive_stays, areas.circle()->gone, {});
+    // Of relayed members only their answers count, which are added below.
+    std::map<std::string, version_vector> relayed;
+    for (const auto& [name, durable] : copies.of_common) relayed.try_emplace(name);
+    if (!was_closed)
+        safe = safe_without(*engine, lost, archive_stays, areas.circle()->gone, relayed);
     if (copied != copies.of_areas.end()) safe.join(copied->second);
     if (confirmed_outside) safe.join(area.open->confirmed);
     region_exposure out = missing_beyond(*engine, *area.open->shown, safe);

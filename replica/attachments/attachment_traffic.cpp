@@ -122,7 +122,8 @@ std::vector<unnoted_files::name> attachment_keeper::unnoted_for(const std::strin
     const bool is_relayed =
         !member_.options().is_device() && areas_.is_running() && member_.with_core([&](core& c) {
             const listed_member* one = c.links.membership.listed().find(peer);
-            return one != nullptr && !one->what.partial && link_with(c, peer) == nullptr;
+            const bool may_be_full = one != nullptr ? !one->what.partial : !is_device_name(peer);
+            return may_be_full && link_with(c, peer) == nullptr;
         });
     if (!is_relayed && std::ranges::none_of(links_, [&](const auto& e) {
             return e.second.is_full && e.second.name == peer;

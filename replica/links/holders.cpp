@@ -137,7 +137,8 @@ version_vector holders::of_others() const {
 version_vector holders::confirmed_by(const std::string& member) const {
     if (member == options_.name) return durability_.durable();
     auto known = peers_.named(member);
-    if (!known) return durability_.of_members().seen_by(member); // as relays have passed it on
+    // What relays once passed on does not count: that member may have lost its disk since.
+    if (!known) return {};
     const peer_entry& p = peers_[*known];
     version_vector out = p.durable;
     if (p.configured) out.join(durability_.of_members().seen_by(p.counted_as));

@@ -21,6 +21,9 @@ cluster_view view_of_cluster(core& c, instant now) {
     out.last_operation = c.data.history.last_operation();
     out.applied = c.applied();
     out.distant = c.links.peers.reach.distant();
+    // A metered member may have heard that a whole keep-alive ago.
+    if (c.basics.options.line == line_kind::metered)
+        std::erase_if(out.distant, [](const auto& e) { return !e.second; });
     out.removed = c.links.membership.is_removed();
     out.all_linked = c.links.membership.listed().shape.kind == plan_kind::mesh;
     for (const peer_entry& p : c.links.peers) {

@@ -335,25 +335,6 @@ http_response api::keys(const http_request& request) const {
     return ok(out);
 }
 
-bool api::reads_long(const http_request& request) {
-    if (request.path.size() == 3)
-        return request.path[1] == "yjs" || request.path[1] == "pending" ||
-               (request.path[1] == "areas" && request.method == "DELETE");
-    if (request.path.size() != 2) return false;
-    const std::string& name = request.path[1];
-    // These two may wait for relayed members.
-    if (name == "dr" || name == "bundle") return request.method == "GET";
-    return name == "sql" || name == "collect" || name == "move" || name == "tables" ||
-           (name == "keys" && request.query.contains("count"));
-}
-
-bool api::writes_long(const http_request& request) {
-    if (request.body.size() > limits::http_large_body_bytes) return true;
-    if (request.path.size() != 2) return false;
-    const std::string& name = request.path[1];
-    return name == "import" || name == "apply";
-}
-
 void api::indexes(const http_request& request, const reply_function& reply) {
     std::optional<commit> made;
     if (request.method != "GET") {

@@ -111,6 +111,8 @@ public:
     // Whether the request counts keys, asks in SQL, reads a Yjs document, collects, moves keys or removes
     // an area. That may take seconds, so `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
+    // Whether the answer may wait for relayed members. It must not wait behind slow queries, too.
+    [[nodiscard]] static bool asks_members(const http_request& request);
     // Whether the request imports, applies a bundle, or has a large body. That may take seconds.
     [[nodiscard]] static bool writes_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.

@@ -450,9 +450,10 @@ net::awaitable<http_response> http_connection::answer(http_request request, bool
         promised->give(std::move(response));
     };
     // Probes may wait for the loop, and counting and SQL take time; the others are answered meanwhile.
-    auto& elsewhere = probe ? server_.probe_pool : server_.readers;
+    const bool asks = api::asks_members(request);
+    auto& elsewhere = probe ? server_.probe_pool : asks ? server_.asker : server_.readers;
     std::shared_ptr<leave_watch> watch;
-    if (elsewhere && (probe || api::reads_long(request))) {
+    if (elsewhere && (probe || asks || api::reads_long(request))) {
         watch = std::make_shared<leave_watch>(context_, stream_->below().socket());
         request.left = watch->begin();
         net::post(*elsewhere, [&server = server_, request, reply, probe] {

@@ -75,6 +75,7 @@ struct http_server::state {
     bool threaded;
     std::optional<net::thread_pool> probe_pool; // for probes
     std::optional<net::thread_pool> readers;    // for api::reads_long
+    std::optional<net::thread_pool> asker;      // for api::asks_members
     std::optional<net::thread_pool> writer;     // for api::writes_long
     std::thread thread;
     std::thread watching_thread;

@@ -32,7 +32,7 @@ std::size_t voters_left(const region_exposure& lost, const primary_status& prima
     }
     const bool can_link =
         members.empty() || std::ranges::any_of(members, [&](const member_status& one) {
-            return survives(one.name) && !one.partial && !one.url.empty();
+            return survives(one.name) && !one.partial && !one.metered && !one.url.empty();
         });
     return can_link ? std::max(reached, cut_off) : std::min<std::size_t>(reached, 1);
 }

@@ -255,4 +255,26 @@ result<http_request> permitted(http_request request, const route& to) {
     return request;
 }
 
+bool api::reads_long(const http_request& request) {
+    if (request.path.size() == 3)
+        return request.path[1] == "yjs" || request.path[1] == "pending" ||
+               (request.path[1] == "areas" && request.method == "DELETE");
+    if (request.path.size() != 2) return false;
+    const std::string& name = request.path[1];
+    return name == "sql" || name == "collect" || name == "move" || name == "tables" ||
+           (name == "keys" && request.query.contains("count"));
+}
+
+bool api::asks_members(const http_request& request) {
+    return request.method == "GET" && request.path.size() == 2 &&
+           (request.path[1] == "dr" || request.path[1] == "bundle");
+}
+
+bool api::writes_long(const http_request& request) {
+    if (request.body.size() > limits::http_large_body_bytes) return true;
+    if (request.path.size() != 2) return false;
+    const std::string& name = request.path[1];
+    return name == "import" || name == "apply";
+}
+
 } // namespace weft

@@ -84,6 +84,7 @@ http_server::state::state(api& to, const places& where)
     if (!threaded) return;
     probe_pool.emplace(1);
     readers.emplace(limits::http_readers);
+    asker.emplace(1);
     writer.emplace(1);
 }
 
@@ -255,6 +256,7 @@ void http_server::on_each_thread(const std::function<void()>& what) {
     net::post(state_->context, what);
     net::post(state_->watched, what);
     if (state_->probe_pool) net::post(*state_->probe_pool, what);
+    if (state_->asker) net::post(*state_->asker, what);
     if (state_->writer) net::post(*state_->writer, what);
     for (std::size_t left = state_->readers ? limits::http_readers : 0; left > 0; --left)
         net::post(*state_->readers, what);

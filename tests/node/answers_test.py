@@ -4,6 +4,7 @@
 usage: tests/node/answers_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
 import random
+import select
 import socket
 import struct
 import subprocess
@@ -252,6 +253,16 @@ class Words(Case):
                 client.sendall(b"POST /v1/sql HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" %
                                (len(endless), endless))
         self.assertEqual(self.a.do("sql", "--csv", "select 1 a"), "a\n1")
+
+    def test_the_disaster_report_does_not_wait_behind_queries(self):
+        endless = b"with recursive up(v) as (select 1 union all select v + 1 from up) select count(*) from up"
+        clients = [self.enterContext(socket.socket(socket.AF_UNIX)) for _ in range(30)]
+        for client in clients:
+            client.connect(str(self.a.dir / "control.sock"))
+            client.sendall(b"POST /v1/sql HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s" %
+                           (len(endless), endless))
+        self.assertEqual(self.a.http("GET", "/v1/dr")[0], 200)
+        self.assertLess(len(select.select(clients, [], [], 0)[0]), 20, "most queries still wait")
 
     def test_a_client_that_only_stops_sending_gets_its_answer(self):
         node = Node(self, "tcp", "--http", "127.0.0.1:0")

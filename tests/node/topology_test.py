@@ -4,10 +4,11 @@
 usage: tests/node/topology_test.py PATH_TO_WEFT [unittest arguments]"""
 import contextlib
 import json
+import os
 import pathlib
 import xml.etree.ElementTree
 
-from program import DATA, DONE, USAGE, Case, Node, UnixConnection, eventually, main, run
+from program import DATA, DONE, NO_NODE, USAGE, Case, Node, UnixConnection, eventually, main, run
 
 EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples" / "topologies"
 
@@ -213,6 +214,37 @@ class Live(Case):
         found = json.loads(done.out)
         self.assertEqual([[one["peer"] for one in found[key]] for key in ("peers", "left_out")],
                          [["office"], ["there"]])
+
+    def damaged_behind_a_relay(self, how):
+        """`there` cannot open its area a, and has sound areas b and c."""
+        office = Node(self, "office")
+        here, there = (Node(self, name, how, office.url, listen=None) for name in ("here", "there"))
+        there.do("set", "k", "v")
+        mark = os.urandom(2_000).hex()
+        for area in "abc":
+            there.do("set", "k", mark if area == "a" else area, "--string", "--area", area)
+            there.do("set", "later", "v", "--area", area)
+        eventually("it is compared", lambda: "there: equal in 3 areas" in here.weft("verify", "--peer", "there").out)
+        file = there.dir / "areas-0000000000000000.weft"
+        there.stop()
+        data = file.read_bytes()
+        there.start()
+        with open(file, "r+b") as damaged:
+            damaged.seek(data.index(mark[2_000:2_016].encode()))
+            damaged.write(b"!" * 8)
+        self.assertNotEqual(there.weft("get", "k", "--area", "a").returncode, DONE)
+        return here
+
+    def test_verify_names_the_damaged_area_of_a_relayed_member_without_a_list(self):
+        here = self.damaged_behind_a_relay("--peer")
+        eventually("the rest", lambda: "there: equal in 2 areas" in here.weft("verify", "--peer", "there").out)
+        done = here.weft("verify", "--peer", "there")
+        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True))
+
+    def test_verify_goes_on_behind_the_damaged_area_of_a_relayed_member(self):
+        here = self.damaged_behind_a_relay("--join")
+        eventually("the rest", lambda: "there: equal in 2 areas" in here.weft("verify").out)
+        self.assertIn("there, area a: not compared", here.weft("verify").err)
 
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")

@@ -227,6 +227,60 @@ BOOST_AUTO_TEST_CASE(votes_pass_a_large_change_on_each_thin_link) {
     BOOST_TEST((s.a()->primary().token == before.token && !reported(s.a(), "primary.lost")));
 }
 
+BOOST_AUTO_TEST_CASE(what_a_relayed_member_confirmed_before_it_lost_its_disk_is_missing) {
+    for (const char* area : {"", "site"}) {
+        line_story s;
+        replica there = s.a()->area(area);
+        for (std::uint64_t at = 0; at < 5; ++at) {
+            auto put = [&](transaction& t) {
+                return t.map(std::to_string(at))
+                    .put("noise", value::of_bytes(noise_of(100'000, at)));
+            };
+            must_be(must_be(there.transact(put)).wait(ack_level::replicated(4)));
+        }
+        auto missing = [&] { return must_be(s.a()->exposure()).at(1).missing.operations; };
+        BOOST_TEST(missing() == 0U);
+        s.z().kill(true);
+        s.z().replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+        s.network().slow("c", "z", 10);
+        s.start(s.z());
+        s.run_ms(9'000);
+        BOOST_TEST(missing() >= 5U);
+        s.z().kill(true);
+        s.run_ms(7'000);
+        BOOST_TEST(missing() >= 5U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(without_a_list_a_wait_for_a_relayed_member_includes_attachments) {
+    story s({.latency_us_min = 2'000, .latency_us_max = 2'000}, true);
+    s.open("b", {});
+    host& a = s.open("a", {"b"});
+    add_to(s.open("z", {"b"}), "n");
+    s.expect_equal();
+    s.run_ms(3'000);
+    s.network().slow("a", "b", 100);
+    (void)attach_in(s, a, "", "photo", noise_of(1'000'000, 1));
+    BOOST_TEST(code_text(a->wait_for_peer("z", has_all, 5'000)) == "timed_out");
+    must_be(a->wait_for_peer("z", has_all, 60'000));
+}
+
+BOOST_AUTO_TEST_CASE(a_metered_member_names_the_primary_that_is_back) {
+    line_story s({"a", "b", "z"}, plan_kind::links, [](replica_options& its) {
+        its.observer = its.name == "b";
+        if (its.name == "z") its.line = line_kind::metered;
+    });
+    must_be(s.enable_primary());
+    s.a().kill(true);
+    s.run_ms(15'000);
+    (void)s.z()->cluster(); // it asks who is away, and remembers that
+    s.run_ms(1'000);
+    s.start(s.a());
+    s.wait_until([&] { return s.a()->primary().here; });
+    s.run_ms(3'000);
+    BOOST_TEST(s.z()->primary().name == "a");
+}
+
 BOOST_AUTO_TEST_CASE(worlds_with_dying_relays) {
     for (const std::uint64_t seed : seeds::relays) {
         relay_world world({.seed = seed});
