@@ -9,6 +9,7 @@
 #include "server/config/config_file.hpp"
 #include "server/http/routes.hpp"
 
+#include <array>
 #include <cstring>
 #include <openssl/crypto.h>
 #include <set>
@@ -16,7 +17,7 @@
 namespace weft::c {
 namespace {
 
-constexpr std::string_view own_scheme = "own:";
+constexpr std::array<std::string_view, 2> own_schemes{"own:", "tls+own:"};
 
 // weft_open and weft_serve each take their part of a node's configuration.
 configuration read_options(const char* options, bool of_servers) {
@@ -39,8 +40,10 @@ std::shared_ptr<offered_streams> add_own_transport(replica_options& options) {
     auto streams = std::make_shared<offered_streams>();
     for (const auto* urls : {&options.peers, &options.join}) {
         for (const std::string& url : *urls)
-            if (url.starts_with(own_scheme))
-                streams->by_name.try_emplace(url.substr(own_scheme.size()));
+            for (const std::string_view scheme : own_schemes) {
+                if (url.starts_with(scheme))
+                    streams->by_name.try_emplace(url.substr(scheme.size()));
+            }
     }
     options.transports["own"] =
         over_streams({[streams](const std::string& name) -> result<own_stream> {
@@ -219,6 +222,13 @@ extern "C" weft_code weft_link(weft_replica* replica, const char* name, int to_r
         found->second = std::move(stream);
         hold.unlock();
         call.open->opened->network_changed();
+    });
+}
+
+extern "C" weft_code weft_accept_tls(weft_replica* replica, int to_read, int to_write) {
+    return guarded([&] {
+        const replica_call call(replica);
+        must(call.open->opened.accept_tls(duplicate(to_read, to_write)));
     });
 }
 

@@ -12,6 +12,9 @@ example_programs += executable('example_compare', 'topologies/compare.cpp',
 example_programs += executable('example_sites', 'sites/office.cpp',
   dependencies: example_needs, override_options: without_work)
 
+example_programs += executable('example_radio', 'radio/harbour.cpp',
+  dependencies: example_needs, include_directories: root, override_options: without_work)
+
 example_programs += executable('example_robots', 'robots/robots.cpp',
   dependencies: example_needs, override_options: without_work)
 

@@ -217,26 +217,22 @@ void command_line::describe_serve() {
                     "the cluster's name; others are refused. By default the directory's own")
         ->type_name("NAME");
     serve.add_option("--region", o.region, "this member's region; free text")->type_name("NAME");
-    serve
-        .add_option(
-            "--listen", o.listen,
-            "tls://HOST:PORT, wss://HOST:PORT, tcp://HOST:PORT or unix:/PATH; may be repeated")
-        ->type_name("URL")
-        ->expected(1)
-        ->take_all();
-    serve
-        .add_option(
-            "--join", o.join,
-            "the URL of any member of a cluster: this replica joins it, and learns all others. "
-            "lan: finds members in the local network. May be repeated")
-        ->type_name("URL")
-        ->expected(1)
-        ->take_all();
+    auto urls = [&serve](const char* name, std::vector<std::string>& into, const char* what) {
+        serve.add_option(name, into, what)->type_name("URL")->expected(1)->take_all();
+    };
+    urls("--listen", o.listen,
+         "tls://HOST:PORT, wss://HOST:PORT, tcp://HOST:PORT or unix:/PATH; may be repeated");
+    urls("--join", o.join,
+         "the URL of any member of a cluster: this replica joins it, and learns all others. "
+         "lan: finds members in the local network. May be repeated");
     serve
         .add_option("--advertise", o.advertise,
                     "the URL at which other members reach this one; by default that of --listen, "
                     "or for 0.0.0.0 and [::] the address that peers see")
         ->type_name("URL");
+    urls("--advertise-also", o.advertise_also,
+         "a further URL at which other members reach this one, such as in another "
+         "network. They try all, in this order. May be repeated");
     serve.add_flag(
         "--new-cluster", o.new_cluster,
         "at the first start of a cluster's first member that has --join or --peer: do not "
@@ -244,10 +240,7 @@ void command_line::describe_serve() {
     serve.add_flag("--rejoin", o.rejoin,
                    "with --join: rejoin as a new member after a removal, and replay the changes "
                    "that only this directory has");
-    serve.add_option("--peer", o.peers, "a member's URL, or exec:PROGRAM; may be repeated")
-        ->type_name("URL")
-        ->expected(1)
-        ->take_all();
+    urls("--peer", o.peers, "a member's URL, or exec:PROGRAM; may be repeated");
     serve
         .add_option_function<std::string>(
             "--sync",

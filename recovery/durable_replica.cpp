@@ -105,17 +105,17 @@ result<std::optional<http_proxy>> take_proxy(replica_options& options) {
     return std::move(*parsed);
 }
 
+// Null if the options name none.
+result<std::shared_ptr<tls_keys>> load_keys(const tls_files& files, event_sink& events) {
+    if (!files.given()) return nullptr;
+    return tls_keys::load(files, [&events](const log_event& event) { events.on(event); });
+}
+
 // Fills the registry, and takes what is for it out of the options. Gives the transport `lan:`, or null if the
 // application has replaced it.
 result<lan_transport*> add_transports(transport_registry& all, const transport_context& with,
-                                      replica_options& options) {
-    std::shared_ptr<tls_keys> keys;
-    if (options.tls.given()) {
-        auto loaded = tls_keys::load(options.tls,
-                                     [to = with.events](const log_event& event) { to->on(event); });
-        if (!loaded) return fail(loaded.error());
-        keys = std::move(*loaded);
-    }
+                                      replica_options& options,
+                                      const std::shared_ptr<tls_keys>& keys) {
     auto proxy = take_proxy(options);
     if (!proxy) return fail(proxy.error());
     auto add = [&](const char* scheme, std::unique_ptr<transport> how) {
@@ -133,6 +133,7 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
     lan_transport* lan = nullptr;
     if (!options.transports.contains("lan")) {
         if (url_scheme(options.advertise) == "lan" ||
+            std::ranges::count(options.advertise_also, "lan", url_scheme) > 0 ||
             std::ranges::count(options.peers, "lan", url_scheme) > 0)
             return fail(errc::invalid_argument,
                         "lan: is no member's address, and works only with --join");
@@ -150,6 +151,10 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
         try {
             auto made = make ? make(with) : nullptr;
             if (!made) return refuse("it is null");
+            // A built-in scheme stays, such as tls+ws beside an own ws, and so does the application's.
+            const std::string secured = std::string(tls_prefix) + scheme;
+            if (auto with_tls = made->under_tls(keys); with_tls && !all.knows(secured + ":"))
+                all.add(secured, std::move(with_tls));
             all.add(scheme, std::move(made));
         } catch (const std::exception& why) {
             return refuse(why.what());
@@ -275,6 +280,8 @@ struct durable_replica::parts {
     std::unique_ptr<disk> files;
     std::unique_ptr<replica> opened;
     std::optional<freed_memory> freed;
+    std::shared_ptr<tls_keys> keys; // of a member
+    tls_entrance entrance;          // made when it is first needed
 
     // Timers and links belong to the loop, so they go there.
     template <class Task>
@@ -297,6 +304,7 @@ struct durable_replica::parts {
         if (opened) (void)opened->close();
         on_loop([&] {
             freed.reset();
+            entrance = nullptr;
             opened.reset();
             transports.reset();
             device_transports.reset();
@@ -326,16 +334,17 @@ durable_replica::durable_replica(durable_replica&&) noexcept = default;
 durable_replica& durable_replica::operator=(durable_replica&&) noexcept = default;
 durable_replica::~durable_replica() = default;
 
-void accept_stream(replica& at, own_stream stream, std::string peer) {
+void accept_stream(replica& at, own_stream stream, std::string peer, const stream_options& how) {
     auto* run = dynamic_cast<asio_loop*>(&engine_port::of(at).run());
     if (run == nullptr) return;
     run->post([run, weak = std::weak_ptr(engine_port::of(at).shared()),
-               kept = std::make_shared<own_stream>(std::move(stream)), peer = std::move(peer)] {
+               kept = std::make_shared<own_stream>(std::move(stream)), peer = std::move(peer),
+               timeouts = timeouts_of(how)] {
         auto port = weak.lock();
         if (!port || port->closed()) return;
         event_sink& events = port->environment().events;
         auto made = link_over_stream({*run, port->transports().arriving(), &events},
-                                     std::move(*kept), peer);
+                                     std::move(*kept), peer, timeouts);
         if (!made)
             return events.on({severity::warning, "connections.refused", made.error().detail});
         port->adopt(std::move(*made));
@@ -343,7 +352,33 @@ void accept_stream(replica& at, own_stream stream, std::string peer) {
 }
 
 void durable_replica::accept(own_stream stream, std::string peer) const {
-    if (!parts_->home.left()) accept_stream(get(), std::move(stream), std::move(peer));
+    accept(std::move(stream), std::move(peer), {});
+}
+
+void durable_replica::accept(own_stream stream, std::string peer, const stream_options& how) const {
+    if (!parts_->home.left()) accept_stream(get(), std::move(stream), std::move(peer), how);
+}
+
+result<void> durable_replica::accept_tls(own_stream stream, std::string peer,
+                                         const stream_options& how) const {
+    if (parts_->home.left()) return fail(errc::closed, "the replica belongs to the parent process");
+    if (!parts_->keys)
+        return fail(errc::invalid_argument,
+                    peer +
+                        ": this member has no secret and no certificate, so it cannot accept TLS. "
+                        "'weft secret new FILE' makes a secret; give it to every member");
+    parts_->run.post([&p = *parts_, kept = std::make_shared<own_stream>(std::move(stream)),
+                      peer = std::move(peer), timeouts = timeouts_of(how)] {
+        if (!p.opened) return;
+        auto adopt = [&port = engine_port::of(*p.opened)](std::unique_ptr<link> fresh) {
+            if (!port.closed()) port.adopt(std::move(fresh));
+        };
+        if (!p.entrance)
+            p.entrance =
+                make_tls_entrance({p.run, p.transports->arriving(), &p.events}, p.keys, adopt);
+        p.entrance(std::move(*kept), peer, timeouts);
+    });
+    return {};
 }
 
 replica& durable_replica::get() const {
@@ -374,8 +409,16 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
     p.device_transports->arriving()->set_limit(limits::buffer_share(options.buffer_bytes_max));
     p.device_transports->arriving()->set_links_max(limits::device_links_max);
     const transport_context with{p.run, p.transports->arriving(), &p.events};
-    auto added = *invited ? add_transports_of_device(*p.transports, with, options, (*invited)->pin)
-                          : add_transports(*p.transports, with, options);
+    const auto keys = *invited ? nullptr : load_keys(options.tls, p.events);
+    p.keys = keys.value_or(nullptr);
+    result<lan_transport*> added;
+    if (!keys) {
+        added = fail(keys.error());
+    } else if (*invited) {
+        added = add_transports_of_device(*p.transports, with, options, (*invited)->pin);
+    } else {
+        added = add_transports(*p.transports, with, options, p.keys);
+    }
     result<std::shared_ptr<tls_keys>> device_keys;
     if (!options.listen_devices.empty())
         device_keys = add_transports_for_devices(

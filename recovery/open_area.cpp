@@ -59,6 +59,7 @@ replica_options options_of_areas(replica_options options) {
     options.listen = options.peers = options.join = {};
     options.listen_devices = options.advertise_devices = {};
     options.advertise.clear();
+    options.advertise_also.clear();
     options.invitation.clear();
     options.tls = {};
     options.rejoin = false;

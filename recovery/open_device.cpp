@@ -28,7 +28,8 @@ result<void> check_member_options(disk& files, const replica_options& options) {
 
 result<void> check_device_options(const replica_options& options, const invitation& given) {
     const std::array<std::pair<bool, const char*>, 7> of_members{
-        {{!options.listen.empty() || !options.advertise.empty(), "listens for members (--listen)"},
+        {{!options.listen.empty() || !options.advertise.empty() || !options.advertise_also.empty(),
+          "listens for members (--listen)"},
          {!options.join.empty() || options.rejoin || options.new_cluster,
           "joins or begins a cluster (--join, --new-cluster)"},
          {!options.listen_devices.empty(), "serves devices (--listen-devices)"},

@@ -68,6 +68,12 @@ public:
     // Links with a peer that has dialed, over a stream that you have accepted. `peer` names it in messages.
     // From any thread.
     void accept(own_stream stream, std::string peer = "stream:") const;
+    // The same for a slow line. Of `how`, only the limits count.
+    void accept(own_stream stream, std::string peer, const stream_options& how) const;
+    // The same for a peer that has dialed "tls+NAME:". invalid_argument if this member has no secret and no
+    // certificate. A peer that fails the handshake is reported by the event `connections.refused`.
+    [[nodiscard]] result<void> accept_tls(own_stream stream, std::string peer = "tls+stream:",
+                                          const stream_options& how = {}) const;
 
 private:
     friend result<durable_replica> open_replica(std::string, replica_options,

@@ -83,7 +83,7 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
         const session& s = links.sessions.at(*p.session);
         peer.other_rules =
             s.open && s.greeting.rules_version != data.arbiter.conflicts().rules().version();
-        if (s.greeting.by_join) peer.url = s.url;
+        if (s.greeting.by_join || (s.dialed && !p.dialing.also.empty())) peer.url = s.url;
         peer.rtt_us = s.beats.rtt_us;
         peer.silent_ms = now.ms_since(s.last_heard);
         if (s.is_quiet())
@@ -345,6 +345,7 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
         member_status m;
         m.name = name;
         m.url = one.what.url;
+        m.other_urls.assign(one.also().begin(), one.also().end());
         m.region = one.what.region;
         m.cost = one.what.cost;
         m.priority = one.priority;

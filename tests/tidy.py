@@ -20,7 +20,7 @@ FILE_LINES_MAX = 700
 
 LINKS = ["transport/link.hpp", "transport/registry.hpp", "transport/message.hpp", "transport/limits.hpp",
          "transport/pieces/paced_line.hpp", "transport/pieces/packed_link.hpp", "transport/maker.hpp",
-         "transport/streams.hpp"]
+         "transport/streams.hpp", "transport/link_timeouts.hpp"]
 
 # Who may include whom, by folder; an entry also allows what its own entries allow. A path names
 # single headers. docs/internals/architecture.md draws the same.

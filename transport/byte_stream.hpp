@@ -24,6 +24,7 @@ public:
     using buffers = std::vector<boost::asio::const_buffer>;
 
     virtual ~byte_stream() = default;
+    // It is not open if the stream is in memory.
     [[nodiscard]] virtual socket_type& socket() = 0;
 
     // These two never wait. They fail with would_block if no byte is here, or if none can leave. After such a
@@ -34,6 +35,10 @@ public:
 
     // Waits until `read` gives bytes or the end of the stream.
     [[nodiscard]] virtual boost::asio::awaitable<std::tuple<error_code>> readable() = 0;
+    // Waits until `write` takes bytes, or fails.
+    [[nodiscard]] virtual boost::asio::awaitable<std::tuple<error_code>> writable() {
+        return socket().async_wait(socket_type::wait_write, no_throw);
+    }
     // Waits until some bytes of `parts` are written.
     [[nodiscard]] virtual boost::asio::awaitable<std::tuple<error_code, std::size_t>>
     write_some(const buffers& parts) = 0;

@@ -29,6 +29,14 @@ inline constexpr std::int64_t queue_slack_ms = 100;
 inline constexpr std::uint64_t rate_bytes_per_s_min = 1U << 10U; // the lowest --rate
 inline constexpr std::size_t first_areas_max = 64;               // that --first names
 
+// Addresses. A member has at most so many beside its first one (--advertise-also).
+inline constexpr std::size_t further_addresses_max = 7;
+// A dial waits so long for one address of a member, before it also tries the next.
+inline constexpr std::int64_t next_address_ms = 250;
+
+// Own streams. A stream_port holds so many bytes in each direction.
+inline constexpr std::size_t stream_port_bytes = 16U << 10U;
+
 // Discovery on a LAN. A dial of `lan:` waits this long for answers.
 inline constexpr std::int64_t lan_answers_wait_ms = 1'200;
 inline constexpr std::int64_t lan_answer_gap_ms = 1'000;  // between two answers of one member

@@ -1,6 +1,7 @@
 #pragma once
 #include "base/bytes.hpp"
 #include "base/result.hpp"
+#include "transport/link_timeouts.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -12,6 +13,8 @@
 #include <vector>
 
 namespace weft {
+
+class tls_keys;
 
 // The callbacks by which a link notifies its owner. All are called on the loop, never from inside a call to
 // the link.
@@ -48,7 +51,7 @@ public:
     [[nodiscard]] virtual std::uint64_t taken_bytes() const = 0;
 
     // Returns at once, and no handler is called any more. The link sends what is queued while the peer takes
-    // it, for at most limits::silence_ms_max, and then closes.
+    // it, for at most the `silence_ms` of its timeouts, and then closes.
     virtual void close() = 0;
     // As `close`, for a peer that does not read: the queue is dropped, and `last` is sent in its place. A
     // frame that is partly sent is still completed.
@@ -58,6 +61,8 @@ public:
     // The names in the other side's certificate. The member that says Hello must have one of them. Nothing if
     // members do not know each other by certificates.
     [[nodiscard]] virtual std::optional<std::vector<std::string>> certified() const { return {}; }
+    // How long the session waits for the other end.
+    [[nodiscard]] virtual link_timeouts timeouts() const { return {}; }
 };
 
 // Accepts until destroyed, at most limits::peers_max links at a time; the links outlive it. Loop
@@ -88,6 +93,13 @@ public:
     // Whether its URLs name things of this machine, like programs or devices. A member dials these only from
     // its own options or add_peer, and never advertises them.
     [[nodiscard]] virtual bool is_private() const { return false; }
+
+    // The same transport under weft's TLS, for the scheme "tls+NAME". Only those of over_streams have one;
+    // others give null. Without `keys` it refuses every URL.
+    [[nodiscard]] virtual std::unique_ptr<transport>
+    under_tls(const std::shared_ptr<tls_keys>& /*keys*/) const {
+        return nullptr;
+    }
 };
 
 } // namespace weft

@@ -31,6 +31,11 @@ result<transport*> transport_registry::find(std::string_view url) const {
     std::string known;
     for (const auto& [scheme, how] : transports_) known += (known.empty() ? "" : ", ") + scheme;
     std::string text(url);
+    if (const std::string_view scheme = url_scheme(url);
+        scheme.starts_with(tls_prefix) && transports_.contains(scheme.substr(tls_prefix.size())))
+        return fail(errc::invalid_argument,
+                    "\"" + text + "\": no transport for this scheme; tls+ goes only before the " +
+                        "transports of over_streams. Known are: " + known);
     if (transports_.contains(url))
         return fail(errc::invalid_argument,
                     "\"" + text + "\": a scheme needs its colon; write " + text + ":");
@@ -68,6 +73,10 @@ std::vector<std::string> transport_registry::private_schemes() const {
         if (how->is_private()) out.push_back(scheme);
     }
     return out;
+}
+
+bool transport_registry::knows(std::string_view url) const {
+    return transports_.contains(url_scheme(url));
 }
 
 result<void> transport_registry::check(std::string_view url) const {

@@ -29,6 +29,8 @@ public:
 
     // Whether the URL's scheme is known; the error names the remedy.
     [[nodiscard]] result<void> check(std::string_view url) const;
+    // Whether there is a transport for the URL's scheme.
+    [[nodiscard]] bool knows(std::string_view url) const;
     // The schemes whose transports are private.
     [[nodiscard]] std::vector<std::string> private_schemes() const;
 
@@ -40,6 +42,9 @@ private:
     std::map<std::string, std::unique_ptr<transport>, std::less<>> transports_;
     std::shared_ptr<void> alive_ = std::make_shared<char>(); // posted tasks look whether it is gone
 };
+
+// Before the scheme of an own stream, it asks for weft's TLS.
+inline constexpr std::string_view tls_prefix = "tls+";
 
 // The two halves of "scheme:rest" or "scheme://rest"; without a colon the scheme is empty.
 [[nodiscard]] std::string_view url_scheme(std::string_view url);

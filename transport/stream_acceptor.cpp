@@ -189,9 +189,8 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
         made = fail(errc::timed_out,
                     "it waited too long for its handshake, because this member is busy");
     } else {
-        auto end = [](stream::socket& slow, const std::string& /*why*/) { break_off(slow); };
-        handshake_watch watch(std::move(raw->socket()), milliseconds(limits::handshake_ms_max),
-                              end);
+        auto end = [](byte_stream& slow, const std::string& /*why*/) { break_off(slow.socket()); };
+        handshake_watch watch(std::move(raw), milliseconds(limits::handshake_ms_max), end);
         std::unique_ptr<byte_stream> watched = watch.stream();
         made = co_await upgrade_(std::move(watched), std::string());
     }

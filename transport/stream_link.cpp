@@ -64,9 +64,11 @@ std::string other_protocol(byte_view first) {
 class connection : public std::enable_shared_from_this<connection> {
 public:
     connection(std::unique_ptr<byte_stream> over, std::string peer,
-               std::shared_ptr<stream_links> shared, std::shared_ptr<void> slot)
+               std::shared_ptr<stream_links> shared, std::shared_ptr<void> slot,
+               link_timeouts timeouts)
         : stream_(std::move(over)), socket_(stream_->socket()), linger_(socket_.get_executor()),
-          peer_(std::move(peer)), shared_(std::move(shared)), slot_(std::move(slot)) {
+          peer_(std::move(peer)), shared_(std::move(shared)), slot_(std::move(slot)),
+          timeouts_(timeouts) {
         error_code ignored;
         socket_.set_option(net::ip::tcp::no_delay(true), ignored); // Unix sockets have none
     }
@@ -112,6 +114,7 @@ public:
     }
     [[nodiscard]] const std::string& peer() const { return peer_; }
     [[nodiscard]] auto certified() const { return stream_->certified(); }
+    [[nodiscard]] link_timeouts timeouts() const { return timeouts_; }
 
     void close() {
         if (closed_) return;
@@ -119,7 +122,7 @@ public:
         handlers_.reset();
         shared_->arriving->forget(part_);
         if (lost_) return;
-        linger_.expires_after(milliseconds(limits::silence_ms_max));
+        linger_.expires_after(milliseconds(timeouts_.silence_ms));
         linger_.async_wait([self = shared_from_this()](error_code cancelled) {
             if (!cancelled) self->shut();
         });
@@ -259,7 +262,7 @@ private:
     }
 
     void notify_drained() {
-        if (!socket_.is_open() || queue_.bytes() > peak_bytes_ / 2) return;
+        if (is_shut_ || queue_.bytes() > peak_bytes_ / 2) return;
         peak_bytes_ = queue_.bytes();
         if (auto handlers = handlers_; handlers && handlers->on_drained) handlers->on_drained();
     }
@@ -287,6 +290,7 @@ private:
     }
 
     void shut() {
+        is_shut_ = true;
         frames_ = {};
         shared_->arriving->forget(part_);
         stream_->close();
@@ -301,6 +305,7 @@ private:
     std::string peer_;
     std::shared_ptr<stream_links> shared_;
     std::shared_ptr<void> slot_; // of the listener that accepted it
+    link_timeouts timeouts_;
     std::shared_ptr<const link_handlers> handlers_;
     frame_decoder frames_;
     arrivals::part part_; // of the next frame
@@ -316,6 +321,7 @@ private:
     bool started_ = false;
     bool writing_ = false;
     bool closed_ = false; // by the owner
+    bool is_shut_ = false;
 };
 
 class stream_link final : public link_over<connection> {
@@ -323,15 +329,16 @@ public:
     using link_over::link_over;
     void send_parts(std::vector<shared_bytes> parts) override { end_->send(std::move(parts)); }
     std::optional<std::vector<std::string>> certified() const override { return end_->certified(); }
+    link_timeouts timeouts() const override { return end_->timeouts(); }
 };
 
 } // namespace
 
 std::unique_ptr<link> make_stream_link(std::unique_ptr<byte_stream> over, std::string peer,
                                        std::shared_ptr<stream_links> shared,
-                                       std::shared_ptr<void> slot) {
+                                       std::shared_ptr<void> slot, link_timeouts timeouts) {
     return std::make_unique<stream_link>(std::make_shared<connection>(
-        std::move(over), std::move(peer), std::move(shared), std::move(slot)));
+        std::move(over), std::move(peer), std::move(shared), std::move(slot), timeouts));
 }
 
 void rethrow(const std::exception_ptr& thrown) {

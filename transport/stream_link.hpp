@@ -29,7 +29,8 @@ struct stream_links {
 [[nodiscard]] std::unique_ptr<link> make_stream_link(std::unique_ptr<byte_stream> over,
                                                      std::string peer,
                                                      std::shared_ptr<stream_links> shared,
-                                                     std::shared_ptr<void> slot);
+                                                     std::shared_ptr<void> slot,
+                                                     link_timeouts timeouts = {});
 
 // What co_spawn calls at the end of a coroutine. Nobody waits for the coroutine, so an exception of a handler
 // leaves the loop's run().

@@ -22,6 +22,11 @@ using stream_upgrade = std::function<boost::asio::awaitable<result<std::unique_p
 begin_tunnel(std::unique_ptr<byte_stream> raw, std::string dialed, std::string credentials,
              stream_upgrade inside);
 
+// TLS between members over an own stream, whose URL names no host.
+[[nodiscard]] stream_upgrade tls_of_own_streams(std::shared_ptr<tls_keys> keys);
+// Stands in for a scheme with TLS on a member without keys, and refuses every URL.
+[[nodiscard]] std::unique_ptr<transport> make_keyless_transport(loop& event_loop, bool is_private);
+
 // Links over TCP with such a beginning, for the URLs scheme://host:port.
 [[nodiscard]] std::unique_ptr<transport>
 make_upgraded_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving,

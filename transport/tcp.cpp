@@ -298,11 +298,12 @@ private:
     // Builds the layers of the scheme on the connected socket.
     net::awaitable<result<std::unique_ptr<byte_stream>>> upgrade() {
         if (!upgrade_) co_return std::make_unique<plain_stream>(std::move(socket_));
-        auto give_up = [this](stream::socket& /*slow*/, const std::string& why) {
+        auto give_up = [this](byte_stream& /*slow*/, const std::string& why) {
             finish(fail(errc::unreachable,
                         url_ + ": " + why + "; the peer, a proxy or the network is too slow"));
         };
-        handshake_watch watch(std::move(socket_), milliseconds(timeout_ms_), give_up);
+        handshake_watch watch(std::make_unique<plain_stream>(std::move(socket_)),
+                              milliseconds(timeout_ms_), give_up);
         std::unique_ptr<byte_stream> raw = watch.stream();
         greeting_ = &raw->socket();
         auto made = co_await upgrade_(std::move(raw), url_);

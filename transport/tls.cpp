@@ -20,6 +20,7 @@ struct tls_side {
     bool serves_devices = false;    // then the other side shows no key
     std::string pin = {};           // of a device, which has no keys: what the member's key must be
     tls_keys::context of_device = {};
+    bool names_host = true;
 };
 
 std::unique_ptr<tls_stream> stream_of(const tls_side& side, std::unique_ptr<byte_stream> raw,
@@ -38,7 +39,7 @@ std::unique_ptr<tls_stream> stream_of(const tls_side& side, std::unique_ptr<byte
                      "invitation");
         return made;
     }
-    if (to) made->name_host(to->host);
+    if (to && side.names_host) made->name_host(to->host);
     if (!dialed.empty()) made->resume(side.keys->ticket_for(dialed));
     return made;
 }
@@ -79,11 +80,12 @@ net::awaitable<upgraded> begin_tls_in_wss(std::unique_ptr<byte_stream> raw, std:
     co_return co_await begin_tls_in_ws(std::move(https), std::move(dialed), std::move(side));
 }
 
-// Stands in for the schemes with TLS on a member without keys, and refuses every URL.
 class refusing_transport final : public transport {
 public:
-    explicit refusing_transport(loop& event_loop) : loop_(event_loop) {}
+    refusing_transport(loop& event_loop, bool is_private)
+        : loop_(event_loop), is_private_(is_private) {}
 
+    bool is_private() const override { return is_private_; }
     result<void> check(std::string_view url) const override { return fail(why(url)); }
     result<std::unique_ptr<listener>>
     listen(std::string_view url, std::function<void(std::unique_ptr<link>)> /*on_link*/) override {
@@ -106,12 +108,13 @@ private:
     }
 
     loop& loop_;
+    bool is_private_;
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 
 std::unique_ptr<transport> secured(const transport_context& with, std::string scheme,
                                    tls_side side) {
-    if (!side.keys && !side.of_device) return std::make_unique<refusing_transport>(with.run);
+    if (!side.keys && !side.of_device) return make_keyless_transport(with.run, false);
     // The system's authorities take long to read, so that waits for the first dial.
     auto upgrade = [scheme, side = std::move(side),
                     authorities = std::make_shared<tls_keys::context>()](
@@ -127,6 +130,17 @@ std::unique_ptr<transport> secured(const transport_context& with, std::string sc
 }
 
 } // namespace
+
+stream_upgrade tls_of_own_streams(std::shared_ptr<tls_keys> keys) {
+    return [side = tls_side{.keys = std::move(keys), .names_host = false}](
+               std::unique_ptr<byte_stream> raw, std::string dialed) {
+        return begin_tls(std::move(raw), std::move(dialed), side);
+    };
+}
+
+std::unique_ptr<transport> make_keyless_transport(loop& event_loop, bool is_private) {
+    return std::make_unique<refusing_transport>(event_loop, is_private);
+}
 
 std::unique_ptr<transport> make_tls_transport(asio_loop& event_loop,
                                               std::shared_ptr<arrivals> arriving,

@@ -179,10 +179,11 @@ tls_stream::step tls_stream::await_welcome() {
     return would_block(failure) ? step::reads : step::failed;
 }
 
-std::string tls_stream::refusal() const {
-    return problem_.empty() ? "the connection ended during the TLS handshake: the other side "
-                              "refused it, speaks no TLS, or went away"
-                            : problem_;
+error tls_stream::refusal() const {
+    if (!problem_.empty()) return {errc::unreachable, problem_};
+    return below_->why_ended().value_or(
+        error{errc::unreachable, "the connection ended during the TLS handshake: the other side "
+                                 "refused it, speaks no TLS, or went away"});
 }
 
 net::awaitable<result<void>> tls_stream::greet(bool is_link) {
@@ -195,13 +196,13 @@ net::awaitable<result<void>> tls_stream::greet(bool is_link) {
             if (failure) break;
         }
         if (next == step::done && (greeted || !dials_ || !is_link)) co_return check_pin();
-        if (next == step::failed || failure) co_return fail(errc::unreachable, refusal());
+        if (next == step::failed || failure) co_return fail(refusal());
         if (next == step::done) {
             greeted = true;
             continue;
         }
         auto [broken] = co_await below_->readable();
-        if (broken) co_return fail(errc::unreachable, refusal());
+        if (broken) co_return fail(refusal());
     }
 }
 
@@ -215,7 +216,7 @@ result<void> tls_stream::greet_here() {
             await_socket(descriptor_of(socket()), true);
             failure = {};
         }
-        if (next == step::failed || failure) return fail(errc::unreachable, refusal());
+        if (next == step::failed || failure) return fail(refusal());
         if (next == step::done) break;
         await_socket(descriptor_of(socket()), false);
     }
@@ -275,8 +276,7 @@ void tls_stream::send_out(error_code& failure) {
 
 // Goes on after `send_out` has failed, if that can help. A WebSocket takes only writes that wait.
 net::awaitable<error_code> tls_stream::wait_to_send(error_code why) {
-    if (would_block(why))
-        std::tie(why) = co_await socket().async_wait(socket_type::wait_write, no_throw);
+    if (would_block(why)) std::tie(why) = co_await below_->writable();
     if (why != net::error::operation_not_supported) co_return why;
     std::vector<std::byte> all = std::exchange(outgoing_, {}); // a read may add more meanwhile
     for (std::size_t at = 0; at < all.size();) {

@@ -61,6 +61,8 @@ public:
     boost::asio::awaitable<std::tuple<error_code, std::size_t>>
     write_some(const buffers& parts) override;
     boost::asio::awaitable<void> end_writing() override;
+    void close() override { below_->close(); }
+    std::optional<error> why_ended() const override { return below_->why_ended(); }
     std::string explain(const error_code& failure) const override;
     std::optional<std::vector<std::string>> certified() const override;
 
@@ -71,7 +73,7 @@ private:
     [[nodiscard]] step shake_hands();
     [[nodiscard]] step await_welcome();
     [[nodiscard]] error_code fail_with(int returned);
-    [[nodiscard]] std::string refusal() const;
+    [[nodiscard]] error refusal() const;
     [[nodiscard]] bool is_still_trusted();
     [[nodiscard]] result<void> check_pin() const;
     void keep_ticket();

@@ -145,6 +145,9 @@ weft_code weft_serve(weft_replica* replica, const char* options, const weft_valu
 // Links over a byte stream of your own. weft duplicates the descriptors, which may be the same: close yours.
 // One end gives the `name` of a peer "own:NAME" of its options, and the other end null.
 weft_code weft_link(weft_replica* replica, const char* name, int to_read, int to_write);
+// As weft_link with null, where the other end has the peer "tls+own:NAME". Both need the cluster's secret or
+// certificates.
+weft_code weft_accept_tls(weft_replica* replica, int to_read, int to_write);
 
 // ---- writes
 

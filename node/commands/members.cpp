@@ -62,8 +62,10 @@ void print(const cluster_status& now, bool all) {
         bool linked = m.state == member_state::linked;
         auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
         bool removed = m.state == member_state::removed;
+        std::string urls = m.url;
+        for (const std::string& one : m.other_urls) urls += "," + one;
         table.push_back({m.name, std::string(to_string(m.state)), removed ? "-" : role_of(m),
-                         or_dash(m.region), or_dash(m.url), removed ? "-" : std::to_string(m.cost),
+                         or_dash(m.region), or_dash(urls), removed ? "-" : std::to_string(m.cost),
                          heard(m), linked ? std::to_string(m.lag_ops) : "-",
                          removed ? "-" : std::to_string(m.kept_bytes),
                          std::to_string(m.ids.size())});

@@ -182,6 +182,10 @@ FUNCTION(link, "htii") {
     return nothing(LONG(weft_link(a->handle, a->texts[0], (int)a->numbers[0], (int)a->numbers[1])));
 }
 
+FUNCTION(accept_tls, "hii") {
+    return nothing(LONG(weft_accept_tls(a->handle, (int)a->numbers[0], (int)a->numbers[1])));
+}
+
 // ---- writes
 
 // A write is a tuple of its number and its arguments. _store.py has the same numbers.
@@ -436,7 +440,7 @@ static PyMethodDef functions[] = {
     LISTED(contains),   LISTED(sql),        LISTED(attach),         LISTED(read_attachment),
     LISTED(ask),        LISTED(watch),      LISTED(when),           LISTED(next),
     LISTED(descriptor), LISTED(shape),      LISTED(read),           LISTED(find),
-    LISTED(last_write), LISTED(log),        {NULL, NULL, 0, NULL},
+    LISTED(last_write), LISTED(log),        LISTED(accept_tls),     {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

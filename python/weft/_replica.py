@@ -128,6 +128,10 @@ class Replica(Area):
         One end was opened with `join="own:NAME"`, and gives that name as `peer`."""
         _native.link(self._store.handle, peer, stream.fileno(), stream.fileno())
 
+    def accept_tls(self, stream: Any) -> None:
+        """As `link` without a `peer`, where the other end was opened with `join="tls+own:NAME"`."""
+        _native.accept_tls(self._store.handle, stream.fileno(), stream.fileno())
+
     def close(self) -> None:
         """Saves all writes, gives linked members a moment to get them, and frees the directory."""
         with suppress(Closed):  # after a fork it is the parent's

@@ -19,6 +19,7 @@ struct area_channels::channel {
     session_id over{};
     std::string area;
     std::string url;
+    link_timeouts timeouts;
     std::optional<link_handlers> handlers; // from `start` until the channel closes
     std::deque<bytes> early;               // frames that came before `start`, and those behind them
     std::optional<channel_close> closed;   // what this side said
@@ -77,13 +78,17 @@ public:
         close();
     }
     std::string peer() const override { return of_->url; }
+    link_timeouts timeouts() const override { return of_->timeouts; }
 
 private:
     std::weak_ptr<area_channels> all_;
     std::shared_ptr<channel> of_;
 };
 
-void area_channels::add_link(session_id id, std::string url) { links_[id].url = std::move(url); }
+void area_channels::add_link(session_id id, std::string url, link_timeouts timeouts) {
+    links_[id].url = std::move(url);
+    links_[id].timeouts = timeouts;
+}
 
 void area_channels::remove_link(session_id id) {
     auto gone = links_.extract(id);
@@ -112,6 +117,7 @@ std::unique_ptr<link> area_channels::open(session_id id, const area_standing& of
     fresh->over = id;
     fresh->area = of.area;
     fresh->url = over.url;
+    fresh->timeouts = over.timeouts;
     bool is_new = over.channels.emplace(of.area, fresh).second;
     WEFT_CHECK(is_new);
     queue(id, channel_open{of}, nullptr);

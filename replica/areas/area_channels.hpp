@@ -43,7 +43,7 @@ public:
     };
     area_channels(loop& run, listener callback) : run_(run), listener_(std::move(callback)) {}
 
-    void add_link(session_id id, std::string url);
+    void add_link(session_id id, std::string url, link_timeouts timeouts = {});
     // Its channels learn that they are closed.
     void remove_link(session_id id);
 
@@ -76,6 +76,7 @@ private:
     };
     struct member_link {
         std::string url;
+        link_timeouts timeouts;
         std::map<std::string, std::shared_ptr<channel>> channels;
         std::deque<waiting_frame> waiting;
     };

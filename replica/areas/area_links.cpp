@@ -102,6 +102,7 @@ void area_links::follow_member() {
         std::string url;
         bool full = false;
         bool answers = false; // questions about comparisons
+        link_timeouts timeouts;
     };
     std::map<session_id, open_link> links;
     auto circle = std::make_shared<member_circle>();
@@ -110,7 +111,7 @@ void area_links::follow_member() {
         for (const auto& [id, s] : c.links.sessions) {
             if (s.open && s.knows_areas())
                 links[id] = {as_giver(s, areas_.now()), s.url, s.is_full(),
-                             s.has(feature_comparisons)};
+                             s.has(feature_comparisons), s.beats.timeouts};
         }
         *circle = areas_.view().refresh(c);
     });
@@ -142,7 +143,7 @@ void area_links::follow_member() {
     if (!areas_.is_running()) return;
     std::erase_if(links, [this](const auto& e) { return offers_.find(e.first) != nullptr; });
     for (auto& [id, one] : links) {
-        channels->add_link(id, std::move(one.url));
+        channels->add_link(id, std::move(one.url), one.timeouts);
         offers_.add_link(id, one.peer.name, one.full);
         offers_.find(id)->since = areas_.now();
         offers_.find(id)->awaits_end = one.full && one.peer.is_new;

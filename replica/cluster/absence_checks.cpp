@@ -14,7 +14,7 @@ absence_checks::absence_checks(const replica_options& options, step_context& ste
 void absence_checks::begin(std::vector<std::string> gone, instant now, instant deadline,
                            std::function<void(result<void>)> callback) {
     checks_.push_back(
-        {std::move(gone), now.after_ms(limits::withdrawal_ms), deadline, std::move(callback)});
+        {std::move(gone), now.after_ms(sessions_.relink_ms()), deadline, std::move(callback)});
     step_.again();
 }
 

@@ -13,7 +13,7 @@ namespace weft {
 // Owns the checks that members which an operator calls gone are not reached, for claims in any area.
 //
 // One look at the map would not do: a dead member is still stated for some seconds, and a living one may be
-// about to dial again. So a check first lets limits::withdrawal_ms pass. Then it asks all neighbours, and
+// about to dial again. So a check first lets sessions::relink_ms pass. Then it asks all neighbours, and
 // goes on asking while one of the members has been unreached too briefly to count as away.
 class absence_checks {
 public:

@@ -96,7 +96,9 @@ std::vector<catalogue_write> member_registration::own_entry() {
     const listed_member* own = membership_.listed().find(options_.name);
     if (own != nullptr && options_.stands_in) return {};
     member_settings known = own == nullptr ? member_settings{} : own->stated;
-    member_settings states{addresses_.own().url(), options_.region};
+    std::vector<std::string> also = addresses_.own().all();
+    member_settings states{also.empty() ? "" : also.front(), options_.region};
+    if (!also.empty()) also.erase(also.begin());
     // These are stated only where they differ from the default, or were stated before.
     if (known.priority || options_.priority != default_priority)
         states.priority = options_.priority;
@@ -109,9 +111,10 @@ std::vector<catalogue_write> member_registration::own_entry() {
     if (own != nullptr && known.url == states.url && known.region == states.region &&
         known.priority == states.priority && known.observer == states.observer &&
         known.http == states.http && known.partial == states.partial &&
-        known.metered == states.metered)
+        known.metered == states.metered && own->stated_also == also)
         return {};
     std::vector<catalogue_write> writes = writes_of(options_.name, states, true);
+    if (!also.empty()) writes.push_back(write_of_also(options_.name, also));
     if (own == nullptr) {
         if (membership_.listed().is_gone(options_.name))
             writes.push_back(return_of(options_.name, ids_.id()));
@@ -179,9 +182,10 @@ void member_registration::replace_old_name(std::vector<catalogue_write>& writes)
 
 std::vector<member> member_registration::members_to_be() const {
     std::vector<member> out = membership_.planned_members();
+    const std::vector<std::string> urls = addresses_.own().all();
     if (!membership_.is_removed() && membership_.listed().find(options_.name) == nullptr)
         out.push_back({.name = options_.name,
-                       .url = addresses_.own().url(),
+                       .url = urls.empty() ? "" : urls.front(),
                        .region = options_.region,
                        .partial = options_.is_partial()});
     for (const auto& [id, s] : sessions_) {

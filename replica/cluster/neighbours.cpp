@@ -1,5 +1,6 @@
 #include "replica/cluster/neighbours.hpp"
 
+#include "base/check.hpp"
 #include "base/limits.hpp"
 #include "replica/links/join_addresses.hpp"
 #include "topology/link_graph.hpp"
@@ -111,7 +112,7 @@ void neighbours::follow_plan(std::vector<member> members) {
             if (links_only_full && one.partial) continue;
             auto entry = peers_.named(one.name);
             bool met = entry && (peers_[*entry].session || peers_[*entry].given);
-            if (met || !one.url.empty() || !addresses_.own().url().empty()) wanted.insert(one.name);
+            if (met || !one.url.empty() || addresses_.own().is_dialable()) wanted.insert(one.name);
         }
         dialed = wanted;
     };
@@ -180,7 +181,7 @@ void neighbours::follow_map() {
     // A complete mesh dials everybody anyway.
     search_.follow(is_listed && list.shape.allows_search() && !membership_.complete_mesh() &&
                    !options_.stands_in && !membership_.knows_removal());
-    peers_.is_dialed_by_missing = search_.is_in_majority() && !addresses_.own().url().empty();
+    peers_.is_dialed_by_missing = search_.is_in_majority() && addresses_.own().is_dialable();
     if (ways == interests_.ways()) return;
     interests_.follow(std::move(ways));
     membership_.note_news(); // areas take the same ways
@@ -261,8 +262,8 @@ void neighbours::search() {
     membership_.mark(stale::links);
     if (p->dialing.dials || p->paused || p->dialing.connecting || p->session)
         return; // the entry was given with that URL
-    p->plan.is_searched = p->dialing.connecting = true;
-    step_.ask(dial{peers_.id_of(*p), p->url});
+    p->plan.is_searched = true;
+    peers_.begin_dial(*p);
 }
 
 // ---- the peer table
@@ -270,13 +271,15 @@ void neighbours::search() {
 // The entry of a listed member: one that bears its name, or one that was given with its URL and did not
 // answer yet.
 peer_entry* neighbours::entry_for(const member& listed) {
+    const listed_member* whole = membership_.listed().find(listed.name);
+    WEFT_CHECK(whole != nullptr);
     auto first = [this](auto fits) {
         auto found = std::find_if(peers_.begin(), peers_.end(), fits);
         return found == peers_.end() ? nullptr : &*found;
     };
     peer_entry* found = first([&](const peer_entry& p) { return p.name == listed.name; });
     peer_entry* given = first([&](const peer_entry& p) {
-        return !listed.url.empty() && p.url == listed.url && !p.joins &&
+        return !listed.url.empty() && whole->is_at(p.url) && !p.joins &&
                (p.name.empty() || (p.given && !peers_.is_of_other_member(p, listed.name)));
     });
     if (found != nullptr && given != nullptr && found != given) { // it came by itself, too
@@ -297,6 +300,10 @@ peer_entry* neighbours::entry_for(const member& listed) {
     if (!found->session) found->metered = listed.metered;
     found->plan.dialable = !listed.url.empty() || found->given;
     if (!listed.url.empty() && !found->given) found->url = listed.url;
+    std::vector<std::string>& also = found->dialing.also;
+    also.assign(whole->also().begin(), whole->also().end());
+    if (!also.empty()) also.insert(also.begin(), listed.url);
+    std::erase(also, found->url); // a URL that was given goes first
     return found;
 }
 
@@ -324,7 +331,7 @@ void neighbours::count_members() {
         if (one.what.name == options_.name) continue;
         names.insert(one.what.name);
         auto unnamed = std::find_if(peers_.begin(), peers_.end(), [&](const peer_entry& p) {
-            return p.given && p.name.empty() && p.url == one.what.url;
+            return p.given && p.name.empty() && one.is_at(p.url);
         });
         if (unnamed != peers_.end() && !peers_.named(one.what.name)) unnamed->name = one.what.name;
     }
@@ -482,8 +489,7 @@ void neighbours::dial_what_is_due() {
             p.dialing.next_dial = step_.now.after_ms(limits::heartbeat_ms);
             continue;
         }
-        p.dialing.connecting = true;
-        step_.ask(dial{peers_.id_of(p), p.url});
+        peers_.begin_dial(p);
     }
 }
 

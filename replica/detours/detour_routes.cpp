@@ -73,7 +73,7 @@ std::optional<std::string> member_named(const core& common, std::string_view nam
     const catalogue& list = common.links.membership.listed();
     if (list.find(name) == nullptr) {
         for (const listed_member& one : list.members) {
-            if (one.what.url == name_url_or_id) name = one.what.name;
+            if (one.is_at(name_url_or_id)) name = one.what.name;
         }
         for (const auto& [id, known] : common.data.history.origins()) {
             if (to_string(id) == name_url_or_id) name = known.who.member;

@@ -171,7 +171,7 @@ result<void> history::apply_own(const operation& op) {
     dot at{ids_.id(), own_.next_counter()};
     readers_.close(); // until the change ends or is rolled back
     note_sums(op);
-    if (op.path.front() == attachments_key) [[unlikely]]
+    if (is_reserved(op.path.front())) [[unlikely]]
         reserved_.note(op);
     if (state_.expiries().had_carried() && moved_document(state_, op.path.front()) != nullptr)
         arbiter_.documents().note_moved(op.path.front());

@@ -65,13 +65,15 @@ void handshake::on_link_up(const link_up& up) {
     s.tries = tries;
     s.url = up.url;
     s.certified = up.certified;
+    s.beats.timeouts = up.timeouts;
     s.opened = s.last_heard = step_.now;
     s.beats.next_heartbeat = step_.now.after_ms(limits::heartbeat_ms);
     s.interest.next_repair = step_.now.after_ms(limits::repair_ms);
     session& kept = sessions_.add(std::move(s));
     // On the first dial of a URL we let the peer say Hello first. It may be linked with us already under
     // another URL, and would take our Hello as a request to replace that link. The same holds for a URL that
-    // leads to another member. But the other end of a cable learns only from our Hello that we are there.
+    // leads to another member, as one of several addresses may. But the other end of a cable learns only
+    // from our Hello that we are there.
     peer_entry* dialed = sessions_.entry_of(kept);
     if (options_.is_device() || !options_.check_public(up.url) ||
         (dialed == nullptr && !had_quiet_link_))
@@ -81,7 +83,8 @@ void handshake::on_link_up(const link_up& up) {
     } else if (!tries && std::exchange(dialed->dialing.sends_preface, false)) {
         sessions_.send(kept,
                        share_lists(kept)); // an older release ends this link, and takes the next
-    } else if (!dialed->name.empty() && !dialed->dialing.misleads && !tries) {
+    } else if (!dialed->name.empty() && !dialed->dialing.misleads && dialed->dialing.also.empty() &&
+               !tries) {
         greet(kept);
     }
 }
@@ -90,7 +93,7 @@ void handshake::on_dial_failed(const dial_failed& failed) {
     peer_entry& p = peers_[failed.peer];
     p.dialing.connecting = false;
     if (!p.tries.empty()) return addresses_.on_tried(p, failed.why);
-    peers_.cannot_reach(p, failed.why);
+    peers_.cannot_reach(p, failed.why, failed.lacks_scheme);
 }
 
 hello_message handshake::make_hello() const {
@@ -367,7 +370,8 @@ void handshake::open(session& s, const hello_message& hello) {
     peer_entry& entry = peers_[*s.peer];
     entry.session = s.id;
     if (s.dialed && !s.greeting.by_join) entry.dialing.connecting = false;
-    if (s.dialed && s.url == entry.url) entry.dialing.misleads = false;
+    if (s.dialed && entry.is_at(s.url)) entry.dialing.misleads = false;
+    entry.dialing.passed_over.clear();
     entry.ever_open = true;
     entry.may_not_count_us = s.greeting.by_join;
     entry.stopped = false;
@@ -453,11 +457,12 @@ void handshake::hear_tried(session& s, const message& incoming) {
 // peer, and counts as no member, unless the list of members has it for another one.
 void handshake::leave_out(session& s) {
     peer_entry* dialed = sessions_.entry_of(s);
+    const std::string url = s.url;
     s.peer.reset(); // what becomes of the entry is decided here
     teardown_.drop(s.id, {errc::closed, "it leads to this replica itself"}, false);
     if (dialed == nullptr) return;
     if (peers_.is_of_other_member(*dialed, options_.name))
-        return peers_.mislead(*dialed, "this replica itself");
+        return peers_.mislead(*dialed, url, "this replica itself");
     if (!std::exchange(dialed->dialing.led_here, true))
         step_.report(severity::info, "peer.self",
                      dialed->url + " leads to this replica itself: it counts as no other member");
@@ -480,7 +485,7 @@ bool handshake::leads_elsewhere(session& s, const hello_message& hello) {
     peer_entry* entry = sessions_.entry_of(s);
     if (entry == nullptr || !s.dialed || !peers_.is_of_other_member(*entry, hello.name))
         return false;
-    peers_.mislead(*entry, "'" + hello.name + "'");
+    peers_.mislead(*entry, s.url, "'" + hello.name + "'");
     s.peer = peers_.named(hello.name);
     bool linked = std::any_of(sessions_.begin(), sessions_.end(), [&](const auto& e) {
         const session& other = e.second;

@@ -18,7 +18,7 @@ bool is_lan(const peer_entry& address) { return url_scheme(address.url) == "lan"
 
 // Whether a member that this replica does not know may be there. Only listed members answer on a LAN.
 bool is_unexplored(const peer_entry& address, const catalogue& listed) {
-    auto has_it = [&](const listed_member& one) { return one.what.url == address.url; };
+    auto has_it = [&](const listed_member& one) { return one.is_at(address.url); };
     if (std::ranges::any_of(listed.members, has_it)) return false;
     if (is_lan(address) && listed.exists) return is_of_wrong_cluster(address);
     return (!address.met && !address.dialing.led_here) || is_of_wrong_cluster(address);
@@ -35,7 +35,7 @@ void choose_join_addresses(peer_table& all, const catalogue& listed, line_kind l
         if (!address.joins) continue;
         peer_dialing& how = address.dialing;
         auto twin = std::ranges::find_if(all, [&](const peer_entry& p) {
-            return !p.joins && p.url == address.url && p.plan.calls_until == instant{} &&
+            return !p.joins && p.is_at(address.url) && p.plan.calls_until == instant{} &&
                    (p.dialing.dials || p.session || p.paused);
         });
         bool has_twin = twin != all.end();

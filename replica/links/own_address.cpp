@@ -32,9 +32,12 @@ bool only_this_machine(std::string_view host) {
 
 } // namespace
 
-own_address::own_address(const std::string& advertised, std::span<const std::string> listening)
-    : url_(advertised) {
-    auto wide = [](const std::string& url) { return is_every_address(host_of(url)); };
+bool is_wildcard_url(std::string_view url) { return is_every_address(host_of(url)); }
+
+own_address::own_address(const std::string& advertised, std::span<const std::string> listening,
+                         std::vector<std::string> also)
+    : url_(advertised), also_(std::move(also)) {
+    const auto wide = is_wildcard_url;
     if (wide(url_)) url_.clear(); // nobody is reached there
     if (!url_.empty()) return;
     auto local = [](const std::string& url) { return only_this_machine(host_of(url)); };
@@ -48,6 +51,15 @@ own_address::own_address(const std::string& advertised, std::span<const std::str
     if (auto found = std::find_if(listening.begin(), listening.end(), wide);
         found != listening.end())
         unknown_ = wildcard_listener_ = *found;
+}
+
+std::vector<std::string> own_address::all() const {
+    std::vector<std::string> out;
+    if (!url_.empty()) out.push_back(url_);
+    for (const std::string& one : also_) {
+        if (std::ranges::count(out, one) == 0) out.push_back(one);
+    }
+    return out;
 }
 
 std::string own_address::beside(const std::string& served) const {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 namespace weft {
 
@@ -19,9 +20,13 @@ class own_address {
 public:
     own_address() = default;
     // `advertised` may be empty.
-    own_address(const std::string& advertised, std::span<const std::string> listening);
-    // Empty if nobody dials this replica.
+    own_address(const std::string& advertised, std::span<const std::string> listening,
+                std::vector<std::string> also = {});
+    // The first address; empty if there is none, or if it is not known yet.
     [[nodiscard]] const std::string& url() const { return url_; }
+    // That one, and the further addresses that an operator gave. Each stands once.
+    [[nodiscard]] std::vector<std::string> all() const;
+    [[nodiscard]] bool is_dialable() const { return !url_.empty() || !also_.empty(); }
     // The listener whose address is to be learned; empty if the replica knows where it is reached.
     [[nodiscard]] const std::string& unknown() const { return unknown_; }
 
@@ -41,13 +46,14 @@ public:
     [[nodiscard]] bool learn(const std::string& url);
     // A member found no URL that leads here. True the first time, when that is to be reported.
     [[nodiscard]] bool missed() {
-        return !unknown_.empty() && url_.empty() && !std::exchange(reported_miss_, true);
+        return !unknown_.empty() && !is_dialable() && !std::exchange(reported_miss_, true);
     }
     // A link with that URL ended.
     void lost_link(const std::string& url, bool was_last);
 
 private:
     std::string url_;
+    std::vector<std::string> also_;
     std::string wildcard_listener_; // the listener at all addresses; empty if an address was given
     std::string unknown_;
     session_id last_asked_{};
@@ -55,6 +61,9 @@ private:
     unsigned questions_ = 0;
     bool reported_miss_ = false;
 };
+
+// Whether a URL names all addresses of a machine, as tcp://0.0.0.0:7411 does.
+[[nodiscard]] bool is_wildcard_url(std::string_view url);
 
 // The URL of a listener at all addresses, with the host of the URL `from` in their place. Empty if other
 // members cannot use that host.

@@ -4,6 +4,8 @@
 #include "replica/types/status.hpp"
 #include "transport/message.hpp"
 
+#include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -54,6 +56,12 @@ struct peer_dialing {
     instant next_dial;
     bool sends_preface = false; // the last link was quiet
     peer_idle idle;
+
+    // Of a member with several addresses.
+    std::vector<std::string>
+        also; // those after the entry's URL; `neighbours` takes them from the list
+    // The addresses that took a link but did not lead to the member, and why. They wait until the rest fail.
+    std::map<std::string, std::string> passed_over;
 
     // Of an address to join by.
     std::string led_to;      // the member that answered last
@@ -152,6 +160,9 @@ struct peer_entry {
     std::optional<snapshot_ref> fetching;
     instant fetching_until;
 
+    [[nodiscard]] bool is_at(std::string_view address) const {
+        return url == address || std::ranges::count(dialing.also, address) > 0;
+    }
     [[nodiscard]] bool was_tried() const { return dialing.failures > 0 || ever_open || last_error; }
     // For people: its URL until its name is known.
     [[nodiscard]] const std::string& shown_name() const { return name.empty() ? url : name; }

@@ -186,13 +186,43 @@ void peers::schedule_dial(peer_entry& entry, bool after_failure) {
     entry.dialing.next_dial = step_.now.after_ms(static_cast<std::int64_t>(delay));
 }
 
-void peers::cannot_reach(peer_entry& p, const error& why) {
+void peers::begin_dial(peer_entry& p) {
+    std::vector<std::string> urls = p.dialing.also;
+    urls.insert(urls.begin(), p.url);
+    auto is_passed = [&p](const std::string& url) { return p.dialing.passed_over.contains(url); };
+    if (std::ranges::all_of(urls, is_passed)) p.dialing.passed_over.clear(); // the list has changed
+    std::erase_if(urls, is_passed);
+    p.dialing.connecting = true;
+    step_.ask(dial{id_of(p), urls.front(), {urls.begin() + 1, urls.end()}});
+}
+
+// A stream may open at once although nobody is at its other end, and a private address may lead to another
+// machine at each site. Such an address would win every race.
+bool peers::dials_other_address(peer_entry& p, const std::string& url, const error& why) {
+    auto& passed = p.dialing.passed_over;
+    if (p.dialing.also.empty() || p.paused || p.dialing.connecting) return false;
+    auto is_left = [&](const std::string& one) { return one != url && !passed.contains(one); };
+    if (!p.is_at(url) || !(is_left(p.url) || std::ranges::any_of(p.dialing.also, is_left)))
+        return false;
+    passed[url] = why.detail.starts_with(url) ? why.detail : url + ": " + why.detail;
+    begin_dial(p);
+    return true;
+}
+
+void peers::cannot_reach(peer_entry& p, error why, bool lacks_scheme) {
+    const auto passed = std::exchange(p.dialing.passed_over, {});
+    // Addresses that this member cannot dial are no news beside one that it could.
+    if (!passed.empty() && why.code == errc::invalid_argument) why = {errc::unreachable, ""};
+    for (const auto& [url, reason] : passed)
+        why.detail += (why.detail.empty() ? "" : "; ") + reason;
+    const bool names_url = !p.dialing.also.empty() || why.detail.starts_with(p.url);
     // Most dials of a search fail. The member is reported as away in any case.
     if (!p.plan.is_searched && (!p.last_error || p.last_error->detail != why.detail))
-        step_.report(severity::warning, "peer.unreachable",
-                     why.detail.starts_with(p.url) ? why.detail : p.url + ": " + why.detail);
+        step_.report(lacks_scheme && passed.empty() ? severity::info : severity::warning,
+                     "peer.unreachable", names_url ? why.detail : p.url + ": " + why.detail);
     p.last_error = why;
     if (why.code == errc::unauthenticated) note_refused_login(p);
+    if (p.url.starts_with("tls+exec:")) ++p.dialing.ended_programs; // in the handshake
     note_away(p, true);
     schedule_dial(p, true);
 }
@@ -205,7 +235,7 @@ void peers::note_refused_login(peer_entry& p) {
                      " s, so that the account is not locked. 'weft link redial' tries at once");
 }
 
-void peers::mislead(peer_entry& p, const std::string& where) {
+void peers::mislead(peer_entry& p, const std::string& url, const std::string& where) {
     p.dialing.connecting = false;
     p.dialing.misleads = true;
     if (p.session) return;
@@ -215,8 +245,13 @@ void peers::mislead(peer_entry& p, const std::string& where) {
         p.dialing.dials = false;
         return;
     }
-    cannot_reach(p, {errc::unreachable, "it leads to " + where + ", and no longer to '" + p.name +
-                                            "'. That member will state its new address"});
+    if (p.dialing.also.empty())
+        return cannot_reach(
+            p, {errc::unreachable, "it leads to " + where + ", and no longer to '" + p.name +
+                                       "'. That member will state its new address"});
+    const error why{errc::unreachable,
+                    url + ": it leads to " + where + ", and not to '" + p.name + "'"};
+    if (!dials_other_address(p, url, why)) cannot_reach(p, why);
 }
 
 void peers::note_away(peer_entry& entry, bool away) {
@@ -274,7 +309,7 @@ result<peer_id> peers::find(std::string_view name_url_or_id) const {
     std::optional<peer_id> address; // to join by
     for (const peer_entry& p : *this) {
         if (p.url.empty()) continue; // merged into another
-        bool same = (!p.name.empty() && p.name == name_url_or_id) || p.url == name_url_or_id ||
+        bool same = (!p.name.empty() && p.name == name_url_or_id) || p.is_at(name_url_or_id) ||
                     (p.id != replica_id{} && to_string(p.id) == name_url_or_id);
         if (same && !p.joins) return id_of(p);
         if (same) address = id_of(p);

@@ -63,11 +63,16 @@ public:
     [[nodiscard]] bool had_all(const peer_entry& p) const;
 
     void schedule_dial(peer_entry& entry, bool after_failure);
-    void cannot_reach(peer_entry& p, const error& why);
+    // Dials all addresses of that peer that are not passed over.
+    void begin_dial(peer_entry& p);
+    // A link to `url` has ended without a session with that peer. True if other addresses are dialed now.
+    [[nodiscard]] bool dials_other_address(peer_entry& p, const std::string& url, const error& why);
+    // `lacks_scheme` is as in dial_failed.
+    void cannot_reach(peer_entry& p, error why, bool lacks_scheme = false);
     // A proxy or a program could not log in. Call it before schedule_dial.
     void note_refused_login(peer_entry& p);
-    // The URL of that peer led to another member, or to this replica.
-    void mislead(peer_entry& p, const std::string& where);
+    // A URL of that peer led to another member, or to this replica.
+    void mislead(peer_entry& p, const std::string& url, const std::string& where);
     // The link with that peer is down, or up again: see `neighbours`.
     void note_away(peer_entry& entry, bool away);
     // Tells initial_sync how far dialing has come.

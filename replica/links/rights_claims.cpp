@@ -150,7 +150,7 @@ result<void> rights_claims::announce_claim() {
                          }
                      });
     claim_->announced = true;
-    claim_->relinked_at = step_.now.after_ms(limits::withdrawal_ms);
+    claim_->relinked_at = step_.now.after_ms(sessions_.relink_ms());
     claim_->poll.emplace(detours_, detour_purpose::call, step_.now);
     membership_.mark(stale::plan); // everybody is to be linked
     teardown_.drop_all({errc::closed, "this replica claims rights"});

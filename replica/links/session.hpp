@@ -3,6 +3,7 @@
 #include "base/ids.hpp"
 #include "replica/step/detour_end.hpp"
 #include "replica/types/status.hpp"
+#include "transport/link_timeouts.hpp"
 #include "transport/message.hpp"
 
 #include <map>
@@ -191,6 +192,7 @@ struct session_acks {
 
 // Of `heartbeats`.
 struct session_beats {
+    link_timeouts timeouts; // of the link
     instant next_heartbeat;
     instant pinged;   // when we sent the newest ping
     instant answered; // when we sent the newest ping that the peer answered

@@ -98,7 +98,11 @@ void session_teardown::forget(session_id id, const error& why) {
             entry->fetching = gone.state.serving;
             entry->fetching_until = step_.now.after_ms(limits::transfer_return_ms_max);
         }
-        if (!entry->session) {
+        const bool goes_on = !entry->session && gone.dialed && !gone.open &&
+                             why.code != errc::closed &&
+                             peers_.dials_other_address(*entry, gone.url, why);
+        if (!entry->session && !goes_on) {
+            entry->dialing.passed_over.clear();
             peers_.note_away(*entry, true);
             if (!entry->paused) entry->last_error = why;
             if (gone.runs_program() && !gone.open && !entry->paused)

@@ -127,9 +127,9 @@ bool sessions::owes(const session& s) const {
 }
 
 instant sessions::stalls_at(const session& s) const {
-    instant out = owes(s) ? s.flow.moved.after_ms(limits::stall_ms_max) : instant::never();
+    instant out = owes(s) ? s.flow.moved.after_ms(s.beats.timeouts.stall_ms()) : instant::never();
     if (s.flow.frames_taken < s.flow.frames_bytes)
-        out = std::min(out, s.flow.link_moved.after_ms(limits::stall_ms_max));
+        out = std::min(out, s.flow.link_moved.after_ms(s.beats.timeouts.stall_ms()));
     return out;
 }
 

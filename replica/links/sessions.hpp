@@ -21,6 +21,9 @@ public:
              const history& history, peers& peers);
 
     session& add(session fresh) {
+        if (const link_timeouts& its = fresh.beats.timeouts;
+            its.handshake_ms > limits::handshake_ms_max)
+            slow_handshake_ms_ = std::max(slow_handshake_ms_, its.whole_handshake_ms());
         auto& table = fresh.detour ? detours_ : all_;
         return table.emplace(fresh.id, std::move(fresh)).first->second;
     }
@@ -114,6 +117,11 @@ public:
     [[nodiscard]] const session* over_budget() const;
     [[nodiscard]] std::size_t vector_bytes() const { return vector_bytes_; }
 
+    // Within this time a living member is linked again after a break, also over the slowest line so far.
+    [[nodiscard]] std::int64_t relink_ms() const {
+        return limits::withdrawal_ms + slow_handshake_ms_;
+    }
+
     // Of each session, and of the sums over all.
     void check_invariants() const;
 
@@ -135,6 +143,7 @@ private:
     // How often each waits. Until then its memory is kept, so that no other run gets its address.
     std::map<run_in_memory, std::pair<shared_bytes, std::size_t>> shared_runs_;
     std::size_t vector_bytes_ = 0;
+    std::int64_t slow_handshake_ms_ = 0;
 };
 
 } // namespace weft

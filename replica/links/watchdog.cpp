@@ -14,14 +14,12 @@ static_assert(doubt_ms < limits::silence_ms_max && doubt_ms < limits::handshake_
 // any link waits less.
 constexpr std::int64_t quiet_answer_ms = 15'000;
 constexpr std::int64_t suspect_answer_ms = 3'000;
-// What an area has sent is noticed up to one heartbeat later.
-constexpr std::int64_t prompt_answer_ms = limits::silence_ms_max - limits::heartbeat_ms;
 
 // When a session that is not open has to end. Our Hello may be the answer to a preface, and then the peer
 // needs another round trip.
 instant hello_due(const session& s) {
     if (s.runs_program()) return s.opened.after_ms(limits::program_start_ms_max);
-    return std::max(s.opened, s.greeting.greeted_at).after_ms(limits::handshake_ms_max);
+    return std::max(s.opened, s.greeting.greeted_at).after_ms(s.beats.timeouts.handshake_ms);
 }
 
 } // namespace
@@ -36,19 +34,23 @@ watchdog::watchdog(const replica_options& options, step_context& step, history& 
 // is watched.
 instant watchdog::doubted_from(const session& s) const {
     if (!options_.is_common()) return instant::never();
-    if (s.open && s.beats.is_suspect && s.expects_answer())
-        return s.beats.expects_from.after_ms(suspect_answer_ms - doubt_ms);
+    const std::int64_t silence_ms = s.beats.timeouts.silence_ms;
+    if (s.open && s.beats.is_suspect && s.expects_answer()) {
+        const std::int64_t slower_ms = silence_ms - limits::silence_ms_max;
+        return s.beats.expects_from.after_ms(suspect_answer_ms + slower_ms - doubt_ms);
+    }
     if (s.beats.is_prompt) {
         if (s.beats.pinged <= s.beats.answered) return instant::never();
-        return std::max(s.beats.expects_from.after_ms(prompt_answer_ms),
-                        s.last_heard.after_ms(limits::silence_ms_max))
+        // What an area has sent is noticed up to one heartbeat later.
+        return std::max(s.beats.expects_from.after_ms(silence_ms - limits::heartbeat_ms),
+                        s.last_heard.after_ms(silence_ms))
             .after_ms(-doubt_ms);
     }
     if (s.is_quiet())
-        return s.expects_answer() ? s.beats.expects_from.after_ms(quiet_answer_ms - doubt_ms)
-                                  : instant::never();
-    return s.open ? s.last_heard.after_ms(limits::silence_ms_max - doubt_ms)
-                  : hello_due(s).after_ms(-doubt_ms);
+        return s.expects_answer()
+                   ? s.beats.expects_from.after_ms(std::max(quiet_answer_ms, silence_ms) - doubt_ms)
+                   : instant::never();
+    return s.open ? s.last_heard.after_ms(silence_ms - doubt_ms) : hello_due(s).after_ms(-doubt_ms);
 }
 
 // Why a session has to end: no Hello came, or the peer was silent for too long. A process that was suspended
@@ -68,14 +70,14 @@ std::optional<error> watchdog::why_lost(session& s) const {
                                           std::to_string(hello_due(s).ms_since(s.opened)) + " ms"};
     }
     std::int64_t silent_ms = step_.now.ms_since(s.last_heard);
-    if (!s.beats.is_suspect && silent_ms < limits::silence_ms_max) return std::nullopt;
+    if (!s.beats.is_suspect && silent_ms < s.beats.timeouts.silence_ms) return std::nullopt;
     return error{errc::link_lost,
                  s.name + " (" + s.url + ") was silent for " + std::to_string(silent_ms) + " ms"};
 }
 
 void watchdog::tick() {
     std::vector<std::pair<session_id, error>> lost;
-    std::vector<session_id> taking_nothing;
+    std::vector<std::pair<session_id, std::uint32_t>> taking_nothing; // and for how many ms
     bool refresh = false;
     for (auto& [id, s] : sessions_) {
         if (auto why = why_lost(s)) {
@@ -84,7 +86,7 @@ void watchdog::tick() {
         }
         if (!s.open) continue;
         if (sessions_.stalled(s)) {
-            taking_nothing.push_back(id);
+            taking_nothing.emplace_back(id, s.beats.timeouts.stall_ms());
             continue;
         }
         heartbeats_.tick(s);
@@ -100,9 +102,9 @@ void watchdog::tick() {
         refresh = interests_.check_for_repair(s) || refresh;
     }
     for (const auto& [id, why] : lost) teardown_.drop(id, why, false);
-    for (session_id id : taking_nothing) {
+    for (const auto& [id, stall_ms] : taking_nothing) {
         error why{errc::over_limit, "the peer accepted none of the data that was sent for " +
-                                        std::to_string(limits::stall_ms_max / 1000) + " s"};
+                                        std::to_string(stall_ms / 1000) + " s"};
         step_.ask(close_link{id, notice_message{why.code, why.detail, true}});
         teardown_.forget(id, why);
     }

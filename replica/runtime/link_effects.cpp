@@ -23,7 +23,13 @@ void link_effects::on_drained(session_id id) {
 void link_effects::adopt(std::unique_ptr<link> fresh, std::optional<peer_id> peer,
                          std::shared_ptr<device_account> device,
                          std::shared_ptr<const detour_up> detour) {
-    link_up up{{}, peer, fresh->peer(), fresh->certified(), std::move(device), std::move(detour)};
+    link_up up{{},
+               peer,
+               fresh->peer(),
+               fresh->certified(),
+               std::move(device),
+               std::move(detour),
+               fresh->timeouts()};
     session_id id = up.session = up.detour ? table_.add_detour(std::move(fresh))
                                            : table_.add(std::move(fresh), up.device != nullptr);
     driver_.happened(std::move(up));

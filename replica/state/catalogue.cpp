@@ -2,6 +2,7 @@
 
 #include "base/reserved_key.hpp"
 #include "replica/state/primary_copy.hpp"
+#include "transport/limits.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -149,6 +150,10 @@ listed_member read_member(std::string_view name, const fields_of& all) {
     out.http = out.set.http.value_or(out.stated.http.value_or(""));
     out.returned = parse_replica_id(all.text("returned").value_or("")).value_or(replica_id{});
     out.rewritten = vector_in(all.text("rewritten").value_or(""));
+    // Releases before 0.6.0 leave this field as it is when they state another URL.
+    if (all.were_set_together("own_also", "own_url"))
+        out.stated_also = names_in(all.text("own_also").value_or(""));
+    out.stated_also.resize(std::min(out.stated_also.size(), limits::further_addresses_max));
     return out;
 }
 
@@ -163,6 +168,10 @@ std::set<std::uint64_t> ids_in(const map_store& ids) {
 }
 
 } // namespace
+
+bool listed_member::is_at(std::string_view url) const {
+    return what.url == url || std::ranges::count(also(), url) > 0;
+}
 
 const listed_member* catalogue::find(std::string_view name) const {
     auto found = std::lower_bound(
@@ -285,6 +294,13 @@ std::vector<catalogue_write> writes_of(const std::string& name, const member_set
     if (what.partial && by_itself) add("own_partial", *what.partial);
     if (what.metered && by_itself) add("own_metered", *what.metered);
     return out;
+}
+
+catalogue_write write_of_also(const std::string& name, std::span<const std::string> urls) {
+    std::string text;
+    for (const std::string& one : urls)
+        text += (text.empty() ? "" : std::string(1, between_names)) + one;
+    return {{members_field, name, "own_also"}, text};
 }
 
 // Also deletes the URL and region that the member stated. If the removal turns out to be void, the member

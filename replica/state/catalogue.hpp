@@ -25,6 +25,13 @@ struct listed_member {
     std::string http;                          // where programs reach it
     // The changes of the member's old directory that it wrote again under release 0.2.0, after a removal.
     version_vector rewritten;
+    std::vector<std::string> stated_also; // its further addresses
+
+    // The addresses to dial after `what.url`. An operator's URL overrides them all.
+    [[nodiscard]] std::span<const std::string> also() const {
+        return set.url ? std::span<const std::string>() : stated_also;
+    }
+    [[nodiscard]] bool is_at(std::string_view url) const;
 };
 
 // Writes `content` into a field below a reserved key; with no content it deletes the field.
@@ -65,6 +72,9 @@ struct catalogue {
 [[nodiscard]] std::vector<removal> take_void(std::vector<removal>& all);
 
 [[nodiscard]] catalogue read_catalogue(const keyspace& state);
+// A member's further addresses. They count only in one change with its `url`.
+[[nodiscard]] catalogue_write write_of_also(const std::string& name,
+                                            std::span<const std::string> urls);
 // All ids that members drew for the list, also those that do not count.
 [[nodiscard]] std::set<std::uint64_t> list_ids(const keyspace& state);
 

@@ -100,6 +100,7 @@ struct release_state {
 struct dial { // answered with link_up or dial_failed
     peer_id peer{};
     std::string url;
+    std::vector<std::string> also = {}; // further addresses of the same peer; one link is made
 };
 struct open_detour { // answered with link_up or detours::on_refused_here
     detour_end with;

@@ -5,6 +5,7 @@
 #include "replica/storage/snapshot_store.hpp"
 #include "replica/storage/transfer_store.hpp"
 #include "replica/types/bundle.hpp"
+#include "transport/link_timeouts.hpp"
 #include "transport/message.hpp"
 
 #include <memory>
@@ -26,10 +27,12 @@ struct link_up { // dialed, if there is a peer, or accepted
     std::optional<std::vector<std::string>> certified = {}; // as link::certified
     std::shared_ptr<device_account> device = {};            // the channel of a device, at a member
     std::shared_ptr<const detour_up> detour = {};
+    link_timeouts timeouts = {};
 };
 struct dial_failed {
     peer_id peer{};
     error why;
+    bool lacks_scheme = false; // this member has no transport for any of the addresses
 };
 struct received {
     session_id session{};

@@ -200,6 +200,9 @@ struct replica_options {
     std::shared_ptr<key_cache> cache = {};
     // Set by weft, for each area.
     std::shared_ptr<block_store> blocks = {};
+    // Further URLs at which other members reach this one, such as a radio beside a LAN. At most
+    // limits::further_addresses_max. Others try the first address, and then these in their order.
+    std::vector<std::string> advertise_also = {};
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

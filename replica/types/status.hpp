@@ -212,10 +212,11 @@ struct member_status {
     bool partial = false; // it holds only some areas
     // If the plan links this partial member with a single full member: the name of that full member.
     std::string depends_on = {};
-    bool metered = false;              // its line
-    std::string via = {};              // of a relayed one: the first member on the way
-    lag_level lag = lag_level::normal; // of a relayed one: the worst on the way
-    bool stopped = false;              // it is away because it has stopped cleanly
+    bool metered = false;                     // its line
+    std::string via = {};                     // of a relayed one: the first member on the way
+    lag_level lag = lag_level::normal;        // of a relayed one: the worst on the way
+    bool stopped = false;                     // it is away because it has stopped cleanly
+    std::vector<std::string> other_urls = {}; // where others reach it beside `url`
 
     // What a plan needs to know about it.
     [[nodiscard]] member planned() const {

@@ -92,6 +92,8 @@ json::object json_of(const cluster_status& now) {
                                        {"heard_ms", m.heard_ms},
                                        {"lag_ops", m.lag_ops},
                                        {"kept_bytes", m.kept_bytes}});
+        if (!m.other_urls.empty())
+            members.back().as_object()["other_urls"] = json::value_from(m.other_urls);
     }
     json::array older(now.older_members.begin(), now.older_members.end());
     json::array open;
@@ -130,6 +132,8 @@ result<cluster_status> read_cluster(const json::value& answer) {
         member_status m;
         m.name = json::value_to<std::string>(one.at("name"));
         m.url = json::value_to<std::string>(one.at("url"));
+        if (const json::value* more = one.as_object().if_contains("other_urls"))
+            m.other_urls = json::value_to<std::vector<std::string>>(*more);
         m.region = json::value_to<std::string>(one.at("region"));
         m.cost = one.at("cost").to_number<std::uint32_t>();
         if (const json::value* votes =

@@ -180,6 +180,12 @@ class Examples(unittest.TestCase):
     def test_a_line_of_the_applications_own(self):
         self.assertEqual(self.output("own_line"), ["the shore counts 7 waves"])
 
+    def test_a_radio_beside_tcp_whose_whole_transport_is_in_the_manual(self):
+        self.assertEqual(self.output("radio"), ["the office counts 7 waves"])
+        transport = (ROOT / "examples/radio/transport.hpp").read_text()
+        self.assertLessEqual(len(transport.splitlines()), 40)
+        self.assertIn(transport[transport.index("// Joins"):], (ROOT / "docs/transports.md").read_text())
+
     def test_a_device_from_invitation_to_revocation(self):
         self.assertEqual(self.output("devices"), ["milk costs 1.20", "the till hears: revoked"])
 

@@ -9,7 +9,7 @@ import shutil
 import sys
 import time
 
-from program import DONE, NO_NODE, USAGE, WEFT, Case, Node, eventually, main, run
+from program import DONE, NO_NODE, USAGE, WEFT, Case, Node, eventually, main, reserve_port, run
 from proxy import proxy_to, web_certificate
 
 
@@ -93,10 +93,44 @@ class Programs(Linked):
         self.assertEqual(other.events().count("session.open far"), links_before)
 
 
+class Addresses(Linked):
+    def test_a_member_is_reached_at_a_further_address_from_a_flag_or_a_file(self):
+        deaf, first, second = (f"tcp://127.0.0.1:{reserve_port()}" for _ in range(3))
+        config = self.place / "weft.toml"
+        config.write_text(f'advertise_also = ["{second}"]\n')
+        office = Node(self, "office")
+        Node(self, "flag", "--join", office.url, "--advertise", deaf, "--advertise-also", first, listen=first)
+        Node(self, "file", "--join", office.url, "--advertise", deaf, "--config", config, listen=second)
+        van = Node(self, "van", "--join", office.url, listen=None)
+        eventually("both are linked", lambda: {first, second} <= {one["url"] for one in van.status()["peers"]})
+        self.assertIn(f" {deaf},{first} ", van.do("members"))
+        self.assertEqual(van.http("GET", "/v1/members")[1]["members"][0]["other_urls"], [second])
+        self.assertNotIn("warning", van.events())
+
+    def test_addresses_that_nobody_can_dial_are_refused(self):
+        for urls, words in ((["tcp://0.0.0.0:7411"], "name one of them"), (["exec:ssh gw"], "own options"),
+                            (["lan:"], "only with --join"), (["radio:1"], "no transport"),
+                            ([f"tcp://host:{port}" for port in range(1, 9)], "the limit is 7")):
+            flags = [word for url in urls for word in ("--advertise-also", url)]
+            self.refused(run("serve", "--dir", self.place / "a", *flags), USAGE, words)
+
+
 class Proxies(Linked):
     def secret(self, name):
         run("secret", "new", self.place / name)
         return "--secret", self.place / name
+
+    def test_a_program_carries_tls_to_a_listener_and_its_refused_login_is_noticed(self):
+        secret, script = self.secret("secret"), self.place / "pipe.py"
+        script.write_text("import os, select, socket, sys\n"
+                          "far = socket.create_connection(('127.0.0.1', int(sys.argv[1]))).detach()\n"
+                          "while data := os.read(one := select.select([0, far], [], [])[0][0], 4096):\n"
+                          "    os.write(far if one == 0 else 1, data)\n")
+        office = Node(self, "office", *secret, listen="tls://127.0.0.1:0")
+        url = f"tls+exec:{sys.executable} {script} {office.url.rsplit(':', 1)[1]}"
+        self.arrives(office, Node(self, "gateway", "--peer", url, *secret, listen=None))
+        denied = Node(self, "denied", "--peer", "tls+exec:sh -c 'echo Access denied >&2; exit 255'", *secret)
+        eventually("the pause is announced", lambda: "peer.login_refused" in denied.events())
 
     def test_the_secret_is_proved_through_a_proxy_that_ends_tls(self):
         tls, certificate = web_certificate(self.place)

@@ -200,6 +200,18 @@ class Upgrade(Case):
         self.assertIn(f"the hub '{leaf}' is ignored", members["a"].weft("topology").err)
         self.converged(*members.values())
 
+    def test_an_older_member_dials_the_first_of_two_addresses_and_passes_both_on(self):
+        first, second = (f"tcp://127.0.0.1:{reserve_port()}" for _ in range(2))
+        office = Member(self, "office")
+        ship = Member(self, "ship", "--join", office.url, "--listen", second, "--advertise", first,
+                      "--advertise-also", second, program=WEFT, listen=first)
+        older = Member(self, "older", "--join", office.url, listen=None)
+        newer = Member(self, "newer", "--join", office.url, program=WEFT, listen=None)
+        eventually("it dials", lambda: (older.peer("ship") or {}).get("url") == first)
+        eventually("both are listed", lambda: f"{first},{second}" in newer.do("members"))
+        ship.do("incr", "n", "--ack", "replicated=4")
+        self.assertNotIn("warning", ship.events() + older.events())
+
     def test_a_new_root_waits_for_the_last_older_member(self):
         members, links = self.tree_of_older_members()
         tree = links()

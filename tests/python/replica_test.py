@@ -79,6 +79,24 @@ def test_a_partial_member_joins_over_tls(place):
         assert robot.status()["name"].endswith("-robot7")
 
 
+def test_an_own_stream_has_tls_and_a_member_has_two_addresses(r):
+    command("secret", "new", "s")
+    near, far = socket.socketpair()
+    with near, far, weft.open("hub", name="hub", secret="s", advertise="tls://127.0.0.1:1",
+                              advertise_also="tls://127.0.0.1:2") as hub, \
+            weft.open("arm", name="arm", secret="s", join="tls+own:hub") as arm:
+        with pytest.raises(weft.InvalidArgument, match="no secret"):
+            r.accept_tls(far)
+        arm.link(near, "hub")
+        hub.accept_tls(far)
+        arm.wait_until_synced(PATIENCE_S)
+        arm["n"] = 1
+        arm.wait("replicated=2", PATIENCE_S)
+        assert hub["n"] == 1
+        hub.serve()
+        assert "tls://127.0.0.1:1,tls://127.0.0.1:2" in command("members", "--dir", "hub")
+
+
 def test_a_backup_is_restored(place):
     with weft.open("a", archive={"url": place / "archive"}) as r:
         r.area("x")["m"] = {"tags": {"é"}}

@@ -1,23 +1,25 @@
 #include "transport/adapter/adapter.hpp"
 
-#include "transport/adapter/descriptor_stream.hpp"
+#include "transport/adapter/adopted_stream.hpp"
+#include "transport/adapter/stream_linker.hpp"
+#include "transport/adapter/stream_opening.hpp"
 #include "transport/asio_loop.hpp"
-#include "transport/link_slots.hpp"
 #include "transport/registry.hpp"
-#include "transport/stream_link.hpp"
+#include "transport/tls_keys.hpp"
 
+#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <algorithm>
 #include <list>
 #include <mutex>
-#include <thread>
+#include <stdexcept>
 
 namespace weft {
 namespace net = boost::asio;
 namespace {
 
-using opened_stream = result<std::unique_ptr<byte_stream>>;
-using link_taker = std::function<void(std::unique_ptr<link>)>;
+using link_taker = stream_linker::link_taker;
 
 std::shared_ptr<stream_links> links_for(const transport_context& with) {
     auto out = std::make_shared<stream_links>();
@@ -26,100 +28,78 @@ std::shared_ptr<stream_links> links_for(const transport_context& with) {
     return out;
 }
 
-// One call of the application's `open`, on a thread of its own. Destroying it waits for that call, and `done`
-// is not called then.
-class opening {
-public:
-    opening(asio_loop& run, const stream_functions& how, const std::string& url,
-            std::function<void(opened_stream)> done)
-        : done_(std::make_shared<decltype(done)>(std::move(done))),
-          thread_([&run, open = how.open, url, weak = std::weak_ptr(done_)] {
-              auto made = std::make_shared<result<own_stream>>(call(open, url));
-              run.post([&run, url, weak, made] {
-                  auto still = weak.lock();
-                  if (!still) return;
-                  auto out = *made ? descriptor_stream::of(context_of(run), std::move(**made))
-                                   : fail(made->error());
-                  if (!out && out.error().code != errc::invalid_argument)
-                      out.error().code = errc::unreachable;
-                  if (!out) out.error().detail.insert(0, url + ": ");
-                  (*still)(std::move(out));
-              });
-          }) {}
-
-private:
-    static result<own_stream> call(const decltype(stream_functions::open)& open,
-                                   const std::string& url) {
-        try {
-            return open(std::string(url_rest(url)));
-        } catch (const std::exception& why) {
-            return fail(errc::unreachable, why.what());
-        }
-    }
-
-    std::shared_ptr<std::function<void(opened_stream)>> done_;
-    std::jthread thread_;
+// What a transport shares with its listeners.
+struct adapter_setup {
+    asio_loop& run;
+    own_streams source;
+    std::shared_ptr<stream_links> shared;
+    stream_upgrade upgrade; // null without TLS
 };
 
 // Listens at a line with two ends. It keeps the line open, and makes a link when the first byte comes.
 class line_listener final : public listener {
 public:
-    line_listener(asio_loop& run, stream_functions how, std::string url,
-                  std::shared_ptr<stream_links> shared, link_taker on_link)
-        : run_(run), how_(std::move(how)), url_(std::move(url)), shared_(std::move(shared)),
-          on_link_(std::move(on_link)), pause_(context_of(run)) {
+    line_listener(const adapter_setup& setup, std::string url, link_taker on_link)
+        : setup_(setup), url_(std::move(url)), on_link_(std::move(on_link)),
+          linker_(setup.shared, setup.upgrade), pause_(context_of(setup.run)) {
         open();
     }
+    // NOLINTNEXTLINE(bugprone-exception-escape): of lack of memory only, and then it should end
+    ~line_listener() override {
+        if (idle_ != nullptr) idle_->close();
+    }
+    line_listener(const line_listener&) = delete;
+    line_listener& operator=(const line_listener&) = delete;
     std::string url() const override { return url_; }
 
 private:
-    auto while_alive(void (line_listener::*step)()) {
-        return [this, step, alive = std::weak_ptr(alive_)](const boost::system::error_code&) {
-            if (!alive.expired()) (this->*step)();
-        };
-    }
+    using handle = std::weak_ptr<line_listener*>;
+
     void open_later() {
         pause_.expires_after(std::chrono::milliseconds(250));
-        pause_.async_wait(while_alive(&line_listener::open));
-    }
-    void open() {
-        if (in_use_.use_count() > 1) return open_later();
-        opening_.emplace(run_, how_, url_, [this](opened_stream made) {
-            std::string problem = made ? "" : made.error().detail;
-            if (std::exchange(problem_, problem) != problem && !made && shared_->events != nullptr)
-                shared_->events->on(
-                    {severity::warning, "listen.refused", problem + "; it is tried again"});
-            if (!made) return open_later();
-            idle_ = std::move(*made);
-            idle_->socket().async_wait(net::socket_base::wait_read,
-                                       while_alive(&line_listener::give));
+        pause_.async_wait([weak = handle(self_)](const boost::system::error_code&) {
+            if (const auto self = weak.lock()) (*self)->open();
         });
     }
-    void give() {
-        open_later();
-        link_taker{on_link_}(make_stream_link(std::move(idle_), url_, shared_, in_use_));
+    void open() {
+        if (linker_.has_accepted()) return open_later();
+        opening_.emplace(setup_.run, setup_.source, url_, [this](stream_opening::opened made) {
+            std::string problem = made ? "" : made.error().detail;
+            event_sink* events = setup_.shared->events;
+            if (std::exchange(problem_, problem) != problem && !made && events != nullptr)
+                events->on({severity::warning, "listen.refused", problem + "; it is tried again"});
+            if (!made) return open_later();
+            idle_ = made->get();
+            net::co_spawn(context_of(setup_.run), await_peer(self_, std::move(*made)), rethrow);
+        });
+    }
+    static net::awaitable<void> await_peer(handle weak, std::unique_ptr<byte_stream> idle) {
+        co_await idle->readable();
+        if (weak.expired()) co_return;
+        line_listener& self = **weak.lock();
+        self.idle_ = nullptr;
+        self.open_later();
+        self.linker_.link_accepted(std::move(idle), self.url_, timeouts_of(self.setup_.source.more),
+                                   self.on_link_);
     }
 
-    asio_loop& run_;
-    stream_functions how_;
+    adapter_setup setup_;
     std::string url_;
-    std::shared_ptr<stream_links> shared_;
     link_taker on_link_;
+    stream_linker linker_;
     net::steady_timer pause_;
-    std::shared_ptr<char> alive_ = std::make_shared<char>();
-    std::shared_ptr<char> in_use_ = std::make_shared<char>(); // the link holds a copy
-    std::unique_ptr<byte_stream> idle_;
+    std::shared_ptr<line_listener*> self_ = std::make_shared<line_listener*>(this);
+    byte_stream* idle_ = nullptr; // of await_peer
     std::string problem_;
-    std::optional<opening> opening_;
+    std::optional<stream_opening> opening_;
 };
 
 // Takes the streams that the application accepts.
 class accepting_listener final : public listener {
 public:
-    accepting_listener(asio_loop& run, std::string url, std::shared_ptr<stream_links> shared,
-                       link_taker on_link)
-        : run_(run), url_(std::move(url)), shared_(std::move(shared)),
-          on_link_(std::move(on_link)) {
+    accepting_listener(const adapter_setup& setup, std::string url, link_taker on_link)
+        : run_(setup.run), url_(std::move(url)), timeouts_(timeouts_of(setup.source.more)),
+          on_link_(std::move(on_link)), linker_(setup.shared, setup.upgrade) {
         inbox_->owner = this;
     }
     ~accepting_listener() override {
@@ -143,10 +123,8 @@ public:
 
 private:
     void take(own_stream fresh) {
-        auto made = slots_.full() ? fail(errc::over_limit, "there are too many links")
-                                  : descriptor_stream::of(context_of(run_), std::move(fresh));
-        if (!made) return refused_.add(url_, made.error().detail);
-        link_taker{on_link_}(make_stream_link(std::move(*made), url_, shared_, slots_.take()));
+        linker_.link_accepted(adopted_stream::of(context_of(run_), std::move(fresh)), url_,
+                              timeouts_, on_link_);
     }
 
     struct inbox {
@@ -155,12 +133,9 @@ private:
     };
     asio_loop& run_;
     std::string url_;
-    std::shared_ptr<stream_links> shared_;
+    link_timeouts timeouts_;
     link_taker on_link_;
-    link_slots slots_;
-    refusals refused_{[this](const log_event& event) {
-        if (shared_->events != nullptr) shared_->events->on(event);
-    }};
+    stream_linker linker_;
     std::shared_ptr<inbox> inbox_ = std::make_shared<inbox>();
     std::shared_ptr<void> kept_;
 };
@@ -168,17 +143,27 @@ private:
 class stream_adapter final : public transport {
 public:
     using address_check = std::function<result<void>(const std::string&)>;
-    stream_adapter(const transport_context& with, stream_functions how, address_check only_dials)
-        : run_(with.run), shared_(links_for(with)), how_(std::move(how)),
-          only_dials_(std::move(only_dials)) {}
+    stream_adapter(adapter_setup setup, address_check only_dials)
+        : setup_(std::move(setup)), only_dials_(std::move(only_dials)),
+          linker_(setup_.shared, setup_.upgrade) {}
 
-    bool is_private() const override { return !how_.listen; }
+    bool is_private() const override { return !setup_.source.how.listen; }
+
+    std::unique_ptr<transport> under_tls(const std::shared_ptr<tls_keys>& keys) const override {
+        if (setup_.upgrade) return nullptr;
+        if (!keys) return make_keyless_transport(setup_.run, is_private());
+        adapter_setup secured{setup_.run, setup_.source, setup_.shared, tls_of_own_streams(keys)};
+        // A program logs in before its first answer.
+        if (only_dials_) secured.source.more.handshake_ms = limits::program_start_ms_max;
+        return std::make_unique<stream_adapter>(std::move(secured), only_dials_);
+    }
 
     result<void> check(std::string_view url) const override {
         auto good = only_dials_ ? only_dials_(std::string(url_rest(url))) : result<void>{};
         if (url_rest(url).empty())
             good = fail(errc::invalid_argument, "nothing follows the scheme");
-        if (!how_.open) good = fail(errc::invalid_argument, "its transport has no function `open`");
+        if (!setup_.source.how.open && !setup_.source.more.open_async)
+            good = fail(errc::invalid_argument, "its transport has no function `open`");
         if (!good) good.error().detail.insert(0, "\"" + std::string(url) + "\": ");
         return good;
     }
@@ -188,13 +173,13 @@ public:
         if (only_dials_)
             return fail(errc::invalid_argument,
                         std::string(url) + ": this can only be dialed; give it as a peer");
-        if (!how_.listen)
-            return std::make_unique<line_listener>(run_, how_, std::string(url), shared_,
-                                                   std::move(on_link));
-        auto made = std::make_unique<accepting_listener>(run_, std::string(url), shared_,
-                                                         std::move(on_link));
+        if (is_private())
+            return std::make_unique<line_listener>(setup_, std::string(url), std::move(on_link));
+        auto made =
+            std::make_unique<accepting_listener>(setup_, std::string(url), std::move(on_link));
         try {
-            if (auto started = made->start(how_); !started) return fail(started.error());
+            if (auto started = made->start(setup_.source.how); !started)
+                return fail(started.error());
         } catch (const std::exception& why) {
             return fail(errc::io_failed, "listen at " + std::string(url) + ": " + why.what());
         }
@@ -203,12 +188,13 @@ public:
 
     void dial(std::string_view url, std::uint32_t timeout_ms,
               std::function<void(result<std::unique_ptr<link>>)> done) override {
+        timeout_ms = std::max(timeout_ms, setup_.source.more.handshake_ms);
         std::erase_if(attempts_, [](const auto& one) { return !one->done && !one->call; });
         // An `open` that takes longer than its dial serves the next one.
         auto at = std::ranges::find_if(
             attempts_, [&](const auto& one) { return !one->done && one->url == url; });
         if (at == attempts_.end())
-            at = attempts_.insert(at, std::make_shared<attempt>(context_of(run_), url));
+            at = attempts_.insert(at, std::make_shared<attempt>(context_of(setup_.run), url));
         attempt& one = **at;
         one.done = std::move(done);
         auto good = check(url);
@@ -222,14 +208,16 @@ public:
                     std::exchange(still->done, nullptr)(fail(why));
             });
         if (!good || one.call) return;
-        one.call.emplace(run_, how_, one.url, [&one, shared = shared_](opened_stream made) {
+        auto on_open = [this, &one](stream_opening::opened made) {
             one.call.reset();
             one.deadline.cancel();
             auto answer = std::exchange(one.done, nullptr);
-            if (answer && made)
-                answer(make_stream_link(std::move(*made), one.url, shared, nullptr));
-            if (answer && !made) answer(fail(made.error()));
-        });
+            if (!answer) return;
+            if (!made) return answer(fail(made.error()));
+            linker_.link_dialed(std::move(*made), one.url, timeouts_of(setup_.source.more),
+                                std::move(answer));
+        };
+        one.call.emplace(setup_.run, setup_.source, one.url, on_open);
     }
 
 private:
@@ -238,34 +226,65 @@ private:
         std::string url;
         net::steady_timer deadline;
         std::function<void(result<std::unique_ptr<link>>)> done;
-        std::optional<opening> call;
+        std::optional<stream_opening> call;
     };
 
-    asio_loop& run_;
-    std::shared_ptr<stream_links> shared_;
-    stream_functions how_;
+    adapter_setup setup_;
     address_check only_dials_;
+    stream_linker linker_;
     std::list<std::shared_ptr<attempt>> attempts_;
 };
 
 } // namespace
 
-transport_maker over_dialed_streams(stream_functions how,
+link_timeouts timeouts_of(const stream_options& given) {
+    const link_timeouts usual;
+    return {std::max(given.handshake_ms, usual.handshake_ms),
+            std::max(given.silence_ms, usual.silence_ms)};
+}
+
+transport_maker over_dialed_streams(stream_functions how, stream_options more,
                                     std::function<result<void>(const std::string&)> check) {
-    return [how = std::move(how), check = std::move(check)](const transport_context& with) {
-        return std::make_unique<stream_adapter>(with, how, check);
+    return [source = own_streams{std::move(how), std::move(more)},
+            check = std::move(check)](const transport_context& with) {
+        return std::make_unique<stream_adapter>(
+            adapter_setup{with.run, source, links_for(with), nullptr}, check);
     };
 }
 
-transport_maker over_streams(stream_functions how) {
-    return over_dialed_streams(std::move(how), nullptr);
+transport_maker over_streams(stream_functions how) { return over_streams(std::move(how), {}); }
+
+transport_maker over_streams(stream_functions how, stream_options more) {
+    return over_dialed_streams(std::move(how), std::move(more), nullptr);
+}
+
+transport_maker under_tls(transport_maker plain, tls_files keys) {
+    return [plain = std::move(plain), files = std::move(keys)](const transport_context& with) {
+        auto loaded = tls_keys::load(files, [](const log_event&) {});
+        if (!loaded) throw std::runtime_error(loaded.error().detail);
+        const auto below = plain(with);
+        auto made = below ? below->under_tls(*loaded) : nullptr;
+        if (!made) throw std::runtime_error("TLS needs a transport of over_streams");
+        return made;
+    };
 }
 
 result<std::unique_ptr<link>> link_over_stream(const transport_context& with, own_stream stream,
-                                               std::string peer) {
-    auto made = descriptor_stream::of(context_of(with.run), std::move(stream));
+                                               std::string peer, link_timeouts timeouts) {
+    auto made = adopted_stream::of(context_of(with.run), std::move(stream));
     if (!made) return fail(made.error().code, peer + ": " + made.error().detail);
-    return make_stream_link(std::move(*made), std::move(peer), links_for(with), nullptr);
+    return make_stream_link(std::move(*made), std::move(peer), links_for(with), nullptr, timeouts);
+}
+
+tls_entrance make_tls_entrance(const transport_context& with, std::shared_ptr<tls_keys> keys,
+                               link_taker on_link) {
+    auto linker =
+        std::make_shared<stream_linker>(links_for(with), tls_of_own_streams(std::move(keys)));
+    return [&run = with.run, linker, on_link = std::move(on_link)](
+               own_stream stream, const std::string& peer, link_timeouts timeouts) {
+        linker->link_accepted(adopted_stream::of(context_of(run), std::move(stream)), peer,
+                              timeouts, on_link);
+    };
 }
 
 } // namespace weft

@@ -31,6 +31,7 @@ own_stream::own_stream(own_stream&& other) noexcept : failure_(net::error::bad_d
 own_stream& own_stream::operator=(own_stream&& other) noexcept {
     std::swap(keeps, other.keeps);
     std::swap(why_ended, other.why_ended);
+    std::swap(port_, other.port_);
     std::swap(read_, other.read_);
     std::swap(write_, other.write_);
     std::swap(failure_, other.failure_);
@@ -42,8 +43,8 @@ own_stream::~own_stream() {
     close_own(write_);
 }
 
-result<std::unique_ptr<byte_stream>> descriptor_stream::of(net::io_context& context,
-                                                           own_stream from) {
+result<std::unique_ptr<byte_stream>> descriptor_stream::of_descriptors(net::io_context& context,
+                                                                       own_stream from) {
     if (from.failure_ != 0) return fail(errc::unreachable, system_error_text(from.failure_));
     auto made = std::make_unique<descriptor_stream>(context);
     made->has_two_ = from.write_ >= 0;
@@ -57,18 +58,12 @@ result<std::unique_ptr<byte_stream>> descriptor_stream::of(net::io_context& cont
         if (!failure) into->non_blocking(true, failure);
         if (failure) return fail(errc::unreachable, failure.message());
     }
-    made->keeps_ = std::move(from.keeps);
-    made->why_ended_ = std::move(from.why_ended);
+    made->take_extras(from);
     return made;
 }
 
-std::optional<error> descriptor_stream::why_ended() const {
-    try {
-        return why_ended_ ? why_ended_() : std::nullopt;
-    } catch (const std::exception& why) {
-        return error{errc::link_lost, why.what()};
-    }
-}
+// NOLINTNEXTLINE(bugprone-exception-escape): of lack of memory only, and then it should end
+descriptor_stream::~descriptor_stream() { descriptor_stream::close(); }
 
 std::size_t descriptor_stream::read(net::mutable_buffer into, error_code& failure) {
     auto size =
@@ -94,15 +89,15 @@ net::awaitable<std::tuple<byte_stream::error_code>> descriptor_stream::readable(
     return reader_.async_wait(socket_type::wait_read, no_throw);
 }
 
+net::awaitable<std::tuple<byte_stream::error_code>> descriptor_stream::writable() {
+    return out().async_wait(socket_type::wait_write, no_throw);
+}
+
 net::awaitable<std::tuple<byte_stream::error_code, std::size_t>>
 // The caller keeps them. NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
 descriptor_stream::write_some(const buffers& parts) {
     if (writes_to_socket_) co_return co_await out().async_write_some(parts, no_throw);
-    for (;;) {
-        auto [failure] = co_await out().async_wait(socket_type::wait_write, no_throw);
-        std::size_t size = failure ? 0 : write(parts, failure);
-        if (!would_block(failure)) co_return std::tuple(failure, size);
-    }
+    co_return co_await adopted_stream::write_some(parts);
 }
 
 // A device has no half-close. It must not be read any more, because the next link opens it again.

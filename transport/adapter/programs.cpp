@@ -57,7 +57,7 @@ transport_maker over_programs() {
         auto run = [home = first_directory()](const std::string& command) {
             return run_program(command, home);
         };
-        return over_dialed_streams({run}, check_command)(with);
+        return over_dialed_streams({run}, {}, check_command)(with);
     };
 }
 

@@ -1,3 +1,4 @@
+#include "replica/member/address_race.cpp"
 #include "replica/member/area_host.cpp"
 #include "replica/member/attachment_port.cpp"
 #include "replica/member/background_check.cpp"

@@ -1,8 +1,12 @@
 // The sources that include Asio.
 #include "transport/adapter/adapter.cpp"
+#include "transport/adapter/adopted_stream.cpp"
 #include "transport/adapter/byte_pipe.cpp"
 #include "transport/adapter/descriptor_stream.cpp"
+#include "transport/adapter/port_stream.cpp"
 #include "transport/adapter/programs.cpp"
+#include "transport/adapter/stream_linker.cpp"
+#include "transport/adapter/stream_opening.cpp"
 #include "transport/asio_loop.cpp"
 #include "transport/conformance/check.cpp"
 #include "transport/http_proxy.cpp"

@@ -13,6 +13,7 @@
 #include "tests/sim/presence_test.cpp"
 #include "tests/sim/quiet_lines_test.cpp"
 #include "tests/sim/search_test.cpp"
+#include "tests/sim/several_addresses_test.cpp"
 #include "tests/sim/shown_lag_test.cpp"
 #include "tests/sim/undo_after_differences_test.cpp"
 #include "tests/sim/thin_lines_test.cpp"

@@ -49,6 +49,20 @@ BOOST_AUTO_TEST_CASE(a_program_gets_time_to_log_in) {
     BOOST_TEST(waited_ms == limits::program_start_ms_max);
 }
 
+BOOST_AUTO_TEST_CASE(a_slow_transport_gets_its_own_time_for_the_hello_and_for_silence) {
+    for (const bool says_hello : {false, true}) {
+        engine a;
+        a.happens(
+            link_up{.session = wire, .peer = {}, .url = "radio:b", .timeouts = {12'000, 40'000}});
+        if (says_hello) a.happens(received{wire, hello_of("b", replica_id{20}), 100});
+        std::int64_t waited_ms = 0;
+        for (; a.count<close_link>() == 0; waited_ms += 1'000) a.passes(1'000);
+        BOOST_TEST(waited_ms == (says_hello ? 40'000 : 12'000));
+        BOOST_TEST(a.decisions.links.sessions.relink_ms() == limits::withdrawal_ms + 48'000,
+                   "claims wait so long");
+    }
+}
+
 // What a peer said while the process stood still has not been read yet.
 BOOST_AUTO_TEST_CASE(a_replica_that_stood_still_reads_before_it_gives_a_link_up) {
     engine a;

@@ -97,7 +97,7 @@ BUGS = [
      "    s.take_interest(incoming);\n"
      "    if (PLANTED && s.caught_up) return;\n"),
     ("silence_is_not_noticed", "replica/links/watchdog.cpp",
-     "    if (!s.beats.is_suspect && silent_ms < limits::silence_ms_max) return std::nullopt;",
+     "    if (!s.beats.is_suspect && silent_ms < s.beats.timeouts.silence_ms) return std::nullopt;",
      "    if (PLANTED || silent_ms < limits::silence_ms_max) return std::nullopt;"),
     ("credit_leaks", "replica/links/session.cpp",
      "    flow.acked_bytes = std::max(",
