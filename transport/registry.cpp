@@ -17,6 +17,11 @@ std::string_view url_rest(std::string_view url) {
     return url;
 }
 
+bool has_tls(std::string_view url) {
+    const std::string_view scheme = url_scheme(url);
+    return scheme == "tls" || scheme == "wss" || scheme.starts_with(tls_prefix);
+}
+
 transport_registry::transport_registry(loop& event_loop) : loop_(event_loop) {}
 transport_registry::~transport_registry() = default;
 

@@ -46,6 +46,9 @@ private:
 // Before the scheme of an own stream, it asks for weft's TLS.
 inline constexpr std::string_view tls_prefix = "tls+";
 
+// Whether links to that URL have weft's TLS.
+[[nodiscard]] bool has_tls(std::string_view url);
+
 // The two halves of "scheme:rest" or "scheme://rest"; without a colon the scheme is empty.
 [[nodiscard]] std::string_view url_scheme(std::string_view url);
 // What follows the scheme, without the colon and the two slashes.

@@ -120,7 +120,8 @@ using stream_reply = std::function<void(result<own_stream>)>;
 // More about your streams.
 struct stream_options {
     // In place of stream_functions::open, and without its thread. It runs on weft's loop, and must not block.
-    // weft does not ask for the same address again before `done` was called or destroyed.
+    // If a dial times out, the next dial of that address waits for the same `done`. So call it also after a
+    // failure, or destroy it.
     std::function<void(const std::string& address, stream_reply done)> open_async = {};
     // For a slow line: how long opening it may take, and each answer until the session is open.
     // Less than limits::handshake_ms_max has no effect.

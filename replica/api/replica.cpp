@@ -410,7 +410,12 @@ void replica::claim_rights(std::vector<std::string> gone, std::function<void(res
     once_linked(*this, [gone = std::move(gone),
                         done = driver_->outward(std::move(done))](replica& linked) {
         driver& engine = linked.engine();
-        const instant deadline = engine.now().after_ms(limits::check_ms_max);
+        // Slow links have to open again, and the check of who is gone waits as long afterwards.
+        const auto slow_ms = linked.member()->with_open_core([](core& c) -> result<std::int64_t> {
+            return c.links.sessions.relink_ms() - limits::withdrawal_ms;
+        });
+        const instant deadline =
+            engine.now().after_ms(limits::check_ms_max + 3 * slow_ms.value_or(0));
         auto asked = engine.with_open_core([&](core& c) -> result<void> {
             c.links.claims.claim(gone, deadline, done,
                                  absence_check_of(linked.driver_, linked.member(), gone, deadline));

@@ -4,6 +4,7 @@
 #include "base/limits.hpp"
 #include "replica/links/join_addresses.hpp"
 #include "topology/link_graph.hpp"
+#include "transport/registry.hpp"
 
 #include <algorithm>
 
@@ -27,6 +28,19 @@ constexpr std::int64_t late_dial_more_ms = 100; // for each member above these
 constexpr std::int64_t await_dial_ms_max = 30'000;
 // A member that was removed while it was away is dialed for so long, to tell it.
 constexpr std::int64_t removal_notice_ms = 86'400'000;
+
+// The other addresses to dial beside an entry's URL. A URL that an operator gave goes first, and must not be
+// bypassed: it may stand for a tunnel, or ask for TLS.
+std::vector<std::string> addresses_beside(const std::string& url, const listed_member& listed,
+                                          bool is_given) {
+    if (listed.also().empty() || !listed.is_at(url)) return {};
+    std::vector<std::string> out{listed.what.url};
+    out.insert(out.end(), listed.also().begin(), listed.also().end());
+    std::erase_if(out, [&](const std::string& one) {
+        return one == url || (is_given && has_tls(url) && !has_tls(one));
+    });
+    return out;
+}
 
 bool on_probation(const peer_entry& p) { return p.plan.away && p.session; }
 
@@ -300,10 +314,7 @@ peer_entry* neighbours::entry_for(const member& listed) {
     if (!found->session) found->metered = listed.metered;
     found->plan.dialable = !listed.url.empty() || found->given;
     if (!listed.url.empty() && !found->given) found->url = listed.url;
-    std::vector<std::string>& also = found->dialing.also;
-    also.assign(whole->also().begin(), whole->also().end());
-    if (!also.empty()) also.insert(also.begin(), listed.url);
-    std::erase(also, found->url); // a URL that was given goes first
+    found->dialing.also = addresses_beside(found->url, *whole, found->given);
     return found;
 }
 

@@ -17,6 +17,10 @@ address_race::address_race(const env& environment, transport_registry& transport
 void address_race::dial_next() {
     const std::size_t which = failures_.size();
     WEFT_CHECK(done_ && which < urls_.size());
+    // Plain text needs fewer round trips, and so would beat TLS. The next failure leads here again.
+    for (std::size_t earlier = 0; earlier < which && !has_tls(urls_[which]); ++earlier) {
+        if (!failures_[earlier] && has_tls(urls_[earlier])) return;
+    }
     failures_.emplace_back();
     next_->cancel();
     if (failures_.size() < urls_.size()) next_->set(time_.now().after_ms(limits::next_address_ms));

@@ -11,7 +11,8 @@
 namespace weft {
 
 // Dials the addresses of one peer in their order. The next one begins when the one before has failed, or has
-// had limits::next_address_ms. The first link wins, and later ones are closed. Loop thread only.
+// had limits::next_address_ms. One without TLS begins only when all before it with TLS have failed. The first
+// link wins, and later ones are closed. Loop thread only.
 class address_race : public std::enable_shared_from_this<address_race> {
 public:
     using dial_handler = std::function<void(result<std::unique_ptr<link>>)>;

@@ -218,7 +218,7 @@ class Live(Case):
     def damaged_behind_a_relay(self, how):
         """`there` cannot open its area a, and has sound areas b and c."""
         office = Node(self, "office")
-        here, there = (Node(self, name, how, office.url, listen=None) for name in ("here", "there"))
+        here, there = (Node(self, name, how, office.url, "--codec", "none", listen=None) for name in ("here", "there"))
         there.do("set", "k", "v")
         mark = os.urandom(2_000).hex()
         for area in "abc":

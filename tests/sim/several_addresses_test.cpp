@@ -108,6 +108,24 @@ BOOST_FIXTURE_TEST_CASE(the_list_follows_the_options_and_an_operators_url_overri
     wait_until([&] { return is_linked(); });
 }
 
+BOOST_FIXTURE_TEST_CASE(a_peers_url_that_the_member_does_not_state_stays_the_only_one,
+                        address_story) {
+    host& b = start_b({"sim:lan", "sim:radio"});
+    b.kill(false);
+    b.options().listen.emplace_back("sim:tunnel");
+    start(b);
+    a().kill(false);
+    a().options().peers = {"sim:tunnel"};
+    start(a());
+    run_ms(30'000);
+    BOOST_TEST((is_linked() && listed_urls().size() == 2));
+    b.kill(false);
+    b.options().listen.pop_back();
+    start(b);
+    run_ms(30'000);
+    BOOST_TEST(!is_linked());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace

@@ -5,6 +5,7 @@
 #include "tests/transport/socket_rig.hpp"
 #include "tests/transport/switchboard.hpp"
 #include "transport/arrivals.hpp"
+#include "transport/limits.hpp"
 #include "transport/tls_keys.hpp"
 
 #include <atomic>
@@ -12,6 +13,7 @@
 #include <fstream>
 #include <iterator>
 #include <list>
+#include <thread>
 
 namespace weft::tests {
 namespace {
@@ -207,6 +209,49 @@ BOOST_AUTO_TEST_CASE(
     BOOST_TEST(office->cluster()->members.at(2).other_urls ==
                std::vector<std::string>{"tls+cable:1"});
     BOOST_TEST(warned() == "");
+}
+
+// Every dial of "slow" takes longer than the next address is held back.
+BOOST_AUTO_TEST_CASE(plain_text_never_overtakes_tls_and_never_replaces_a_peers_url_with_tls) {
+    std::atomic<bool> is_up = true;
+    auto slowly = [&] {
+        std::this_thread::sleep_for(std::chrono::milliseconds(2 * limits::next_address_ms));
+        if (!is_up) throw std::runtime_error("out of range");
+        return of_sockets();
+    };
+    const std::map<std::string, transport_maker> lines{{"slow", switchboard(slowly)},
+                                                       {"quick", switchboard(of_sockets)}};
+    const auto depot = start(
+        "depot",
+        {.listen = {"tls+slow:1", "quick:1"}, .transports = lines, .advertise_also = {"quick:1"}});
+    const auto van = start("van", {.join = {"tls+slow:1"}, .transports = lines});
+    const auto safe = start("safe", {.peers = {"tls+slow:1"}, .transports = lines});
+    auto of_depot = [](replica& at) {
+        const replica_status now = at.status().value();
+        const auto found = std::ranges::find(now.peers, "depot", &peer_status::name);
+        return found == now.peers.end() ? peer_status{} : *found;
+    };
+    auto url_after_break = [&](replica& at) {
+        wait_until([&] {
+            const cluster_status now = at.cluster().value();
+            return !now.members.empty() && !now.members[0].other_urls.empty() &&
+                   of_depot(at).state == peer_state::active;
+        });
+        at.pause_peer("depot").value();
+        wait_until([&] { return of_depot(at).state == peer_state::paused; });
+        at.resume_peer("depot").value();
+        wait_until([&] {
+            return of_depot(at).state == peer_state::active ||
+                   of_depot(at).error.find("out of range") != std::string::npos;
+        });
+        return of_depot(at).url;
+    };
+    BOOST_TEST(url_after_break(*van) == "tls+slow:1");
+    BOOST_TEST(url_after_break(*safe) == "tls+slow:1");
+    is_up = false;
+    BOOST_TEST(url_after_break(*van) == "quick:1");
+    BOOST_TEST(url_after_break(*safe) == "tls+slow:1");
+    BOOST_TEST((of_depot(*safe).state != peer_state::active));
 }
 
 // The first network still opens streams after the cut, and carries nothing.

@@ -145,17 +145,17 @@ public:
     using address_check = std::function<result<void>(const std::string&)>;
     stream_adapter(adapter_setup setup, address_check only_dials)
         : setup_(std::move(setup)), only_dials_(std::move(only_dials)),
-          linker_(setup_.shared, setup_.upgrade) {}
+          // A program logs in before its first answer.
+          linker_(setup_.shared, setup_.upgrade, only_dials_ ? limits::program_start_ms_max : 0) {}
 
     bool is_private() const override { return !setup_.source.how.listen; }
 
     std::unique_ptr<transport> under_tls(const std::shared_ptr<tls_keys>& keys) const override {
         if (setup_.upgrade) return nullptr;
         if (!keys) return make_keyless_transport(setup_.run, is_private());
-        adapter_setup secured{setup_.run, setup_.source, setup_.shared, tls_of_own_streams(keys)};
-        // A program logs in before its first answer.
-        if (only_dials_) secured.source.more.handshake_ms = limits::program_start_ms_max;
-        return std::make_unique<stream_adapter>(std::move(secured), only_dials_);
+        return std::make_unique<stream_adapter>(
+            adapter_setup{setup_.run, setup_.source, setup_.shared, tls_of_own_streams(keys)},
+            only_dials_);
     }
 
     result<void> check(std::string_view url) const override {

@@ -4,6 +4,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <utility>
@@ -21,8 +22,9 @@ struct stream_linker::handshake {
     std::string why_late = {};
 };
 
-stream_linker::stream_linker(std::shared_ptr<stream_links> shared, stream_upgrade upgrade)
-    : shared_(std::move(shared)), upgrade_(std::move(upgrade)),
+stream_linker::stream_linker(std::shared_ptr<stream_links> shared, stream_upgrade upgrade,
+                             std::uint32_t answer_ms_min)
+    : shared_(std::move(shared)), upgrade_(std::move(upgrade)), answer_ms_min_(answer_ms_min),
       refused_([events = shared_->events](const log_event& event) {
           if (events != nullptr) events->on(event);
       }) {}
@@ -69,11 +71,13 @@ void stream_linker::begin(std::unique_ptr<byte_stream> raw, std::shared_ptr<hand
     const auto executor = raw->socket().get_executor();
     one->shared = shared_;
     one->upgrade = upgrade_;
-    one->watch.emplace(std::move(raw), std::chrono::milliseconds(one->timeouts.handshake_ms),
-                       [late = &one->why_late](byte_stream& slow, const std::string& why) {
-                           *late = why + "; if the line is that slow, raise its `handshake_ms`";
-                           slow.close();
-                       });
+    one->watch.emplace(
+        std::move(raw),
+        std::chrono::milliseconds(std::max(one->timeouts.handshake_ms, answer_ms_min_)),
+        [late = &one->why_late](byte_stream& slow, const std::string& why) {
+            *late = why + "; if the line is that slow, raise its `handshake_ms`";
+            slow.close();
+        });
     std::erase_if(handshakes_, [](const auto& weak) { return weak.expired(); });
     handshakes_.push_back(one);
     boost::asio::co_spawn(executor, shake_hands(std::move(one)), rethrow);

@@ -14,8 +14,9 @@ public:
     using link_taker = std::function<void(std::unique_ptr<link>)>;
     using dial_handler = std::function<void(result<std::unique_ptr<link>>)>;
 
-    // `upgrade` is null where frames begin at once.
-    stream_linker(std::shared_ptr<stream_links> shared, stream_upgrade upgrade);
+    // `upgrade` is null where frames begin at once. Each of its answers may take at least `answer_ms_min`.
+    stream_linker(std::shared_ptr<stream_links> shared, stream_upgrade upgrade,
+                  std::uint32_t answer_ms_min = 0);
     ~stream_linker();
     stream_linker(const stream_linker&) = delete;
     stream_linker& operator=(const stream_linker&) = delete;
@@ -36,6 +37,7 @@ private:
 
     std::shared_ptr<stream_links> shared_;
     stream_upgrade upgrade_;
+    std::uint32_t answer_ms_min_;
     link_slots slots_;
     refusals refused_;
     std::list<std::weak_ptr<handshake>> handshakes_;
