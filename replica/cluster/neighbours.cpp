@@ -116,7 +116,8 @@ void neighbours::make_plan() {
 }
 
 void neighbours::follow_plan(std::vector<member> members) {
-    auto& [wanted, dialed, all, failure] = planned_;
+    std::set<std::string>& wanted = planned_.linked;
+    std::set<std::string>& dialed = planned_.dialed;
     // Two partial members stay without a link: else the death of the only full member would make a mesh of
     // them all.
     bool links_only_full =
@@ -135,8 +136,9 @@ void neighbours::follow_plan(std::vector<member> members) {
         auto made = plan(members, shape, 0);
         if (!made) {
             constexpr std::int64_t failure_lasts_ms = 5'000;
-            failure = "the members cannot be linked as a " + std::string(to_string(shape.kind)) +
-                      ": " + made.error().detail + ". They are linked as a mesh";
+            planned_.failure = "the members cannot be linked as a " +
+                               std::string(to_string(shape.kind)) + ": " + made.error().detail +
+                               ". They are linked as a mesh";
             reports_failure_at_ =
                 std::min(reports_failure_at_, step_.now.after_ms(failure_lasts_ms));
             return with_everybody();
@@ -153,7 +155,7 @@ void neighbours::follow_plan(std::vector<member> members) {
             if (dials) dialed.insert(name);
             wanted.insert(std::move(name));
         }
-        all = std::move(*made);
+        planned_.all = std::move(*made);
     }
     // All neighbours are away: this replica looks for a link with every member.
     bool linked = std::any_of(wanted.begin(), wanted.end(), [this](const std::string& name) {

@@ -330,7 +330,7 @@ BOOST_AUTO_TEST_CASE(an_empty_area_stays_synced) {
     std::optional<result<void>> answer;
     driver& area = s.tab->open_area("a").value()->engine();
     area.with_core([&](core& c) {
-        c.wait_for_peer({*c.links.peers.named("hub")}, peer_wait::until_it_gave_all, area.now(),
+        c.wait_for_peer({c.links.peers.named("hub")}, peer_wait::until_it_gave_all, area.now(),
                         area.now().after_ms(3'000),
                         [&](const result<void>& done) { answer = done; });
     });
