@@ -254,6 +254,28 @@ health_finding conflicts_of(const replica_status& status) {
     return out;
 }
 
+// Nothing if all replicas that are known have the same rules.
+std::optional<health_finding> rules_of(const replica_status& status) {
+    constexpr std::size_t names_max = 10;
+    const devices_with_other_rules& devices = status.devices.other_rules;
+    const std::uint64_t count = status.other_rules.size() + devices.count;
+    if (count == 0) return std::nullopt;
+    std::vector<std::string> names = status.other_rules;
+    names.insert(names.end(), devices.first.begin(), devices.first.end());
+    names.resize(std::min(names.size(), names_max));
+    std::string text;
+    for (const std::string& name : names) text += (text.empty() ? "'" : ", '") + name + "'";
+    if (count > names.size()) text += " and " + std::to_string(count - names.size()) + " more";
+    text += count == 1 ? " has" : " have";
+    return health_finding{"rules",
+                          health_level::warn,
+                          false,
+                          text + " other conflict rules than this replica, and may read other "
+                                 "values. Give all members and devices the same rules",
+                          static_cast<double>(count),
+                          "replicas"};
+}
+
 // A device that waits for a reason of its own is no warning, or one stolen tablet could raise an alarm.
 // A quota that runs out is one, because only an operator can raise it in time.
 health_finding devices_of(const device_totals& devices) {
@@ -373,6 +395,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (status.backup) out.push_back(copies_of("backup", *status.backup));
     out.push_back(clock_of(status));
     out.push_back(conflicts_of(status));
+    if (auto found = rules_of(status)) out.push_back(*std::move(found));
     if (now.primary.enabled) out.push_back(primary_of(now.primary));
     return out;
 }

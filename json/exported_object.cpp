@@ -3,6 +3,7 @@
 #include "json/values.hpp"
 #include "replica/api/untyped.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -43,13 +44,26 @@ json::value exact_json(json::value content) {
     return json::object{{json_tag, json::string(*text)}};
 }
 
-// The newest first: an import keeps that one.
-json::array all_written(const register_store<value>& writes) {
+// What readers see comes first, because an import keeps the first value: a rule's result, or else the
+// newest write.
+json::array all_written(const register_store<value>& writes, const std::optional<reading>& ruled) {
+    json::array out;
+    auto add = [&](const value& one) { out.push_back(exact_json(json_of(one))); };
     const auto* newest = latest<value>(writes);
-    json::array out{exact_json(json_of(newest->payload.content))};
+    std::vector<value> first;
+    if (ruled) first = ruled->values;
+    std::ranges::for_each(first, add);
+    auto add_written = [&](const value& one) {
+        const auto same = std::ranges::find(first, one);
+        if (same != first.end()) {
+            first.erase(same);
+        } else if (is_present(one)) {
+            add(one);
+        }
+    };
+    add_written(newest->payload.content);
     for (const auto& one : writes) {
-        if (&one != newest && is_present(one.payload.content))
-            out.push_back(exact_json(json_of(one.payload.content)));
+        if (&one != newest) add_written(one.payload.content);
     }
     return out;
 }
@@ -179,9 +193,12 @@ bool describe(json::object& out, const map_store& around, const object& there, t
         const bounded_spec& spec = there.as<bounded_store>().chosen()->spec;
         out[spec.at_most ? "at_most" : "at_least"] = spec.bound;
     }
-    out["value"] = type.kind == type_kind::mv_register
-                       ? json::value(all_written(there.as<register_store<value>>()))
-                       : exact_json(std::move(*content));
+    if (type.kind == type_kind::mv_register) {
+        const auto& writes = there.as<register_store<value>>();
+        out["value"] = all_written(writes, conflicts.read(path, type, writes));
+    } else {
+        out["value"] = exact_json(std::move(*content));
+    }
     return true;
 }
 

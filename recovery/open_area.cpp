@@ -6,6 +6,7 @@
 #include "recovery/disk/volume.hpp"
 #include "recovery/replay.hpp"
 #include "replica/areas/area_set.hpp"
+#include "replica/history/unmatched_rules.hpp"
 #include "replica/member/area_host.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
@@ -13,6 +14,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace weft {
 namespace {
@@ -24,12 +26,15 @@ constexpr std::string_view partial_name = "partial.weft";
 // An area's log is kept for members that are away. A member has many areas.
 constexpr std::uint64_t area_log_bytes_max = 64U << 20U;
 
+using rule_names = std::set<std::string, std::less<>>;
+
 // The parts of the environment that an area has of its own.
 class area_environment final : public time_source, public event_sink {
 public:
-    area_environment(const env& member, area_opening& how)
+    // `unmatched` has the rules of which some area has said that they do not apply.
+    area_environment(const env& member, area_opening& how, std::shared_ptr<rule_names> unmatched)
         : files(std::move(how.files)), time_(member.time), events_(member.events), name_(how.name),
-          all_(how.all) {}
+          all_(how.all), unmatched_(std::move(unmatched)) {}
 
     instant now() override { return time_.now(); }
     std::uint64_t wall_ms() override { return all_->view().wall_ms_of_areas(time_); }
@@ -42,6 +47,9 @@ public:
         bool is_routine =
             event.level <= severity::info && std::any_of(routine.begin(), routine.end(), begins);
         if (is_routine || event.what == "disk.space") return; // the area_set tells of the disk once
+        if (event.what == unmatched_rule_event &&
+            !unmatched_->emplace(subject_of_unmatched(event.text)).second)
+            return;
         events_.on({event.level, event.what, "area '" + name_ + "': " + event.text});
     }
 
@@ -52,6 +60,7 @@ private:
     event_sink& events_;
     std::string name_;
     std::shared_ptr<area_set> all_;
+    std::shared_ptr<rule_names> unmatched_;
 };
 
 // What all areas have of the member's options. The member's core links and votes.
@@ -64,6 +73,7 @@ replica_options options_of_areas(replica_options options) {
     options.tls = {};
     options.rejoin = false;
     options.backups = {};
+    options.conflict_rules = {}; // each opening brings those that are in force
     options.snapshot_interval_ms = 0;
     options.log_segment_bytes = std::min(options.log_segment_bytes, area_segment_bytes);
     options.log_bytes_max = std::min(options.log_bytes_max, area_log_bytes_max);
@@ -72,10 +82,11 @@ replica_options options_of_areas(replica_options options) {
 }
 
 result<std::shared_ptr<driver>> open_area(const replica_home& member, replica_options options,
-                                          area_opening how) {
+                                          area_opening how, std::shared_ptr<rule_names> unmatched) {
     options.area = how.name;
+    options.conflict_rules = std::move(how.conflict_rules);
     options.cluster = cluster_of_area(options.cluster, how.name);
-    auto environment = std::make_shared<area_environment>(member.doors, how);
+    auto environment = std::make_shared<area_environment>(member.doors, how, std::move(unmatched));
     auto stop_member = [weak = how.all->member().weak_from_this()](const error& why) {
         if (auto common = weak.lock()) common->fatal(why);
     };
@@ -169,9 +180,8 @@ result<std::shared_ptr<local_member>> open_member(const replica_home& home,
     }
     return std::make_shared<local_member>(
         std::move(*store),
-        [home, of_areas = options_of_areas(options)](area_opening how) {
-            return open_area(home, of_areas, std::move(how));
-        },
+        [home, of_areas = options_of_areas(options), unmatched = std::make_shared<rule_names>()](
+            area_opening how) { return open_area(home, of_areas, std::move(how), unmatched); },
         home.transports, device_entrance{home.device_transports, home.device_pin},
         home.archive.make_worker);
 }

@@ -23,12 +23,12 @@
 #include "recovery/paged_start.hpp"
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
-#include "recovery/slow_strategies.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/member/member_host.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/slow_strategies.hpp"
 #include "replica/state/catalogue.hpp"
 #include "replica/storage/block_store.hpp"
 #include "transport/limits.hpp"
@@ -393,6 +393,10 @@ private:
         who_.unsent = next.unsent;
         who_.newest = next.newest;
         who_.removed = next.removed;
+        if (next.rules_since) {
+            who_.rules_since = *next.rules_since;
+            who_.rules_version = next.rules_version;
+        }
         who_.log_first = next.log_first;
         who_.snapshots = next.snapshots;
         who_.durable = log_.durable_position();

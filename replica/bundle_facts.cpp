@@ -79,12 +79,9 @@ void learn_from_bundle(core& c, const bundle_content& from) {
         c.links.membership.mark(stale::count);
     }
     read_bundle_facts(c);
-    if (format_in(c.state(), sender).version > 0 &&
-        fact_of(c.state(), sender, "rules") != c.conflicts().rules().version()) {
-        c.basics.step.report_rate_limited(severity::warning, "conflict.other_rules", sender,
-                                          "by its bundles it has other conflict rules: both may "
-                                          "read the same siblings differently");
-    }
+    if (format_in(c.state(), sender).version > 0 && sender != c.name())
+        c.links.handshake.rules_of_peers().hear_by_bundle(sender,
+                                                          fact_of(c.state(), sender, "rules"));
 }
 
 } // namespace weft

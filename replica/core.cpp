@@ -138,7 +138,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     links.sender.trim_tail(happened.logged);
     (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);
-    data.arbiter.begin_step(data.history.tail().end());
+    data.arbiter.begin_step(data.history.objects(), data.history.tail().end());
     if (links.devices) links.devices->begin_step();
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
     links.receiver.tick();
@@ -165,6 +165,8 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         links.lags.tick();
         common->map_exchange.tick();
         common->absence_checks.tick();
+        common->priority_check.tick();
+        links.handshake.rules_of_peers().tick();
         links.peers.check_initial_sync();
         links.handshake.greet_newcomers_again();
     }
@@ -210,7 +212,8 @@ instant core::deadline() const {
         area ? area->area_holders.due()
              : std::min({links.handshake.due(), links.old_members.due(),
                          common->member_registration.due(), common->neighbours.due(),
-                         common->map_exchange.due(), common->absence_checks.due()});
+                         common->map_exchange.due(), common->absence_checks.due(),
+                         common->priority_check.due()});
     if (!relayed.sessions.is_idle()) of_members = std::min(of_members, relayed.sessions.due());
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
@@ -355,6 +358,18 @@ std::optional<durability::sync_needed> core::needed_for(const committed& change)
     return data.durability.needed_for(sealed, data.history.tail().end());
 }
 
+void core::adopt_rules(rules fresh, std::uint64_t wall_ms) {
+    WEFT_CHECK(!data.history.own().is_open());
+    const keyspace& whole = state();
+    data.history.seal(); // the open run was decided by the old rules
+    basics.options.conflict_rules = std::move(fresh);
+    data.arbiter.adopt(whole, data.history.tail().end(), wall_ms);
+    data.indexes.follow_list();
+    links.handshake.rules_of_peers().on_adopted();
+    if (common) common->priority_check.begin();
+    basics.step.again();
+}
+
 result<subscription_id> core::subscribe(subscription_filter filter, change_callback callback,
                                         start_with first) {
     if (first == start_with::state) basics.step.again();
@@ -402,7 +417,9 @@ replica_identity core::identity() const {
                          .clock_behind = basics.clocks.is_behind(),
                          .unsent = data.ids.unsent(),
                          .newest = data.history.newest_stamps(),
-                         .removed = links.membership.knows_removal()};
+                         .removed = links.membership.knows_removal(),
+                         .rules_since = data.arbiter.adopted_at(),
+                         .rules_version = conflicts().rules().version()};
     for (const snapshot_info& s : kept.snapshots()) out.snapshots.push_back(s.at);
     for (const peer_entry& p : links.peers) {
         if ((p.configured || p.joins) && p.met) out.met.push_back(p.url);

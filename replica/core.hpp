@@ -75,6 +75,9 @@ public:
               acknowledgements::callback done);
     [[nodiscard]] std::optional<durability::sync_needed> needed_for(const committed& change) const;
 
+    // From now on these rules decide all conflicts of this area, also the old ones. No change may be open.
+    void adopt_rules(rules fresh, std::uint64_t wall_ms);
+
     // As in subscribers and progress_watch.
     [[nodiscard]] result<subscription_id> subscribe(subscription_filter filter,
                                                     change_callback callback,

@@ -78,9 +78,8 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       removals(basics.options, data.ids, membership, peers, sessions, session_teardown),
 
       handshake(basics.options, basics.random, basics.step, basics.clocks, basics.formats, data.ids,
-                data.durability, data.arbiter, data.history, data.initial_sync, membership, peers,
-                sessions, interests, addresses, session_teardown, acks, forks, old_members, claims,
-                removals),
+                data.durability, data.history, data.initial_sync, membership, peers, sessions,
+                interests, addresses, session_teardown, acks, forks, old_members, claims, removals),
       inbox(basics.step, data.transfer, sessions, addresses, digests, session_teardown,
             presence_channel, acks, forks, heartbeats, sender, receiver, giver, exchange, removals,
             handshake) {}
@@ -108,12 +107,15 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
                           data.durability, data.history, data.initial_sync, data.changes,
                           links.membership, links.peers, links.sessions, links.addresses),
       map_exchange(basics.options, basics.step, links.membership, links.peers, links.sessions,
-                   links.session_teardown, links.handshake.nonce()),
+                   links.session_teardown, links.handshake.rules_of_peers(),
+                   links.handshake.nonce()),
       neighbours(basics.options, basics.random, basics.step, data.durability, links.membership,
                  links.peers, links.sessions, links.detours, links.interests, links.addresses,
                  links.session_teardown, links.claims, links.removals, basics.formats,
                  map_exchange),
       absence_checks(basics.options, basics.step, links.peers, links.sessions),
+      priority_check(basics.options, basics.step, data.history, data.initial_sync, links.membership,
+                     links.peers, links.sessions),
       election_state(basics.options, data.history, data.changes, links.membership, links.peers,
                      links.sessions, links.lags, member_registration) {}
 

@@ -4,6 +4,7 @@
 #include "replica/cluster/area_holders.hpp"
 #include "replica/cluster/map_exchange.hpp"
 #include "replica/cluster/neighbours.hpp"
+#include "replica/cluster/priority_check.hpp"
 #include "replica/history/indexes.hpp"
 #include "replica/history/pager.hpp"
 #include "replica/history/resolutions.hpp"
@@ -117,6 +118,7 @@ struct common_parts {
     weft::map_exchange map_exchange;
     weft::neighbours neighbours;
     weft::absence_checks absence_checks;
+    weft::priority_check priority_check;
     weft::election_state election_state;
 };
 

@@ -81,8 +81,7 @@ peer_status status_of(const peer_entry& p, const history_parts& data, const link
     if (p.session) {
         // The driver asks nothing of a closed core, so the session is there.
         const session& s = links.sessions.at(*p.session);
-        peer.other_rules =
-            s.open && s.greeting.rules_version != data.arbiter.conflicts().rules().version();
+        peer.other_rules = s.open && links.handshake.rules_of_peers().differs(s);
         if (s.greeting.by_join || (s.dialed && !p.dialing.also.empty())) peer.url = s.url;
         peer.rtt_us = s.beats.rtt_us;
         peer.silent_ms = now.ms_since(s.last_heard);
@@ -298,6 +297,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.conflicts_out_of_bounds = data.arbiter.conflicts().out_of_bounds();
     out.rules = data.arbiter.conflicts().rules().all().size();
     out.rules_version = data.arbiter.conflicts().rules().version();
+    const std::set<std::string> other_rules = links.handshake.rules_of_peers().others();
+    out.other_rules.assign(other_rules.begin(), other_rules.end());
     basics.clocks.describe(out, now);
     out.older_members = basics.formats.unable_to_read(types_level);
     out.indexes = data.indexes.status();

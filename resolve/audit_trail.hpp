@@ -73,6 +73,8 @@ inline constexpr std::string_view settled_by_person = "manual";
 inline constexpr std::string_view settled_by_write = "overwritten";
 // By the state that a peer sent; whose write it was is not known.
 inline constexpr std::string_view settled_within_state = "state_transfer";
+// By other rules, under which it is no conflict.
+inline constexpr std::string_view settled_by_new_rules = "new_rules";
 
 // The strategy of an entry about a write that a removed document took along.
 inline constexpr std::string_view dropped_by_remove = "remove_wins";

@@ -32,6 +32,7 @@ using resolve_function = std::function<result<std::optional<reading>>(const conf
 struct strategy {
     std::string name; // as it is written in rules: "last_writer_wins", "priority(berlin, oslo)"
     resolve_function resolve;
+    std::vector<std::string> prefers = {}; // the members and regions that a priority lists
 };
 
 // What came of a conflict.

@@ -29,9 +29,8 @@ bool is_about(const rule& one, type_kind kind) {
 
 bool applies(const rule& one, std::span<const std::string_view> path, type_id type) {
     if (path.empty() || is_reserved(path.front()) || !is_about(one, type.kind)) return false;
-    bool key_fits = one.key.empty() || (is_prefix(one) ? path.front().starts_with(stem(one))
-                                                       : path.front() == one.key);
-    return key_fits && (one.field.empty() || (path.size() > 1 && path.back() == one.field));
+    return one.fits_key(path.front()) &&
+           (one.field.empty() || (path.size() > 1 && path.back() == one.field));
 }
 
 // A more specific rule compares as greater.
@@ -230,6 +229,27 @@ std::string to_string(const rule& one) {
     }
     if (one.check) say("as " + one.check->name + " allows");
     return out;
+}
+
+bool rules::may_decide_like(const rules& other) const {
+    auto bounded_scopes = [](const rules& of) {
+        std::vector<decltype(scope(rule()))> out;
+        for (const rule& one : of.all_) {
+            if (one.bounded()) out.push_back(scope(one));
+        }
+        return out;
+    };
+    return empty() == other.empty() && bounded_scopes(*this) == bounded_scopes(other);
+}
+
+bool rule::fits_key(std::string_view of_object) const {
+    return exact(*this) ? of_object == key : of_object.starts_with(stem(*this));
+}
+
+bool rule::prefers(std::string_view name) const {
+    return how && std::ranges::any_of(how->chain(), [name](const strategy& one) {
+               return std::ranges::count(one.prefers, name) > 0;
+           });
 }
 
 std::string rule::outside(const value& read) const {

@@ -46,6 +46,10 @@ struct rule {
     [[nodiscard]] std::string outside(const value& read) const;
     // Whether the rule states `min`, `max` or `check`.
     [[nodiscard]] bool bounded() const { return min || max || check; }
+    // Whether `key` matches that key of an object.
+    [[nodiscard]] bool fits_key(std::string_view of_object) const;
+    // Whether a priority of `how` lists that member or region.
+    [[nodiscard]] bool prefers(std::string_view name) const;
 };
 
 // All rules of a replica. The most specific rule applies to an object: by key (the exact one, then the
@@ -85,6 +89,8 @@ public:
                                   std::size_t writes) const {
         return !empty() && (writes > 1 || may_bound(path, type));
     }
+    // Whether `may_decide` gives the same answers under the other rules.
+    [[nodiscard]] bool may_decide_like(const rules& other) const;
     [[nodiscard]] std::span<const rule> all() const; // most specific first
     // Differs where the rules do; 0 for none. Strategies count by their names.
     [[nodiscard]] std::uint64_t version() const { return version_; }

@@ -241,8 +241,7 @@ strategy agreement() {
 strategy priority(std::vector<std::string> order) {
     std::string name = "priority(";
     for (std::size_t i = 0; i < order.size(); ++i) name += (i > 0 ? ", " : "") + order[i];
-    auto first = [order =
-                      std::move(order)](const conflict& what) -> result<std::optional<reading>> {
+    auto first = [order](const conflict& what) -> result<std::optional<reading>> {
         const sibling* best = nullptr;
         std::optional<std::size_t> best_rank;
         for (const sibling& s : what.siblings) {
@@ -257,7 +256,7 @@ strategy priority(std::vector<std::string> order) {
         if (best == nullptr) return std::nullopt;
         return take(*best);
     };
-    return {name + ")", first};
+    return {name + ")", first, std::move(order)};
 }
 
 strategy fold_max() { return extreme("max", true); }

@@ -29,7 +29,7 @@ programs = {
   'find': [unit['tests/find'], sqlite.found() ? 'find/sql_test.cpp' : []],
   'recovery': [unit['tests/recovery_disk'], unit['tests/recovery_archive']],
   'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_devices'], unit['tests/sim_recovery'],
-    unit['tests/sim_attachments'], unit['tests/sim_relays']],
+    unit['tests/sim_attachments'], unit['tests/sim_relays'], unit['tests/sim_rules']],
 }
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
     'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',

@@ -35,6 +35,7 @@ struct reached_process {
     std::uint32_t hops = 0;
     std::uint8_t lag = 0;
     std::uint32_t edges = 0; // on the way, with this one
+    std::uint64_t rules_version = 0;
     bool is_followed = false;
 
     [[nodiscard]] bool is_better_than(const reached_process& other) const {
@@ -118,7 +119,8 @@ map_reach link_map::reach(way_over links) const {
                                       place == 0 ? link.peer : from.via,
                                       from.hops + 1,
                                       std::max(from.lag, link.lag),
-                                      from.edges + (link.is_edge ? 1 : 0)};
+                                      from.edges + (link.is_edge ? 1 : 0),
+                                      link.rules_version};
             const bool leads_on = link.relays && !(avoids_edges && link.is_edge);
             auto known = places.find(link.nonce);
             if (known != places.end()) {
@@ -145,8 +147,9 @@ map_reach link_map::reach(way_over links) const {
     }
     for (const reached_process& one : all) {
         if (one.name == name_) continue;
-        out.members.try_emplace(std::string(one.name),
-                                member_way{one.nonce, std::string(one.via), one.hops, one.lag});
+        out.members.try_emplace(
+            std::string(one.name),
+            member_way{one.nonce, std::string(one.via), one.hops, one.lag, one.rules_version});
     }
     return out;
 }

@@ -17,7 +17,8 @@ struct member_way {
     std::uint64_t nonce = 0; // of its process
     std::string via;         // the first member on the way; itself if it is linked
     std::uint32_t hops = 0;
-    std::uint8_t lag = 0; // the worst one on the way, as in stated_link
+    std::uint8_t lag = 0;            // the worst one on the way, as in stated_link
+    std::uint64_t rules_version = 0; // as in stated_link
 
     bool operator==(const member_way&) const = default;
 };

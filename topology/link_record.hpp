@@ -25,6 +25,8 @@ struct stated_link {
     bool is_edge = false;     // the peer is partial or metered, so it usually gets no records
     bool is_older = false;    // the peer is a full member whose release states no links
     bool is_unwanted = false; // the plan does not ask this member for the link
+    std::uint64_t rules_version =
+        0; // of the peer's conflict rules; 0 if it has none, or is not linked
 
     // Whether the two have a link, working or not.
     [[nodiscard]] bool is_linked() const {

@@ -30,6 +30,7 @@
 #include "replica/api/named_job.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/api/replica_probe.hpp"
+#include "replica/api/rules_in_force.hpp"
 #include "replica/api/scoped_subscription.hpp"
 #include "replica/api/verification.hpp"
 // IWYU pragma: end_exports

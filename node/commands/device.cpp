@@ -35,6 +35,9 @@ std::vector<std::string> troubles_of(const json::value& device) {
     if (!device.at("shut_out").is_null())
         out.push_back("shut out: " + plain(device.at("shut_out")) + ". 'weft device set " +
                       word_for_shell(plain(device.at("name"))) + " --allow' lets it in again");
+    if (const json::value* other = device.as_object().if_contains("other_rules");
+        other != nullptr && *other == true)
+        out.emplace_back("it has other conflict rules than this member, and may read other values");
     for (const json::value& one : device.at("waits").as_array())
         out.push_back("area '" + plain(one.at("area")) + "' waits: " + plain(one.at("why")));
     return out;

@@ -58,6 +58,18 @@ std::vector<std::string> plan_commands(const restore_report& r, const std::strin
     return out;
 }
 
+void print_rules(const restore_report& r) {
+    constexpr std::size_t shown_max = 10;
+    if (r.rules_version == 0) return;
+    print_line("rules      the backup was made under conflict rules, which are not restored. Start "
+               "with the same ones (--config), or some keys may read other values");
+    for (std::size_t at = 0; at < std::min(r.rules.size(), shown_max); ++at)
+        print_line("           " + r.rules[at]);
+    if (r.rules.size() > shown_max)
+        print_line("           and " + std::to_string(r.rules.size() - shown_max) +
+                   " more; --json lists all");
+}
+
 void print(const restore_command& args, const restore_report& r) {
     bool dry = args.options.dry_run;
     print_line((dry ? "would restore " : "restored ") + counted(r.objects, "object") +
@@ -119,6 +131,7 @@ void print(const restore_command& args, const restore_report& r) {
                    ". A new cluster begins as a plain mesh. When its members have joined, run:");
         for (const std::string& one : commands) print_line("           " + one);
     }
+    print_rules(r);
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir) +
                         dir_key_words(args.options.dir_key);
@@ -175,6 +188,10 @@ json::object json_of(const restore_report& r, const std::string& dir) {
     if (const auto commands = plan_commands(r, dir); !commands.empty()) {
         out["former_plan"] = weft::json_of(r.former_plan.value_or(plan_shape()));
         out["plan_commands"] = json::array(commands.begin(), commands.end());
+    }
+    if (r.rules_version != 0) {
+        out["rules_version"] = to_hex(r.rules_version);
+        out["rules"] = json::array(r.rules.begin(), r.rules.end());
     }
     return out;
 }

@@ -364,9 +364,16 @@ void add_health(const json::object& status, const json::object& checks,
     constexpr std::array<std::string_view, 8> with_own_line{"archive", "areas", "clock", "device",
                                                             "expiry",  "join",  "state", "peer"};
     bool seems_well = verdict_of(status, to) == all_is_well;
+    const auto linked_with_other_rules = static_cast<double>(
+        std::ranges::count_if(status.at("peers").as_array(), [](const json::value& one) {
+            return one.at("other_rules") == true;
+        }));
     for (const auto& [name, found] : checks) {
         const json::value& one = found.at(0);
         std::string_view kind(name.data(), std::min(name.find(':'), name.size()));
+        if (kind == "rules" &&
+            one.at("observedValue").to_number<double>() <= linked_with_other_rules)
+            continue;
         if (one.at("status") != "pass" &&
             (seems_well || std::ranges::count(with_own_line, kind) == 0))
             to.emplace_back("WARNING", std::string(name) + ": " + plain(one.at("output")));

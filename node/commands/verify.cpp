@@ -166,6 +166,31 @@ void print_verified_areas(const json::array& areas) {
         print_line(counted(alone, "area") + " that no peer holds: nothing to compare with");
 }
 
+// Equal states do not mean equal values then. Each member is named once, whichever area has shown it.
+void print_other_rules(const json::object& answer) {
+    std::set<std::string> names;
+    auto add_from = [&](const json::value& compared) {
+        for (const json::value& one : compared.at("peers").as_array()) {
+            if (one.as_object().contains("other_rules")) names.insert(plain(one.at("peer")));
+        }
+    };
+    add_from(answer);
+    if (const json::value* areas = answer.if_contains("areas"))
+        std::ranges::for_each(areas->as_array(), add_from);
+    std::uint64_t unnamed = 0;
+    if (const json::value* devices = answer.if_contains("devices_with_other_rules")) {
+        const json::array& first = devices->at("first").as_array();
+        for (const json::value& name : first) names.insert(plain(name));
+        unnamed = devices->at("count").to_number<std::uint64_t>() - first.size();
+    }
+    for (const std::string& name : names)
+        print_line("warning: '" + name +
+                   "' has other conflict rules, so it may read other values from the same data");
+    if (unnamed > 0)
+        print_line("warning: the same holds for " + counted(unnamed, "more device") +
+                   "; see 'weft devices'");
+}
+
 } // namespace
 
 int run(const verify_command& args) {
@@ -204,7 +229,7 @@ int run(const verify_command& args) {
         if (!args.json) print_verified_areas(*areas);
         if (!areas->empty()) answer->as_object()["areas"] = std::move(*areas);
     }
-    if (args.json) print_content(to_text(*answer));
+    args.json ? print_content(to_text(*answer)) : print_other_rules(answer->as_object());
     return differs ? data_problem : unknown ? no_node : done;
 }
 

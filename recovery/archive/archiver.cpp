@@ -10,6 +10,7 @@
 #include "recovery/archive/contacts.hpp"
 #include "recovery/archive/gap_backup.hpp"
 #include "recovery/archive/known_archives.hpp"
+#include "recovery/archive/rule_notes.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/start_doubt.hpp"
 #include "recovery/stores/store_url.hpp"
@@ -143,6 +144,8 @@ private:
         round_running_ = true;
         // The state that has come may name another archive for this place.
         if (opened_unsure_ && !engine->position().awaits_initial_sync) opened_ = false;
+        auto version_now = [](locked_state& now) { return now.conflict_rules().version(); };
+        if (engine->with_state(version_now) != noted_rules_version_) opened_ = false;
         if (!opened_) return open(*engine);
         auto asked = std::make_shared<result<std::vector<missing_runs>>>();
         auto silent = std::make_shared<std::set<std::string>>(silent_);
@@ -246,8 +249,11 @@ private:
         auto kept = engine.marks().read(log_index{}, 1);
         std::uint64_t since = kept && !kept->empty() ? kept->front().wall_ms : engine.wall_ms();
         auto outcome = std::make_shared<result<std::uint64_t>>();
-        auto begin = [into = repository_, who, since, outcome] {
+        rule_note ruled_by = note_of(engine.conflict_rules().rules());
+        noted_rules_version_ = ruled_by.version;
+        auto begin = [into = repository_, who, ruled_by = std::move(ruled_by), since, outcome] {
             auto opened = into->open(who);
+            if (opened) opened = put_rule_note(into->whole_store(), ruled_by, who.now_ms);
             *outcome = opened ? into->newest_mark_ms(who.member, since) : fail(opened.error());
         };
         worker_->run(begin, [weak = weak_from_this(), outcome] {
@@ -468,6 +474,7 @@ private:
     std::uint64_t marks_until_ms_ = UINT64_MAX; // later marks wait for the areas
     std::unique_ptr<timer> timer_;
     round_schedule schedule_;
+    std::uint64_t noted_rules_version_ = 0;
     bool opened_ = false;
     bool opened_unsure_ = false;           // before the member had its cluster's state
     bool round_running_ = false;           // a round

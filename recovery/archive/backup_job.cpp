@@ -7,6 +7,7 @@
 #include "recovery/archive/delayed_steps.hpp"
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/part_queue.hpp"
+#include "recovery/archive/rule_notes.hpp"
 #include "recovery/archive/run_shipper.hpp"
 #include "recovery/archive/store_patience.hpp"
 #include "recovery/archive/timeline_claim.hpp"
@@ -126,10 +127,16 @@ public:
         using there = std::pair<std::vector<listed_backup>, existing_parts>;
         repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;
+        std::optional<rule_note> ruled_by;
+        if (role_ != role::part) ruled_by = note_of(engine->conflict_rules().rules());
         on_worker<there>(
-            [who, claim = claim_of(*engine),
+            [who, ruled_by, claim = claim_of(*engine),
              decides = !archives_here(*engine)](repository& into) -> result<there> {
                 if (auto opened = into.open(who); !opened) return fail(opened.error());
+                if (ruled_by) {
+                    auto noted = put_rule_note(into.whole_store(), *ruled_by, who.now_ms);
+                    if (!noted) return fail(noted.error());
+                }
                 auto backups = into.backups();
                 if (!backups) return fail(backups.error());
                 if (auto followed = follow_member(into, claim, *backups, decides); !followed)

@@ -68,7 +68,7 @@ repository::repository(std::shared_ptr<object_store> whole, std::string area)
 }
 
 result<void> repository::write(const std::string& in_whole, byte_view content) {
-    object_store& whole = common_ ? common_->store() : *store_;
+    object_store& whole = whole_store();
     return parcels_ ? parcels_->put(whole, in_whole, content) : write_now(whole, in_whole, content);
 }
 

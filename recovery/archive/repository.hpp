@@ -117,6 +117,8 @@ public:
     [[nodiscard]] result<void> read_timeline();
     // Whether the moment belongs to the current timeline, as it was last read.
     [[nodiscard]] bool is_current(const time_mark& moment) const;
+    // The store of the common area's repository, which has those of the other areas below it.
+    [[nodiscard]] object_store& whole_store() { return common_ ? common_->store() : *store_; }
     // The store of this repository.
     [[nodiscard]] object_store& store() { return *store_; }
 

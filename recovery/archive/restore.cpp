@@ -14,6 +14,7 @@
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revoked_tokens.hpp"
+#include "recovery/archive/rule_notes.hpp"
 #include "recovery/cache_budget.hpp"
 #include "recovery/disk/encrypted_disk.hpp"
 #include "recovery/disk/identity.hpp"
@@ -233,6 +234,7 @@ public:
         take_areas_of_backup();
         auto built = with_common_ ? rebuild_common(*archive) : leave_common_empty(*archive);
         if (!built) return fail(built.error());
+        if (auto noted = note_rules(*archive); !noted) return noted;
         report_.from = built->from;
         report_.upto = built->image.header.vector();
         for (const image_origin& o : built->image.header.origins) ++report_.writers[o.who.member];
@@ -355,6 +357,18 @@ private:
         if (auto noted = note_clocks({}, archive, *when); !noted) return fail(noted.error());
         follow(*when, *built);
         return built;
+    }
+
+    result<void> note_rules(const archive_reader& archive) {
+        std::uint64_t wall_ms = moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX;
+        for (const listed_backup& one : archive.backups()) {
+            if (one.name == options_.when.at) wall_ms = one.what.made_ms;
+        }
+        auto found = rule_note_at(store_, wall_ms);
+        if (!found) return fail(found.error());
+        report_.rules_version = found->version;
+        report_.rules = std::move(found->rules);
+        return {};
     }
 
     void note_timeline(const std::string& area, const archive_reader& archive, const moment& when) {

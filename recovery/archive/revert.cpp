@@ -478,12 +478,10 @@ private:
     }
 
     result<void> write_change(locked_state& locked) {
-        auto noted = read_revert_record(locked.objects());
-        if (!noted || noted->member != record_.member || noted->begun != record_.begun) {
-            return fail(errc::locked, "another revert began at the same time, or somebody ran "
-                                      "'weft revert --forget'; of " +
-                                          std::to_string(report_.keys) + " keys " +
-                                          std::to_string(keys_begun_) + " were reverted");
+        if (auto may = check_may_go_on(locked, record_, rules_.rules()); !may) {
+            return fail(may.error().code, may.error().detail + "; of " +
+                                              std::to_string(report_.keys) + " keys " +
+                                              std::to_string(keys_begun_) + " were reverted");
         }
         if (record_.to.empty()) {
             record_.to = to_.upto;

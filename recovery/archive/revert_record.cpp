@@ -123,4 +123,17 @@ result<void> forget_revert(replica& node) {
     });
 }
 
+result<void> check_may_go_on(const locked_state& locked, const revert_record& own,
+                             const rules& planned_by) {
+    auto noted = read_revert_record(locked.objects());
+    if (!noted || noted->member != own.member || noted->begun != own.begun) {
+        return fail(errc::locked, "another revert began at the same time, or somebody ran "
+                                  "'weft revert --forget'");
+    }
+    if (locked.conflict_rules().version() != planned_by.version())
+        return fail(errc::outdated,
+                    "the conflict rules changed during the revert, so run it again");
+    return {};
+}
+
 } // namespace weft

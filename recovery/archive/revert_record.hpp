@@ -50,5 +50,8 @@ struct revert_progress {
     std::uint64_t keys_begun = 0;
     std::uint64_t kept = 0;
 };
+// An error if the revert of that record must stop. `planned_by` are the rules by which it has compared.
+[[nodiscard]] result<void> check_may_go_on(const locked_state& locked, const revert_record& own,
+                                           const rules& planned_by);
 
 } // namespace weft

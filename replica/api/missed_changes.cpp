@@ -42,14 +42,18 @@ result<void> take_run(byte_view run, const subscription_filter& wanted, missed_c
 result<missed_changes> read_missed(driver& here, change_position since,
                                    const subscription_filter& wanted) {
     run_log& log = here.log();
+    std::uint64_t rules_version = 0;
     bool there = here.on_loop([&] {
         const core& c = here.unlocked_core();
+        rules_version = c.conflicts().rules().version();
         if (since.next == log_index{}) since.next = c.data.history.first_beyond(since.seen);
         return since.seen.covers(c.data.history.floor());
     });
     if (!there || !since.seen.covers(log.floor())) {
         return fail(errc::outdated, "the log does not go back to that position any more");
     }
+    if (since.rules_version.value_or(rules_version) != rules_version)
+        return fail(errc::outdated, "that position was read under other conflict rules");
     missed_changes out;
     log_index at = std::max({since.next, log.first(), log.seek(since.seen)});
     out.position = std::move(since);
@@ -65,6 +69,7 @@ result<missed_changes> read_missed(driver& here, change_position since,
         for (change_event& event : out.events) {
             event.member = c.data.history.member_of(event.first.replica);
             event.local = event.member == here.options().name;
+            event.rules_version = rules_version;
             event.objects.read_now(c.view());
         }
         out.newest = c.data.history.newest_position().seen;

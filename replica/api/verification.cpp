@@ -3,6 +3,7 @@
 #include "replica/api/member_loop.hpp"
 #include "replica/api/relayed_members.hpp"
 #include "replica/links/limits.hpp"
+#include "replica/member/local_member.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -63,6 +64,7 @@ void take_detours(verify_plan& plan, const poll_outcome& asked) {
 struct verify_run {
     verify_plan plan;
     verification_callback done;
+    devices_with_other_rules devices;
     std::vector<peer_verification> outcomes; // in the order of the plan
     std::atomic<int> open_batches = 2;
     std::atomic<bool> has_failed = false;
@@ -70,6 +72,7 @@ struct verify_run {
 
 verification sorted_out(verify_run& run) {
     verification out;
+    out.other_rules = run.devices;
     for (std::size_t at = 0; at < run.outcomes.size(); ++at) {
         peer_verification& one = run.outcomes[at];
         if (at < run.plan.expected || one.outcome || one.outcome.error().code == errc::dot_reused) {
@@ -92,6 +95,10 @@ void compare_batch(driver& engine, const std::shared_ptr<verify_run>& run,
     batch.reserve(places.size());
     for (const std::size_t at : places) batch.push_back(run->plan.all[at]);
     const auto asked = engine.with_open_core([&](core& c) -> result<void> {
+        for (digests::compared_peer& one : batch) {
+            const session* s = one.over ? c.links.sessions.find(*one.over) : nullptr;
+            one.other_rules = s != nullptr && c.links.handshake.rules_of_peers().differs(*s);
+        }
         c.links.digests.verify(batch, engine.now().after_ms(limits::check_ms_max), take);
         return {};
     });
@@ -105,6 +112,9 @@ void verify_now(driver& engine, const verify_options& how, const verification_ca
     const auto run = std::make_shared<verify_run>();
     run->plan = std::move(*plan);
     run->done = done;
+    if (const device_door* door = local_member_of(engine).door();
+        door != nullptr && how.peer.empty())
+        run->devices = door->totals().other_rules;
     run->outcomes.resize(run->plan.all.size());
     std::vector<std::size_t> linked;
     std::vector<std::size_t> unlinked;

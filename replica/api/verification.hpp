@@ -21,6 +21,8 @@ struct verification {
     std::vector<peer_verification> peers;
     // The other holders that could not be compared. Each `outcome` says why.
     std::vector<peer_verification> left_out;
+    // Devices are not compared, but their rules are known. Empty if one peer was asked for.
+    devices_with_other_rules other_rules = {};
 };
 
 // As replica::verify, but it also names the members that were left out.

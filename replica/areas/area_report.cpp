@@ -103,6 +103,7 @@ std::vector<area_status> statuses_of(area_set& areas, bool with_holders) {
         shown.expired_objects = summary.expired_objects;
         shown.expiry_waits = summary.expiry.why;
         shown.only_here = summary.only_here;
+        shown.conflicts = summary.conflicts;
         shown.conflicts_waiting = summary.conflicts_waiting;
         shown.conflicts_failing = summary.conflicts_failing;
         shown.conflicts_out_of_bounds = summary.conflicts_out_of_bounds;
@@ -173,6 +174,7 @@ area_totals totals_of(area_set& areas, bool reaches_only_partial) {
         out.stopped += one.state == area_state::stopped ? 1 : 0;
         out.objects += one.objects;
         out.only_here += one.only_here;
+        out.conflicts += one.conflicts;
         out.conflicts_waiting += one.conflicts_waiting;
         out.void_changes += one.void_changes;
         out.expired_objects += one.expired_objects;

@@ -73,6 +73,10 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
     partial_ = options.is_partial();
     in_use_ = partial_;
     member_name_ = options.name;
+    rules_.in_force = options.conflict_rules;
+    // Summaries of releases before 0.6.0 do not name their rules.
+    const bool had_other_rules =
+        member->with_core([](core& c) { return c.data.arbiter.had_other_rules(); });
     read_confirmations(*member, false);
     if (const std::string& url = options.archive.url; !url.empty())
         archive_.hash = XXH3_64bits(url.data(), url.size()) | 1U;
@@ -110,6 +114,8 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
             if (member_ == nullptr) return opened;
         } else if (area.summary.archived_at != archive_.hash && archive_.hash != 0) {
             archive_.lacks.push_back(name);
+        } else if (had_other_rules || area.summary.rules_version != rules_.in_force.version()) {
+            rules_.outdated.push_back(name);
         }
     }
     hooks_->on_started();
@@ -215,6 +221,7 @@ result<void> area_set::open_area(held_area& area) {
         how.files = deferred->directory();
     }
     area_store::doubts doubted = store_->doubted();
+    how.conflict_rules = rules_.in_force;
     how.copied = doubted.copies != area.summary.doubted.copies;
     how.cut = doubted.cuts != area.summary.doubted.cuts;
     auto engine = open_area_(std::move(how));
@@ -320,6 +327,25 @@ result<void> area_set::hold(const std::string& name) {
     for (const auto& [id, peer] : links_.peers()) links_.offer(id, {*area}, false);
     store_->sync_later([](const result<void>&) {}); // so that it is still held after a power cut
     return {};
+}
+
+result<void> area_set::adopt_rules(const rules& fresh) {
+    auto adopt_in = [&](driver& engine) {
+        const std::uint64_t wall_ms = engine.wall_ms();
+        return engine.with_open_core([&](core& c) -> result<void> {
+            c.adopt_rules(fresh, wall_ms);
+            return {};
+        });
+    };
+    if (auto adopted = adopt_in(*member_); !adopted) return adopted;
+    rules_ = {fresh, {}};
+    for (const auto& [name, area] : held_) {
+        if (area.open && !area.open->closing && adopt_in(*area.open->engine)) continue;
+        if (area.summary.hash != 0 && area.summary.rules_version != fresh.version())
+            rules_.outdated.push_back(name);
+    }
+    tick_soon();
+    return member_->closed() ? fail(member_->why_closed()) : result<void>();
 }
 
 bool area_set::may_open_now(const std::string& name) const {
@@ -436,6 +462,19 @@ void area_set::tick_soon() {
     });
 }
 
+// Each opening asks for another tick.
+void area_set::open_some(std::vector<std::string>& names) {
+    for (std::size_t opened = 0; opened < opened_at_once && !names.empty() && member_ != nullptr;) {
+        if (open_.size() >= limits::areas_open_max * 7 / 8) break;
+        if (excess_bytes() > 0 && (opened > 0 || now() < pace_.next_idle_check)) break;
+        held_area* area = find(names.back());
+        names.pop_back();
+        if (area == nullptr) continue;
+        const bool was_closed = !area->open;
+        if (open_area(*area) && was_closed) ++opened;
+    }
+}
+
 // Whatever is called here may close the member.
 void area_set::tick() {
     auto keep = shared_from_this();
@@ -473,12 +512,8 @@ void area_set::tick() {
         then(over);
     }
     if (member_ == nullptr) return;
-    for (std::size_t i = 0; i < opened_at_once && !archive_.lacks.empty(); ++i) {
-        if (open_.size() >= limits::areas_open_max * 7 / 8) break;
-        if (excess_bytes() > 0 && (i > 0 || now() < pace_.next_idle_check)) break;
-        if (held_area* area = find(archive_.lacks.back())) (void)open_area(*area);
-        archive_.lacks.pop_back();
-    }
+    open_some(archive_.lacks);
+    open_some(rules_.outdated);
     if (member_ != nullptr && now() >= pace_.next_idle_check) hooks_->before_idle_check();
     if (member_ == nullptr) return;
     if (now() >= pace_.next_idle_check || open_.size() > limits::areas_open_max) close_idle(now());

@@ -31,6 +31,7 @@ struct area_opening {
     // The directory may be a copy, or the store's end was cut, since the area was last open.
     bool copied = false;
     bool cut = false;
+    rules conflict_rules = {}; // that are in force
 };
 
 // When an area_set has to tick next, and why.
@@ -46,6 +47,12 @@ struct area_pace {
 struct archive_of_areas {
     std::uint64_t hash = 0;         // as in area_summary::archived_at; 0 without an archive
     std::vector<std::string> lacks; // closed areas
+};
+
+// The conflict rules of a member, as its area_set knows them.
+struct rules_of_areas {
+    rules in_force;
+    std::vector<std::string> outdated; // closed areas whose conflicts were counted by other rules
 };
 
 // Owns the areas of a member beside the common one: docs/internals/decisions/0014-an-engine-for-each-area.md.
@@ -129,6 +136,9 @@ public:
     [[nodiscard]] bool may_open_now(const std::string& name) const;
     // `is_starting`: nobody uses an area yet, so any may close to free memory.
     void close_idle(instant when, bool is_starting = false);
+    // The member and its open areas go by these rules at once. The closed areas are opened, a few at a time,
+    // so that their reports follow. The member must be running.
+    [[nodiscard]] result<void> adopt_rules(const rules& fresh);
     // Forgets a closed area, and removes its files.
     void erase(const std::string& name);
 
@@ -172,6 +182,7 @@ private:
     void finish(std::function<void()> over);
     void announce(const held_area& area, area_state state);
     void count_closed(held_area& area, std::uint64_t state_bytes);
+    void open_some(std::vector<std::string>& names);
     void tick();
     void stop();
 
@@ -192,6 +203,7 @@ private:
 
     std::set<std::string> open_;
     archive_of_areas archive_;
+    rules_of_areas rules_;
     // Closed drivers. The loop destroys each once nobody else holds it.
     std::vector<std::shared_ptr<driver>> retired_;
 

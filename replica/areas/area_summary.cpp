@@ -58,6 +58,11 @@ std::optional<area_summary> read_summary(disk& files) {
     }
     if (!in.at_end())
         out.pending = {in.varint(), in.u8() != 0, in.varint(), in.varint(), in.u8() != 0};
+    out.conflicts = out.conflicts_waiting;
+    if (!in.at_end()) {
+        out.rules_version = in.u64();
+        out.conflicts = in.varint();
+    }
     if (!in.good()) return std::nullopt;
     return out;
 }
@@ -90,6 +95,10 @@ result<void> write_summary(disk& files, const area_summary& what) {
         out.varint(what.pending->attachments);
         out.varint(what.pending->attachment_bytes);
         out.u8(what.pending->needs_channel ? 1 : 0);
+        if (what.rules_version != 0) {
+            out.u64(what.rules_version);
+            out.varint(what.conflicts);
+        }
     }
     return write_whole(files, summary_name, out.view());
 }

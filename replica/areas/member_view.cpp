@@ -32,6 +32,7 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
     for (const removal& one : list.removals) {
         if (list.is_gone(one.member)) out.gone.insert(one.member);
     }
+    out.other_rules = c.links.handshake.rules_of_peers().linked_others();
     out.ways = c.links.interests.ways();
     out.complete_mesh = c.links.membership.complete_mesh();
     out.knows_members = c.links.membership.knows_members();

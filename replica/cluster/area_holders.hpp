@@ -19,6 +19,7 @@ struct member_circle {
     std::set<std::string> full;
     std::set<std::string> gone;        // removed for good
     std::set<std::string> should_link; // the members that this one is to link with
+    std::set<std::string> other_rules; // as peer_rules::linked_others
     change_ways ways;
     bool complete_mesh = true;
     bool knows_members = true;

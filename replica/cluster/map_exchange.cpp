@@ -29,9 +29,11 @@ bool knows_map(const session& s) { return is_accepted(s) && s.has(feature_link_m
 
 map_exchange::map_exchange(const replica_options& options, step_context& step,
                            membership& membership, peers& peers, sessions& sessions,
-                           session_teardown& session_teardown, std::uint64_t nonce)
+                           session_teardown& session_teardown, peer_rules& peer_rules,
+                           std::uint64_t nonce)
     : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions),
-      teardown_(session_teardown), reach_(peers.reach), nonce_(nonce), map_(options.name, nonce) {
+      teardown_(session_teardown), peer_rules_(peer_rules), reach_(peers.reach), nonce_(nonce),
+      map_(options.name, nonce) {
     if (options_.is_device()) next_poll_ = next_batch_ = instant::never();
 }
 
@@ -68,6 +70,7 @@ void map_exchange::on_frame(const session& s, const map_frame& frame) {
     n.needs_bridge = frame.needs_bridge;
     n.question = std::max(n.question, frame.question);
     n.answered = std::max(n.answered, frame.answer);
+    if (frame.rules_version) peer_rules_.hear(sessions_.at(s.id), *frame.rules_version);
     if (frame.missing) n.missing = *frame.missing;
     if (frame.lists_all) n.has.clear();
     n.has_listed = n.has_listed || frame.lists_all;
@@ -193,7 +196,8 @@ std::vector<stated_link> map_exchange::own_links() {
                        .relays = theirs != nullptr && theirs->states_others(),
                        .is_edge = is_edge(s),
                        .is_older = !knows_map(s) && !s.is_partial(),
-                       .is_unwanted = !peers_[*s.peer].plan.should_link};
+                       .is_unwanted = !peers_[*s.peer].plan.should_link,
+                       .rules_version = s.greeting.rules_version};
     }
     if (!has_recalled_ && !is_own_edge()) {
         for (const auto& [name, before] : peers_.recalled()) {
@@ -298,8 +302,9 @@ void map_exchange::add_view(const session& s, const neighbour& n, member_reach::
         if (one.state == link_state::stopped) to.working.stopped.emplace(one.peer, one.nonce);
         if (one.state != link_state::open || s.blocked) continue;
         // A view does not say how far a member is.
-        to.working.members.try_emplace(
-            one.peer, member_way{one.nonce, s.name, UINT32_MAX, std::max(one.lag, lag_there)});
+        to.working.members.try_emplace(one.peer,
+                                       member_way{one.nonce, s.name, UINT32_MAX,
+                                                  std::max(one.lag, lag_there), one.rules_version});
     }
 }
 
@@ -352,7 +357,8 @@ void map_exchange::state_view() {
                          .nonce = one.way.nonce,
                          .state = state,
                          .lag = one.is_reached ? one.way.lag : std::uint8_t{0},
-                         .is_older = reach_.older().contains(name)};
+                         .is_older = reach_.older().contains(name),
+                         .rules_version = one.is_reached ? one.way.rules_version : 0};
         }
         for (const auto& [name, via] : reach_.alive())
             all.try_emplace(name, stated_link{name, 0, link_state::blocked});
@@ -389,6 +395,7 @@ void map_exchange::send(const session& s, neighbour& n, const map_reach& alive) 
         out.view = view_.since(std::exchange(n.sent_view, view_.number()));
     add_records(s, n, alive, out);
     add_missing(s, n, out);
+    out.rules_version = peer_rules_.take_news(sessions_.at(s.id));
     if (out == map_frame{.wants_records = n.sent_wants, .needs_bridge = n.sent_needs}) return;
     n.sent_wants = out.wants_records;
     n.sent_needs = out.needs_bridge;

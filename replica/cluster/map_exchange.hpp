@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/cluster/map_frame.hpp"
 #include "replica/links/membership.hpp"
+#include "replica/links/peer_rules.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/session_teardown.hpp"
 #include "replica/links/sessions.hpp"
@@ -26,7 +27,7 @@ class map_exchange {
 public:
     map_exchange(const replica_options& options, step_context& step, membership& membership,
                  peers& peers, sessions& sessions, session_teardown& session_teardown,
-                 std::uint64_t nonce);
+                 peer_rules& peer_rules, std::uint64_t nonce);
 
     // Takes frames of the map, and the notice that a neighbour stops.
     void on_received(const received& got);
@@ -112,6 +113,7 @@ private:
     peers& peers_;
     sessions& sessions_;
     session_teardown& teardown_;
+    peer_rules& peer_rules_;
     member_reach& reach_;
     const std::uint64_t nonce_;
 

@@ -3,6 +3,8 @@
 #include "base/codec.hpp"
 #include "base/limits.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
@@ -13,6 +15,8 @@ constexpr unsigned lists_all_bit = 4;
 constexpr unsigned has_own_bit = 8;
 constexpr unsigned has_view_bit = 16;
 constexpr unsigned has_missing_bit = 32;
+constexpr unsigned has_rules_bit = 64;
+constexpr unsigned states_rules_bit = 128; // each statement of a link has a version of rules
 // The byte of a statement: the state in three bits, the lag in two, and then these.
 constexpr unsigned relays_bit = 32;
 constexpr unsigned edge_bit = 64;
@@ -24,7 +28,17 @@ constexpr std::uint64_t record_number_max = std::uint64_t{1} << 62U; // so that 
 
 unsigned bit_if(bool is_set, unsigned bit) { return is_set ? bit : 0; }
 
-void write_update(byte_writer& out, const record_update& update) {
+// A cluster without conflict rules spends no byte on them.
+bool states_rules(const map_frame& frame) {
+    auto has_any = [](const record_update& update) {
+        return std::ranges::any_of(update.links,
+                                   [](const stated_link& one) { return one.rules_version != 0; });
+    };
+    return (frame.own && has_any(*frame.own)) || (frame.view && has_any(*frame.view)) ||
+           std::ranges::any_of(frame.passed, has_any, &map_frame::passed_record::update);
+}
+
+void write_update(byte_writer& out, const record_update& update, bool with_rules) {
     out.varint(update.from);
     out.varint(update.number);
     out.varint(update.links.size());
@@ -36,6 +50,7 @@ void write_update(byte_writer& out, const record_update& update) {
             state | unsigned{link.lag} << 3U | bit_if(link.relays, relays_bit) |
             bit_if(link.is_edge, edge_bit) | bit_if(link.is_older, older_bit)));
         if (link.state != link_state::none) out.u64(link.nonce);
+        if (with_rules && link.is_linked()) out.u64(link.rules_version);
     }
 }
 
@@ -52,7 +67,7 @@ std::size_t read_bounded_count(byte_reader& in, std::size_t bytes_each, std::siz
     return 0;
 }
 
-stated_link read_statement(byte_reader& in) {
+stated_link read_statement(byte_reader& in, bool with_rules) {
     stated_link out{std::string(in.text(limits::name_bytes_max))};
     const unsigned bits = in.u8();
     out.is_unwanted = (bits & 7U) > unwanted_states;
@@ -65,17 +80,18 @@ stated_link read_statement(byte_reader& in) {
     if (out.peer.empty() || out.lag > 2) in.reject("a statement without a name or a known lag");
     if (out.relays && !out.is_linked()) in.reject("a relay without a link");
     if (out.state != link_state::none) out.nonce = in.u64();
+    if (with_rules && out.is_linked()) out.rules_version = in.u64();
     return out;
 }
 
-record_update read_update(byte_reader& in) {
+record_update read_update(byte_reader& in, bool with_rules) {
     record_update out;
     out.from = read_update_number(in);
     out.number = read_update_number(in);
     if (out.from >= out.number) in.reject("an update that does not raise the number");
     for (std::size_t left = read_bounded_count(in, 3, limits::record_links_max);
          left > 0 && in.good(); --left) {
-        stated_link next = read_statement(in);
+        stated_link next = read_statement(in, with_rules);
         if (!out.links.empty() && out.links.back().peer >= next.peer)
             in.reject("statements are not strictly sorted");
         out.links.push_back(std::move(next));
@@ -87,17 +103,20 @@ record_update read_update(byte_reader& in) {
 
 std::size_t encoded_bytes_max(const record_update& update) {
     std::size_t out = 40 + limits::name_bytes_max;
-    for (const stated_link& link : update.links) out += 10 + link.peer.size();
+    for (const stated_link& link : update.links) out += 18 + link.peer.size();
     return out;
 }
 
 bytes encode_map_frame(const map_frame& what) {
     byte_writer out;
+    const bool with_rules = states_rules(what);
     out.u8(static_cast<std::uint8_t>(
         bit_if(what.wants_records, wants_records_bit) |
         bit_if(what.needs_bridge, needs_bridge_bit) | bit_if(what.lists_all, lists_all_bit) |
         bit_if(what.own.has_value(), has_own_bit) | bit_if(what.view.has_value(), has_view_bit) |
-        bit_if(what.missing.has_value(), has_missing_bit)));
+        bit_if(what.missing.has_value(), has_missing_bit) |
+        bit_if(what.rules_version.has_value(), has_rules_bit) |
+        bit_if(with_rules, states_rules_bit)));
     out.varint(what.question);
     out.varint(what.answer);
     out.varint(what.held.size());
@@ -105,26 +124,28 @@ bytes encode_map_frame(const map_frame& what) {
         out.u64(one.nonce);
         out.varint(one.number);
     }
-    if (what.own) write_update(out, *what.own);
-    if (what.view) write_update(out, *what.view);
+    if (what.own) write_update(out, *what.own, with_rules);
+    if (what.view) write_update(out, *what.view, with_rules);
     out.varint(what.passed.size());
     for (const map_frame::passed_record& one : what.passed) {
         out.text(one.name);
         out.u64(one.nonce);
-        write_update(out, one.update);
+        write_update(out, one.update, with_rules);
     }
     if (what.missing) {
         out.varint(what.missing->size());
         for (const std::string& name : *what.missing) out.text(name);
     }
+    if (what.rules_version) out.u64(*what.rules_version);
     return out.take();
 }
 
-// Further bits of the first byte, and bytes behind the last field, are left for later releases.
+// Bytes behind the last field are left for later releases.
 result<map_frame> decode_map_frame(byte_view data) {
     byte_reader in(data);
     map_frame out;
     const unsigned bits = in.u8();
+    const bool with_rules = (bits & states_rules_bit) != 0;
     out.wants_records = (bits & wants_records_bit) != 0;
     out.needs_bridge = (bits & needs_bridge_bit) != 0;
     out.lists_all = (bits & lists_all_bit) != 0;
@@ -135,19 +156,20 @@ result<map_frame> decode_map_frame(byte_view data) {
         one.nonce = in.u64();
         one.number = read_update_number(in);
     }
-    if ((bits & has_own_bit) != 0) out.own = read_update(in);
-    if ((bits & has_view_bit) != 0) out.view = read_update(in);
+    if ((bits & has_own_bit) != 0) out.own = read_update(in, with_rules);
+    if ((bits & has_view_bit) != 0) out.view = read_update(in, with_rules);
     out.passed.resize(read_bounded_count(in, 13, limits::map_records_max));
     for (map_frame::passed_record& one : out.passed) {
         one.name = in.text(limits::name_bytes_max);
         if (one.name.empty()) in.reject("a record without a name");
         one.nonce = in.u64();
-        one.update = read_update(in);
+        one.update = read_update(in, with_rules);
     }
     if ((bits & has_missing_bit) != 0) {
         out.missing.emplace(read_bounded_count(in, 2, limits::view_members_max));
         for (std::string& name : *out.missing) name = in.text(limits::name_bytes_max);
     }
+    if ((bits & has_rules_bit) != 0) out.rules_version = in.u64();
     if (!in.good()) return fail(errc::bad_message, "a frame of the map of links: " + in.problem());
     return out;
 }

@@ -39,6 +39,7 @@ struct map_frame {
     std::vector<passed_record> passed = {}; // of other processes
     // For a reader without records: all members that it is to search for from now on.
     std::optional<std::vector<std::string>> missing = {};
+    std::optional<std::uint64_t> rules_version = {}; // the sender's conflict rules have changed
 
     bool operator==(const map_frame&) const = default;
 };

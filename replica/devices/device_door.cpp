@@ -324,6 +324,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     one.nonce = hello.process_nonce;
     one.heard = now;
     count([](device_totals& all) { ++all.linked; });
+    member_.with_core([&](core& c) { rules_.hear(c, hello, one.token_hash); });
     look_at_member();
     channels_.add_link(id, one.url, device.account);
     member_.environment().events.on(
@@ -366,7 +367,7 @@ void device_door::greet(session_id id, const hello_message& hello) {
                     feature_attachments | feature_many_parts | feature_rare_pings |
                     feature_comparisons;
     ours.formats = {{ours.name, format_level, 1}};
-    ours.rules_version = member_.with_core([](core& c) { return c.conflicts().rules().version(); });
+    ours.rules_version = guests_.at(id).told_rules_version = rules_.own_version();
     links_.send(id, *shown_to_device(std::move(ours)));
     links_.send(id, interest_message{});
     heartbeat_message time; // the device needs it before any area
@@ -402,7 +403,7 @@ void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
 
 void device_door::on_member_changed() {
     is_list_stale_ = true;
-    if (totals_.linked > 0) tick_soon();
+    if (!known_.empty()) tick_soon();
 }
 
 // Closes the link if it has to end, and else says what is due. `rereads`: the device's entry is read again.
@@ -430,6 +431,8 @@ void device_door::watch(session_id id, instant now, bool rereads) {
     if (silent_ms >= one.keep_alive_ms + device_silence_ms)
         return close(
             id, {errc::link_lost, "it was silent for " + std::to_string(silent_ms) + " ms"}, false);
+    if (one.told_rules_version != rules_.own_version())
+        return close(id, {errc::closed, "the conflict rules have changed"}, false);
     if (rereads ||
         (account.settings.until_ms != 0 && member_.wall_ms() >= account.settings.until_ms)) {
         auto settings = find_settings(account.name, one.token_hash);
@@ -454,7 +457,10 @@ void device_door::look_at_member() {
     disk_space disk = member_.files().space();
     commons_->why_all_wait.reset();
     commons_->takes_removals = false;
-    restored_ms_ = member_.with_core([](core& c) { return last_restore_ms(c.state()); });
+    member_.with_core([this](core& c) {
+        restored_ms_ = last_restore_ms(c.state());
+        rules_.follow(c, is_list_stale_);
+    });
     if (is_list_stale_ || commons_->known_members.empty())
         member_.with_core([this](core& c) { read_decisions(c); });
     commons_->unoffered = restored_ms_ > 0 ? areas_.view().unoffered() : std::set<std::string>();
@@ -475,6 +481,7 @@ void device_door::look_at_member() {
     }
     count([this](device_totals& all) {
         all.why_all_wait = commons_->why_all_wait.value_or(error{}).detail;
+        all.other_rules = rules_.totals();
     });
     commons_->has_room_for_areas = areas_.held().size() < limits::areas_max / 4 * 3;
 }
@@ -592,6 +599,7 @@ void device_door::tick() {
     if (member_.options().checks_steps) {
         links_.check_invariants();
         channels_.check_invariants();
+        rules_.check_invariants();
         WEFT_CHECK(by_token_hash_.size() == totals_.linked);
     }
     if (!guests_.empty()) timer_->set(std::min(next_watch_, channels_.due()));
@@ -660,6 +668,7 @@ void device_door::describe(std::vector<device_status>& all) {
         if (recovers) one.recovery = device.recovery;
         one.linked = device.link.has_value();
         one.url = device.url;
+        one.other_rules = rules_.differs(found->first);
         one.heard_ms =
             member_.now().ms_since(device.link ? guests_.at(*device.link).heard : device.heard);
         one.areas = device.link ? channels_.held_on(*device.link).size() : 0;

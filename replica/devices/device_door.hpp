@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/devices/device_channels.hpp"
+#include "replica/devices/device_rules.hpp"
 #include "replica/runtime/connections.hpp"
 #include "replica/state/accepted_losses.hpp"
 #include "transport/registry.hpp"
@@ -85,6 +86,7 @@ private:
         instant sends_since = instant::never(); // data has come, but no heartbeat behind it
         std::vector<device_wait> told_waits = {};
         std::uint64_t told_loss_ms = 0;
+        std::uint64_t told_rules_version = 0; // in the Hello
     };
 
     void on_link(std::unique_ptr<link> fresh);
@@ -128,6 +130,7 @@ private:
     std::map<std::string, session_id> by_token_hash_;        // the guests that were let in
     std::map<std::string, known_device, std::less<>> known_; // by the name of its replica
     std::shared_ptr<device_commons> commons_;
+    device_rules rules_;
     mutable std::mutex totals_mutex_; // the loop reads them without it
     device_totals totals_;
     std::uint64_t nonce_;

@@ -1,5 +1,6 @@
 #include "replica/history/arbiter.hpp"
 
+#include "base/check.hpp"
 #include "base/reserved_key.hpp"
 #include "base/reused.hpp"
 #include "replica/state/fork_notes.hpp"
@@ -31,10 +32,16 @@ std::optional<value> value_chosen_by(const keyspace& state, const operation& op,
 
 arbiter::arbiter(const replica_options& options, step_context& step, read_gate& readers,
                  const clocks& clocks, subscribers& subscribers, const own_ids& ids)
-    : options_(options), step_(step), clocks_(clocks), subscribers_(subscribers), ids_(ids),
-      conflicts_(options_.conflict_rules) {
+    : options_(options), step_(step), readers_(readers), clocks_(clocks), subscribers_(subscribers),
+      ids_(ids), conflicts_(options_.conflict_rules) {
+    follow_rules();
+}
+
+void arbiter::follow_rules() {
     // A rule may call a function of the application, which may call the replica again: that needs the lock.
-    if (!conflicts_.rules().empty()) readers.shut();
+    if (!conflicts_.rules().empty()) readers_.shut();
+    subscribers_.set_rules_version(conflicts_.rules().version());
+    unmatched_.follow(conflicts_.rules());
 }
 
 // ---- the start
@@ -67,7 +74,34 @@ void arbiter::decide_anew(log_index run, std::uint64_t at_ms) {
     decided_.records = true;
 }
 
+void arbiter::adopt(const keyspace& state, log_index run, std::uint64_t at_ms) {
+    WEFT_CHECK(touched_.empty() && decided_.records);
+    const read_gate::change meanwhile(readers_);
+    if (options_.conflict_rules.version() != conflicts_.rules().version()) {
+        adopted_at_ = run;
+        step_.store_identity_before_runs(); // a replay must know which rules decided them
+    }
+    const std::size_t before = begin_decisions();
+    std::vector<std::string> keys =
+        conflicts_.adopt(state, options_.conflict_rules, at_ms, decided_);
+    follow_rules();
+    unmatched_.sample(state);
+    end_decisions(before, run, hlc::at_ms(at_ms));
+    if (keys.empty()) return;
+    subscribers_.following().note_all();
+    subscribers_.add_state({}, std::move(keys));
+}
+
 // ---- changes
+
+void arbiter::examine(const keyspace& state, const operation& op, dot at, hlc stamp,
+                      contested where) {
+    const bool removes = op.what == action::remove;
+    if (!removes && !conflicts_.rules().empty()) unmatched_.note(op.path, op.type);
+    if (where || conflicts_.rules().may_bound(op.path, op.type) ||
+        (removes && (op.path.size() > 1 || !conflicts_.all().empty())))
+        touch(state, op, at, stamp, where);
+}
 
 void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stamp,
                     contested where) {
@@ -136,6 +170,7 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
     std::size_t before = begin_decisions();
     conflicts_.rebuild(state, at_ms, decided_, keys);
     end_decisions(before, run, hlc::at_ms(at_ms));
+    unmatched_.sample(state);
     if (!has_fork_notes(state)) return;
     for (const auto& child : state.resident().children()) { // it has all concurrent writes
         std::vector<std::string_view> path{child.key.name()};
@@ -212,13 +247,17 @@ void arbiter::end_decisions(std::size_t before, log_index run, hlc stamp) {
         entry.at = std::max(clocks_.last(), stamp);
         entry.run = run;
     }
-    for (const conflict_event& event : decided_.events) subscribers_.notify(step_, event);
+    for (conflict_event& event : decided_.events) {
+        event.rules_version = conflicts_.rules().version();
+        subscribers_.notify(step_, event);
+    }
     empty_for_reuse(decided_.events);
 }
 
 void arbiter::hand_out_audits() {
     documents_.report(step_, options_.area);
     losses_.report(options_.area);
+    unmatched_.report(step_);
     if (decided_.entries.empty()) return;
     for (audit_entry& entry : decided_.entries) {
         entry.replica = ids_.id();

@@ -2,6 +2,7 @@
 #include "replica/history/merge_losses.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/history/removed_documents.hpp"
+#include "replica/history/unmatched_rules.hpp"
 #include "replica/state/conflicts.hpp"
 #include "replica/state/read_gate.hpp"
 #include "replica/step/clocks.hpp"
@@ -40,16 +41,25 @@ public:
     void start(log_index run);
     // Whether the first step decides all open conflicts by new rules.
     [[nodiscard]] bool decides_anew() const { return decides_anew_; }
-    void begin_step(log_index run) {
-        if (std::exchange(decides_anew_, false)) decide_anew(run, step_.wall_ms);
+    // Whether the directory was last opened with other rules, or with unknown ones.
+    [[nodiscard]] bool had_other_rules() const { return !rules_since_; }
+    void begin_step(const keyspace& state, log_index run) {
+        if (!decides_anew_) return;
+        decides_anew_ = false;
+        decide_anew(run, step_.wall_ms);
+        unmatched_.sample(state);
     }
+
+    // replica_options::conflict_rules has changed, between two changes. Decides all conflicts again, and
+    // tells subscribers and followers what reads differently.
+    void adopt(const keyspace& state, log_index run, std::uint64_t at_ms);
+    // The log index since which the rules apply, if this process has adopted them.
+    [[nodiscard]] const std::optional<log_index>& adopted_at() const { return adopted_at_; }
 
     // An operation was applied, and left `where` contested.
     void note(const keyspace& state, const operation& op, dot at, hlc stamp, contested where) {
-        bool may_touch =
-            where || conflicts_.rules().may_bound(op.path, op.type) ||
-            (op.what == action::remove && (op.path.size() > 1 || !conflicts_.all().empty()));
-        if (may_touch) touch(state, op, at, stamp, where);
+        if (where || !conflicts_.rules().empty() || op.what == action::remove)
+            examine(state, op, at, stamp, where);
     }
     // Whether the change touched places that may be in conflict. If so, call `settle` when the change ends.
     [[nodiscard]] bool is_touched() const { return !touched_.empty(); }
@@ -89,7 +99,9 @@ public:
                                                     conflict_callback callback);
 
 private:
+    void follow_rules();
     void decide_anew(log_index run, std::uint64_t at_ms);
+    void examine(const keyspace& state, const operation& op, dot at, hlc stamp, contested where);
     void touch(const keyspace& state, const operation& op, dot at, hlc stamp, contested where);
     [[nodiscard]] std::size_t begin_decisions();
     void report_overtaken(const keyspace& state, const object& there,
@@ -98,6 +110,7 @@ private:
 
     const replica_options& options_;
     step_context& step_;
+    read_gate& readers_;
     const clocks& clocks_;
     subscribers& subscribers_;
     const own_ids& ids_;
@@ -107,7 +120,9 @@ private:
     conflict_index::outcome decided_;              // entries that are not handed out yet
     removed_documents documents_;
     merge_losses losses_{conflicts_, step_};
-    std::optional<log_index> rules_since_ = log_index{};
+    unmatched_rules unmatched_;
+    std::optional<log_index> rules_since_ = log_index{}; // at the start
+    std::optional<log_index> adopted_at_;
     bool decides_anew_ = false;
 };
 

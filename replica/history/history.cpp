@@ -388,8 +388,7 @@ bool history::apply_decoded(decoded_run& whole, const shared_bytes& run, bool re
 void history::note_for_followers(const operation& op, const contested& where) {
     followers& all = subscribers_.following();
     if (all.empty()) return;
-    all.note(op, where.came_or_went || where.object ||
-                     arbiter_.conflicts().rules().any_keeps_removes());
+    all.note(op, where.came_or_went || where.object || arbiter_.conflicts().may_hide());
 }
 
 void history::apply_changes(decoded_run& run, const known_origin& from, bool replaying) {
@@ -630,7 +629,9 @@ version_vector history::known_of(std::string_view member) const {
     return out;
 }
 
-change_position history::newest_position() const { return {seen(), tail_.end()}; }
+change_position history::newest_position() const {
+    return {seen(), tail_.end(), arbiter_.conflicts().rules().version()};
+}
 
 log_index history::first_beyond(const version_vector& has) const {
     if (!has.covers(tail_.before())) return {};

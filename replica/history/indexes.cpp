@@ -81,10 +81,12 @@ std::vector<index_status> indexes::status() const {
 void indexes::follow_list() {
     std::vector<field_index>& kept = history_.indexes();
     std::vector<named> missing = wanted();
-    std::erase_if(kept, [&](const field_index& one) {
-        return std::erase(missing, named{one.prefix(), one.field()}) == 0;
-    });
     const rules& all = arbiter_.conflicts().rules();
+    for (auto at = kept.begin(); at != kept.end();) {
+        const bool stays =
+            at->follow(all) && std::erase(missing, named{at->prefix(), at->field()}) > 0;
+        at = stays ? std::next(at) : kept.erase(at);
+    }
     for (const named& one : missing) {
         kept.emplace_back(std::string(one.prefix), std::string(one.field),
                           all.empty() ? nullptr : std::make_shared<const rules>(all));

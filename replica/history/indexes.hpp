@@ -19,6 +19,8 @@ public:
     [[nodiscard]] result<void> remove(std::string_view prefix, std::string_view field);
     [[nodiscard]] std::vector<index_status> status() const;
 
+    // Drops the indexes that are not listed or do not fit the conflict rules, and begins the missing ones.
+    void follow_list();
     void tick();
     [[nodiscard]] instant due() const { return next_slice_; }
 
@@ -29,7 +31,6 @@ private:
         bool operator==(const named&) const = default;
     };
     [[nodiscard]] std::vector<named> wanted() const;
-    void follow_list();
 
     step_context& step_;
     const arbiter& arbiter_;

@@ -223,7 +223,7 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
         return remove_seen(op.path.front());
-    if (arbiter_.conflicts().rules().any_keeps_removes() && !arbiter_.conflicts().all().empty() &&
+    if (arbiter_.conflicts().may_hide() && !arbiter_.conflicts().all().empty() &&
         adds_state(op.what)) [[unlikely]] {
         if (auto removed = remove_ruled_out(op); !removed) return removed;
     }

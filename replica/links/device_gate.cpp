@@ -44,6 +44,8 @@ public:
         if (at_door_) {
             out.token = hello.token;
             out.url = hello.url;
+            out.region = hello.region;
+            out.rules_version = hello.rules_version;
         } else {
             out.applied = hello.applied;
         }

@@ -35,7 +35,7 @@ void digests::verify(const std::vector<compared_peer>& peers, instant deadline,
     all->done = std::move(done);
     for (const compared_peer& p : peers) {
         std::size_t place = all->all.size();
-        all->all.push_back({p.name, p.id, {}});
+        all->all.push_back({p.name, p.id, {}, p.other_rules});
         ++all->open;
         auto gather = [all, place](result<comparison> outcome) {
             all->all[place].outcome = std::move(outcome);

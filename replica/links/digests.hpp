@@ -25,6 +25,7 @@ public:
         std::string name;
         replica_id id{};
         result<session_id> over;
+        bool other_rules = false;
     };
     // That peer, or all that are linked or should be.
     [[nodiscard]] std::vector<compared_peer> peers_to_compare(std::optional<peer_id> only) const;

@@ -19,16 +19,18 @@ bool is_alive(const session& s, instant now) {
 
 handshake::handshake(const replica_options& options, random_generator& random, step_context& step,
                      clocks& clocks, const member_formats& formats, const own_ids& ids,
-                     durability& durability, const arbiter& arbiter, const history& history,
-                     initial_sync& initial_sync, membership& membership, peers& peers,
-                     sessions& sessions, interests& interests, addresses& addresses,
-                     session_teardown& session_teardown, acks& acks, forks& forks,
-                     old_members& old_members, const rights_claims& claims, removals& removals)
+                     durability& durability, const history& history, initial_sync& initial_sync,
+                     membership& membership, peers& peers, sessions& sessions, interests& interests,
+                     addresses& addresses, session_teardown& session_teardown, acks& acks,
+                     forks& forks, old_members& old_members, const rights_claims& claims,
+                     removals& removals)
     : options_(options), step_(step), clocks_(clocks), formats_(formats), ids_(ids),
-      durability_(durability), arbiter_(arbiter), history_(history), initial_sync_(initial_sync),
+      durability_(durability), history_(history), initial_sync_(initial_sync),
       membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
-      addresses_(addresses), teardown_(session_teardown), acks_(acks), forks_(forks),
-      old_members_(old_members), claims_(claims), removals_(removals), nonce_(random.next()) {}
+      addresses_(addresses), teardown_(session_teardown),
+      peer_rules_(options, step, membership, peers, sessions, session_teardown), acks_(acks),
+      forks_(forks), old_members_(old_members), claims_(claims), removals_(removals),
+      nonce_(random.next()) {}
 
 // ---- our side
 
@@ -128,7 +130,7 @@ hello_message handshake::make_hello() const {
         hello.features |= feature_wants_difference;
     hello.clock = clocks_.last();
     hello.floor = history_.floor();
-    hello.rules_version = arbiter_.conflicts().rules().version();
+    hello.rules_version = options_.conflict_rules.version();
     hello.formats = formats_.stated_in_hello();
     hello.applied = history_.heads();
     hello.rights.assign(ids_.rights().spendable().begin(), ids_.rights().spendable().end());
@@ -153,6 +155,7 @@ void handshake::greet(session& s) {
     if (s.greeting.omits_floor) hello.floor = {};
     s.greeting.sent_floor = hello.floor;
     s.greeting.sent_features = hello.features;
+    s.greeting.sent_rules_version = hello.rules_version;
     if (s.sent(feature_state_comes)) said_state_comes_ = true;
     hello.named = sessions_.is_named_peer(s);
     if (options_.is_device() && options_.is_common()) {
@@ -412,12 +415,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};
     if (hello.observer) s.greeting.states.observer = true;
     if (s.is_partial()) s.greeting.states.partial = true;
-    if (s.greeting.rules_version != arbiter_.conflicts().rules().version()) {
-        step_.report_rate_limited(
-            severity::warning, "conflict.other_rules", hello.name,
-            "it settles conflicts by other rules than this replica: both may read the "
-            "same siblings differently");
-    }
+    peer_rules_.hear(s, hello.rules_version);
     bool shapes = options_.rate_bytes_per_s > 0 || !options_.first.empty();
     if (shapes && options_.is_common() && (hello.features & feature_pieces) == 0) {
         step_.report_rate_limited(

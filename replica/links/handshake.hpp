@@ -1,6 +1,5 @@
 #pragma once
 #include "base/random.hpp"
-#include "replica/history/arbiter.hpp"
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
@@ -13,6 +12,7 @@
 #include "replica/links/interests.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/old_members.hpp"
+#include "replica/links/peer_rules.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/removals.hpp"
 #include "replica/links/rights_claims.hpp"
@@ -38,11 +38,10 @@ class handshake {
 public:
     handshake(const replica_options& options, random_generator& random, step_context& step,
               clocks& clocks, const member_formats& formats, const own_ids& ids,
-              durability& durability, const arbiter& arbiter, const history& history,
-              initial_sync& initial_sync, membership& membership, peers& peers, sessions& sessions,
-              interests& interests, addresses& addresses, session_teardown& session_teardown,
-              acks& acks, forks& forks, old_members& old_members, const rights_claims& claims,
-              removals& removals);
+              durability& durability, const history& history, initial_sync& initial_sync,
+              membership& membership, peers& peers, sessions& sessions, interests& interests,
+              addresses& addresses, session_teardown& session_teardown, acks& acks, forks& forks,
+              old_members& old_members, const rights_claims& claims, removals& removals);
 
     void on_link_up(const link_up& up);
     void on_dial_failed(const dial_failed& failed);
@@ -62,6 +61,8 @@ public:
     [[nodiscard]] hello_message make_hello() const;
 
     [[nodiscard]] std::uint64_t nonce() const { return nonce_; }
+    [[nodiscard]] peer_rules& rules_of_peers() { return peer_rules_; }
+    [[nodiscard]] const peer_rules& rules_of_peers() const { return peer_rules_; }
 
 private:
     void greet(session& s);
@@ -89,7 +90,6 @@ private:
     const member_formats& formats_;
     const own_ids& ids_;
     durability& durability_;
-    const arbiter& arbiter_;
     const history& history_;
     initial_sync& initial_sync_;
     membership& membership_;
@@ -98,6 +98,7 @@ private:
     interests& interests_;
     addresses& addresses_;
     session_teardown& teardown_;
+    peer_rules peer_rules_;
     acks& acks_;
     forks& forks_;
     old_members& old_members_;

@@ -24,6 +24,7 @@ struct session_greeting {
     instant greeted_at;
     version_vector sent_floor; // the floor in our Hello
     std::uint64_t sent_features = 0;
+    std::uint64_t sent_rules_version = 0;
     version_vector our_start; // what we had applied at the peer's Hello
     log_index our_end{};      // of our log then
     // This member is taking an area, which must not be seen in pieces. So it asks for the peer's state

@@ -22,6 +22,8 @@ replica_id locked_state::self() const { return core_.view().self; }
 
 const keyspace& locked_state::objects() const { return core_.state(); }
 
+const rules& locked_state::conflict_rules() const { return core_.conflicts().rules(); }
+
 version_vector locked_state::seen() const { return core_.data.history.seen(); }
 
 const std::string& locked_state::member_name() const { return core_.name(); }

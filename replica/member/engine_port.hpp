@@ -89,6 +89,7 @@ public:
 
     [[nodiscard]] const keyspace& objects() const;
     [[nodiscard]] version_vector seen() const; // as in history_position
+    [[nodiscard]] const rules& conflict_rules() const;
     [[nodiscard]] const std::string& member_name() const;
     [[nodiscard]] replica_id self() const; // under which it writes
 

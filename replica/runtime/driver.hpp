@@ -240,6 +240,7 @@ public:
     // On the loop, but for run_log::synced_end.
     [[nodiscard]] run_log& log() { return *parts_.log; }
     [[nodiscard]] env& environment() { return parts_.environment; }
+    // As they were at the start. The core has the conflict rules that are in force.
     [[nodiscard]] const replica_options& options() const { return options_; }
     [[nodiscard]] instant now() { return parts_.environment.time.now(); }
     [[nodiscard]] std::uint64_t wall_ms(); // as in clocks::read_wall_ms

@@ -55,7 +55,7 @@ void add_lists_around(const state_view& state, const object_change& o,
 // the last entry of such a list carries the whole list.
 void show_moved_lists_whole(const state_view& state, std::vector<object_change>& all) {
     std::vector<object_change> around;
-    bool rules_may_hide = state.conflicts.rules().any_keeps_removes();
+    bool rules_may_hide = state.conflicts.may_hide();
     for (const object_change& o : all) {
         if (o.may_change_list || rules_may_hide) add_lists_around(state, o, around);
     }

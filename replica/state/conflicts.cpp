@@ -3,6 +3,8 @@
 #include "base/check.hpp"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 namespace weft {
 namespace {
@@ -186,6 +188,7 @@ void conflict_index::know(replica_id id, const incarnation& who) {
 conflict_index conflict_index::of_same_rules() const {
     conflict_index out(rules_);
     out.known_ = known_;
+    out.hiding_ = hiding_;
     return out;
 }
 
@@ -200,6 +203,7 @@ void conflict_index::count(const open_conflict& one, bool comes) {
     std::size_t step = comes ? 1 : std::size_t{0} - 1;
     bytes_ += step * bytes_of(one); // wraps around
     if (one.waits()) waiting_ += step;
+    if (one.made.read && one.made.read->values.empty()) hiding_ += step;
     bool bound = one.what.kind == conflict_kind::bound; // which is the last reason
     if (bound) out_of_bounds_ += step;
     if (one.made.failed.size() > (bound ? 1U : 0U)) failing_ += step;
@@ -424,6 +428,40 @@ void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
         count(*found, true);
         open_.emplace(place{owned_path(path), type}, std::move(*found));
     });
+}
+
+// Other rules give each conflict another id, so each is recorded and reported, also if it reads as before.
+std::vector<std::string> conflict_index::adopt(const keyspace& state, weft::rules fresh,
+                                               std::uint64_t stamp_ms, outcome& out) {
+    const bool is_same_version = fresh.version() == rules_.version();
+    std::map<place, open_conflict> before = std::exchange(open_, {});
+    waiting_ = failing_ = out_of_bounds_ = hiding_ = 0;
+    bytes_ = 0;
+    rules_ = std::move(fresh);
+    load(state, stamp_ms);
+
+    std::set<std::string> keys;
+    for (auto& [where, now] : open_) {
+        const auto was = before.extract(where);
+        now.since_ms = was ? was.mapped().since_ms : stamp_ms;
+        if (was ? was.mapped().made.read != now.made.read : now.made.read.has_value())
+            keys.insert(where.path.front());
+        if (is_same_version && was && was.mapped().made == now.made) continue;
+        out.entries.push_back(audit_of(now.what, now.made, rules_.version()));
+        if (!out.tells) continue;
+        out.events.push_back({was ? conflict_event::kind::changed : conflict_event::kind::opened,
+                              shown(state, now),
+                              {}});
+        if (where.type == whole_name) shown_[where] = out.events.back().now.what;
+    }
+    for (auto& [where, was] : before) {
+        const read_scope pins(state);
+        if (was.made.read) keys.insert(where.path.front());
+        out.entries.push_back(
+            audit_of_settled(was.what, read(state, where), settled_by_new_rules, rules_.version()));
+        if (out.tells) out.events.push_back({conflict_event::kind::closed, std::move(was), {}});
+    }
+    return {keys.begin(), keys.end()};
 }
 
 std::vector<conflict_index::place>

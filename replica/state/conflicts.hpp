@@ -26,8 +26,9 @@ struct conflict_event {
     // What happened to the conflict.
     enum class kind : std::uint8_t { opened, changed, closed };
     kind happened{};
-    open_conflict now; // one that closed: as it was before
-    std::string who;   // the person who settled it, if one did
+    open_conflict now;               // one that closed: as it was before
+    std::string who;                 // the person who settled it, if one did
+    std::uint64_t rules_version = 0; // of the rules in force
 };
 [[nodiscard]] std::string_view to_string(conflict_event::kind what);
 // The callback of replica::subscribe_conflicts.
@@ -106,6 +107,10 @@ public:
     // Finds the conflicts in a state that was loaded. They were decided before, so nobody is notified. Each
     // is as old as its newest write, or as `newest_ms` if none of its writes is known.
     void load(const keyspace& state, std::uint64_t newest_ms);
+    // Decides all conflicts again by other rules, and gives the keys that may read differently now, in order.
+    // Costs as much as `load`.
+    [[nodiscard]] std::vector<std::string> adopt(const keyspace& state, weft::rules fresh,
+                                                 std::uint64_t stamp_ms, outcome& out);
     // An entry for each conflict, in order, with the time since when it is open.
     [[nodiscard]] std::vector<audit_entry> decisions() const;
     // Sets since when each conflict is open, from entries that `decisions` made.
@@ -138,6 +143,8 @@ public:
     [[nodiscard]] std::size_t failing() const { return failing_; }
     // Open conflicts whose value is outside a rule's bound.
     [[nodiscard]] std::size_t out_of_bounds() const { return out_of_bounds_; }
+    // Whether a rule may make a register read as absent. Removes that earlier rules have kept count, too.
+    [[nodiscard]] bool may_hide() const { return rules_.any_keeps_removes() || hiding_ > 0; }
     // The memory that open conflicts take, about. It is part of what a state takes.
     [[nodiscard]] std::uint64_t state_bytes() const { return bytes_; }
 
@@ -169,6 +176,7 @@ private:
     std::size_t waiting_ = 0;
     std::size_t failing_ = 0;
     std::size_t out_of_bounds_ = 0;
+    std::size_t hiding_ = 0; // open conflicts that read as absent
     std::uint64_t bytes_ = 0;
 };
 

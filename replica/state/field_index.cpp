@@ -21,6 +21,14 @@ field_index::field_index(std::string prefix, std::string field,
     : prefix_(std::move(prefix)), field_(std::move(field)), ruled_by_(std::move(ruled_by)),
       next_(prefix_) {}
 
+bool field_index::follow(const rules& in_force) {
+    if (!ruled_by_) return in_force.empty();
+    if (ruled_by_->version() == in_force.version()) return true;
+    if (!ruled_by_->may_decide_like(in_force)) return false;
+    ruled_by_ = std::make_shared<const rules>(in_force);
+    return true;
+}
+
 bool field_index::covers(std::string_view key) const {
     return key.starts_with(prefix_) && (!next_ || key < *next_) && !is_reserved(key);
 }

@@ -35,6 +35,9 @@ public:
     // weft itself uses index_cursor.
     [[nodiscard]] const ranked_keys& keys() const;
 
+    // Goes on under these rules, if the entries hold under them. If not, the index has to be built anew.
+    [[nodiscard]] bool follow(const rules& in_force);
+
     // Adds the next `count` keys of the state. Until the index is whole, it follows the changes of the keys
     // that it has passed.
     void build(const keyspace& state, std::size_t count);

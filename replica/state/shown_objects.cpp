@@ -78,7 +78,7 @@ scanned_object map_or_first(const keyspace& state, std::string_view key,
 
 std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
                         const conflict_index* rules) {
-    if (rules == nullptr || !rules->rules().any_keeps_removes()) return in.live_children();
+    if (rules == nullptr || !rules->may_hide()) return in.live_children();
     std::size_t out = 0;
     for (const child_entry& child : in.children()) out += is_shown(child, above, rules) ? 1 : 0;
     return out;

@@ -69,6 +69,7 @@ void subscribers::notify(step_context& step, const change_event& what) {
         if (!who->wants(what.objects)) continue;
         weft::notify one{who, what};
         one.what.state_follows = !changed_states_.empty();
+        one.what.rules_version = rules_version_;
         step.ask(std::move(one));
         wanted = true;
     }
@@ -169,6 +170,7 @@ void subscribers::notify_initial_state(step_context& step, const state_view& sta
     bool more = add_next(state, one.callback->filter, one.after, keys);
     change_event what;
     what.objects = object_changes(std::move(keys));
+    what.rules_version = rules_version_;
     if (!what.objects.empty()) {
         step.unnotified_bytes += what.objects.memory_bytes();
         step.ask(weft::notify{one.callback, what});

@@ -42,6 +42,7 @@ public:
     [[nodiscard]] bool of_changes() const { return !of_changes_.empty(); }
     [[nodiscard]] bool of_conflicts() const { return !of_conflicts_.empty(); }
 
+    void set_rules_version(std::uint64_t version) { rules_version_ = version; } // for events
     void notify(step_context& step, const change_event& what);
     void notify(step_context& step, const conflict_event& what);
     // Tells a change of another replica. Gives the part of the event that describes its operations.
@@ -98,6 +99,7 @@ private:
     std::deque<changed_state> changed_states_;
     std::deque<beginning> beginnings_;
     instant next_notification_;
+    std::uint64_t rules_version_ = 0;
 
     static constexpr std::size_t drained_part = 16;
     std::size_t waiting_bytes_ = 0; // of events that wait for the application

@@ -49,6 +49,7 @@ struct area_status {
     std::uint64_t conflicts_out_of_bounds = 0;
     std::uint64_t unclaimed_counters = 0;
     std::uint64_t void_changes = 0; // that are listed: replica::void_changes
+    std::uint64_t conflicts = 0;    // also those that a rule has decided
 };
 
 // Totals over all areas of a member, except the common area.
@@ -74,6 +75,7 @@ struct area_totals {
     // For absent peers, by name: how many of the areas that one holds have changed here since it was last
     // heard. Changes before this replica's start are not counted.
     std::map<std::string, std::uint64_t> lacked_by_absent = {};
+    std::uint64_t conflicts = 0; // as in area_status
 
     // The entry of `lacked_by_absent`, or 0.
     [[nodiscard]] std::uint64_t lacked_by(const std::string& peer) const {

@@ -129,6 +129,14 @@ struct device_status {
     std::vector<device_wait> waits = {};
     device_recovery recovery = device_recovery::none;
     bool accepts_loss = false; // resume_options::accept_loss holds for it
+    bool other_rules =
+        false; // when it linked last, it had other conflict rules than this member has
+};
+
+// The devices that had other conflict rules when they last linked with this member, since its start.
+struct devices_with_other_rules {
+    std::uint64_t count = 0;
+    std::vector<std::string> first = {}; // up to ten names, with device_name_prefix
 };
 
 // What a member says of all its devices.
@@ -143,6 +151,7 @@ struct device_totals {
     std::string why_all_wait = {}; // with their changes, such as a full disk here
     std::string nearly_full =
         {}; // names a linked device that has used 80 % of a quota, and the remedy
+    devices_with_other_rules other_rules = {};
 };
 
 // What a device says of itself.

@@ -262,6 +262,9 @@ struct replica_identity {
     version_vector unsent = {};
     std::vector<stamped_dot> newest = {}; // as history::newest_stamps
     bool removed = false;                 // it knows that it was removed
+    // Set if the conflict rules have changed since the start: the log index since which they apply.
+    std::optional<log_index> rules_since = {};
+    std::uint64_t rules_version = 0; // with `rules_since`
 };
 
 // Why a replica with these options cannot tell yet what there is, with the remedy.

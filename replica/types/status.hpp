@@ -128,6 +128,7 @@ struct peer_verification {
     std::string peer; // its name, or its URL while that is not known
     replica_id id{};
     result<comparison> outcome;
+    bool other_rules = false; // as in peer_status: it may read other values from an equal state
 };
 
 // The steps of a state transfer to this replica, in order.
@@ -403,6 +404,9 @@ struct replica_status {
     // those that are only relayed by the plan.
     std::vector<distant_member> distant = {};
     std::vector<std::string> unmapped = {}; // as in cluster_status; empty if all members are linked
+    // By name: the members that have other conflict rules, and so may read other values. It covers those that
+    // are linked or relayed, and senders of bundles; in an area only linked ones. See also `devices`.
+    std::vector<std::string> other_rules = {};
 
     // The first member on the way to a relayed one; else empty.
     [[nodiscard]] std::string way_to(std::string_view member) const;

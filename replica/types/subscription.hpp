@@ -91,7 +91,8 @@ private:
 // One change, local or remote, with the operations that a subscription asked for.
 // After a state transfer, events name the keys whose content has changed, up to
 // limits::state_keys_per_event_max keys in each. In such an event `first` has the counter 0, and each `what`
-// is "state". A subscription with start_with::state begins with events of the same form. These also name the
+// is "state". Other conflict rules give such events for the keys that read differently, without a member.
+// A subscription with start_with::state begins with events of the same form. These also name the
 // type, and name no member.
 struct change_event {
     dot first;             // the change's name: its first dot
@@ -105,6 +106,7 @@ struct change_event {
     object_changes objects;
     // These keys have expired. `now` shows what has been written there since.
     bool expired = false;
+    std::uint64_t rules_version = 0; // of the conflict rules by which `now` was read
 };
 
 // Called in log order, without any lock held, so it may call the replica. The callbacks of a replica run one

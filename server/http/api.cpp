@@ -662,13 +662,11 @@ result<api::watching> api::watch_area(const http_request& request, change_callba
                         "the parameter 'from' is not supported for a watch of conflicts: GET "
                         "/v1/conflicts lists the open ones, and the watch reports later ones");
         }
-        auto now = area.status();
-        if (!now) return fail(now.error());
-        auto made =
-            area.subscribe_conflicts([on_line = std::move(on_line), prefix,
-                                      rules = now->rules_version](const conflict_event& event) {
+        auto made = area.subscribe_conflicts(
+            [on_line = std::move(on_line), prefix](const conflict_event& event) {
                 const std::string& key = event.now.what.path.front();
-                if (key.starts_with(prefix) && !is_reserved(key)) on_line(watch_line(event, rules));
+                if (key.starts_with(prefix) && !is_reserved(key))
+                    on_line(watch_line(event, event.rules_version));
             });
         return until(std::move(made), nullptr);
     }

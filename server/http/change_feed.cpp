@@ -40,16 +40,16 @@ result<std::shared_ptr<change_feed>> change_feed::open(replica& node, std::strin
         if (from == "state") out->state_after_ = "";
         return out;
     }
-    auto seen = parse_position(*from);
-    if (!seen) {
+    auto given = parse_watch_position(*from);
+    if (!given) {
         return fail(errc::invalid_argument, "the parameter 'from' must be now, state, or a "
                                             "\"position\" that a watch returned, not '" +
                                                 std::string(*from) + "'");
     }
     // The position may come from another member, and cover changes that have not arrived here. These are sent
     // again when they arrive, with the values that are read then.
-    seen->meet(here->seen);
-    out->position_.seen = std::move(*seen);
+    given->seen.meet(here->seen);
+    out->position_ = std::move(*given);
     return out;
 }
 
@@ -74,7 +74,7 @@ result<std::string> change_feed::read_state() {
     }
     state_after_ = std::move(page.next);
     if (positions_ && !state_after_)
-        out += line({{"state", "complete"}, {"position", position_text(position_.seen)}});
+        out += line({{"state", "complete"}, {"position", watch_position_text(position_)}});
     return out;
 }
 
@@ -111,11 +111,14 @@ bool change_feed::knows(const change_event& what) const {
 }
 
 void change_feed::mark_sent(const change_event& what) {
+    // Until the watcher has read the whole state again, its copy may have values of either rules.
+    constexpr std::uint64_t mixed_rules = 1;
+    if (what.rules_version != position_.rules_version) position_.rules_version = mixed_rules;
     if (what.first.counter > 0) position_.seen.advance(what.first.replica, what.end - 1);
 }
 
 std::string change_feed::position_line() const {
-    return positions_ ? line({{"position", position_text(position_.seen)}}) : std::string();
+    return positions_ ? line({{"position", watch_position_text(position_)}}) : std::string();
 }
 
 void change_feed::note_read(const object_change& of) const {

@@ -49,6 +49,7 @@ json::object json_of(const device_status& device) {
                           ? json::value()
                           : json::value(to_string(device.recovery));
     out["accepts_loss"] = device.accepts_loss;
+    out["other_rules"] = device.other_rules;
     return out;
 }
 
@@ -59,7 +60,12 @@ json::object json_of(const device_totals& totals) {
             {"waiting", totals.waiting},
             {"refused", totals.refused},
             {"offences", totals.offences},
-            {"paused", totals.paused}};
+            {"paused", totals.paused},
+            {"other_rules", json_of(totals.other_rules)}};
+}
+
+json::object json_of(const devices_with_other_rules& all) {
+    return {{"count", all.count}, {"first", json::array(all.first.begin(), all.first.end())}};
 }
 
 json::object json_of(const own_device_status& own) {

@@ -9,6 +9,9 @@ namespace weft {
 namespace {
 
 constexpr std::string_view before_all = "0";
+// The version of the rules is written as the counter of this id. Older releases take that for changes that
+// they lack, and so accept the position.
+constexpr replica_id id_of_rules{UINT64_MAX};
 
 } // namespace
 
@@ -20,8 +23,20 @@ std::string position_text(const version_vector& seen) {
     return out;
 }
 
+std::string watch_position_text(const change_position& position) {
+    version_vector all = position.seen;
+    if (position.rules_version.value_or(0) != 0) all.advance(id_of_rules, *position.rules_version);
+    return position_text(all);
+}
+
 result<version_vector> parse_position(std::string_view text) {
-    version_vector out;
+    auto whole = parse_watch_position(text);
+    if (!whole) return fail(whole.error());
+    return std::move(whole->seen);
+}
+
+result<change_position> parse_watch_position(std::string_view text) {
+    change_position out{.seen = {}, .rules_version = 0};
     if (text == before_all) return out;
     for (std::string_view rest = text; !rest.empty();) {
         std::string_view one = rest.substr(0, rest.find(','));
@@ -36,7 +51,11 @@ result<version_vector> parse_position(std::string_view text) {
                         "expected a \"position\" that a watch returned, not '" + std::string(text) +
                             "'");
         }
-        out.advance(*id, counter);
+        if (*id == id_of_rules) {
+            out.rules_version = counter;
+        } else {
+            out.seen.advance(*id, counter);
+        }
     }
     return out;
 }

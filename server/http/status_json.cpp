@@ -147,6 +147,7 @@ json::object json_of(const verification& found) {
     };
     json::object out{{"peers", listed(found.peers)}};
     if (!found.left_out.empty()) out["left_out"] = listed(found.left_out);
+    if (found.other_rules.count > 0) out["devices_with_other_rules"] = json_of(found.other_rules);
     return out;
 }
 
@@ -156,6 +157,7 @@ json::object json_of(const peer_verification& one) {
                      {"outcome", "not_compared"},
                      {"keys", nullptr},
                      {"error", nullptr}};
+    if (one.other_rules) out["other_rules"] = true;
     if (!one.outcome) {
         out["error"] = json_of(one.outcome.error()).at("error");
         return out;
@@ -198,7 +200,8 @@ json::object json_of(const area_status& area) {
             {"conflicts_failing", area.conflicts_failing},
             {"conflicts_out_of_bounds", area.conflicts_out_of_bounds},
             {"unclaimed_counters", area.unclaimed_counters},
-            {"void_changes", area.void_changes}};
+            {"void_changes", area.void_changes},
+            {"conflicts", area.conflicts}};
 }
 
 json::object json_of(const area_totals& all) {
@@ -218,7 +221,8 @@ json::object json_of(const area_totals& all) {
             {"unclaimed_counters", all.unclaimed_counters},
             {"void_changes", all.void_changes},
             {"largest", all.largest},
-            {"largest_state_bytes", all.largest_state_bytes}};
+            {"largest_state_bytes", all.largest_state_bytes},
+            {"conflicts", all.conflicts}};
 }
 
 json::object json_of(const replica_status& status) {
@@ -319,6 +323,7 @@ json::object json_of(const replica_status& status) {
         {"conflicts_out_of_bounds", status.conflicts_out_of_bounds},
         {"rules", status.rules},
         {"rules_version", to_hex(status.rules_version)},
+        {"other_rules", json::array(status.other_rules.begin(), status.other_rules.end())},
         {"audit_bytes", status.audit_bytes},
         {"only_here", json_of(status.only_here)},
         {"archive", status.archive ? json::value(json_of(*status.archive)) : nullptr},

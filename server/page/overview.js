@@ -17,6 +17,7 @@ const remedies = {
     archive: () => ["Writers go on, and the log is kept for it. Check the place, and the rights to write there."],
     backup: () => ["Check the place, then make one: ", command("weft backup URL"), "."],
     conflicts: () => [link("conflicts", "Settle them here"), "."],
+    rules: () => ["Compare their ", command("[[rule]]"), " entries."],
     primary: () => ["Writes go on at every member. ", link("primary", "See who votes"), "."],
 };
 
@@ -54,13 +55,6 @@ function problemsOf(status, health) {
         problems.push({
             level: "warn", title: "counters", remedy: ["Claim them: ", command("weft claim"), "."],
             text: `${count(status.unclaimed_counters, "has", "have")} rights of an earlier life of this node`,
-        });
-    }
-    const others = (status?.peers ?? []).filter(peer => peer.other_rules).map(peer => name(peer.name));
-    if (others.length > 0) {
-        problems.push({
-            level: "warn", title: "rules", text: `conflicts are settled by other rules at ${others.join(", ")}`,
-            remedy: ["Give all members the same ", command("[[rule]]"), " entries."],
         });
     }
     return problems.sort((one, other) => (other.level === "fail") - (one.level === "fail"));
@@ -105,16 +99,22 @@ function diskFigure(status, health) {
         `the log takes ${bytes(status.log_bytes)}`, disk && disk.status !== "pass"];
 }
 
+function conflictsFigure(status) {
+    const waiting = status.conflicts_waiting + status.areas.conflicts_waiting;
+    const decided = status.conflicts + status.areas.conflicts - waiting;
+    const byRules = decided > 0 ? `${count(decided)} decided by rules` : "";
+    if (waiting === 0) return ["Conflicts", decided > 0 ? "none waits" : "none", byRules];
+    return ["Conflicts", count(waiting), `for you to settle${byRules && `; ${byRules}`}`, true];
+}
+
 function figuresOf(status, members, primary, health) {
     const away = members.filter(one => one.level === "bad").length;
     const last = status.peers.reduce((one, peer) => peer.lag_ms > (one?.lag_ms ?? 0) ? peer : one, null);
-    const waiting = status.conflicts_waiting + status.areas.conflicts_waiting;
     return {
         members: ["Members", count(members.length), away > 0 ? `${count(away)} away` : "", away > 0],
         lag: ["Furthest behind", last ? duration(last.lag_ms) : "nobody", last ? breakable(name(last.name)) : "",
             last && last.lag !== "normal"],
-        conflicts: ["Conflicts", waiting > 0 ? count(waiting) : "none", waiting > 0 ? "for you to settle" : "",
-            waiting > 0],
+        conflicts: conflictsFigure(status),
         primary: ["Primary", primary?.primary ? breakable(name(primary.primary)) : "nobody",
             primary?.enabled === false ? "none is wanted" : "", primary?.enabled && !primary.primary],
         archive: archiveFigure(status.archive),

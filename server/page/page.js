@@ -39,13 +39,14 @@ function showNames(status) {
     say(byId("version"), `weft ${status.version}, replica ${status.replica_id}`);
 }
 
-let digest = null;
+let shownFor = null;
 
-// Conflicts follow from the state, so they are asked for when that has changed.
+// Conflicts follow from the state and the rules, so they are asked for when one of these has changed.
 async function lookAtConflicts(status) {
-    if (status && status.digest === digest) return;
+    const now = status ? `${status.digest} ${status.rules_version}` : null;
+    if (status && now === shownFor) return;
     await conflicts.look();
-    digest = status?.digest ?? null;
+    shownFor = now;
 }
 
 // What the node tells; null where the token does not allow it, and then why. Throws where there is no answer.

@@ -9,6 +9,7 @@ from urllib.parse import quote
 
 from program import DATA, DONE, USAGE, WEFT, Case, Node, clean_environment, eventually, main, run
 from redis_wire import Door
+from watch_test import Watch
 
 RULES = """
 region = "eu"
@@ -442,7 +443,70 @@ class Configuration(Case):
         self.assertTrue(b.peer("a")["other_rules"])
         self.assertIn("a settles conflicts by other rules", b.do("status"))
         eventually("said", lambda: "conflict.other_rules" in a.events())
+        self.assertIn("'b' has other conflict rules", a.weft("health").out)
+        self.converged(a, b)
+        self.assertEqual(b.do("verify").splitlines()[0], "a: equal")
+        self.assertIn("'a' has other conflict rules", b.do("verify"))
+        compared, = json.loads(b.do("verify", "--json"))["peers"]
+        self.assertEqual((compared["outcome"], compared["other_rules"]), ("equal", True))
         self.assertEqual(b.stop(), DONE)
+
+    def test_a_sender_of_bundles_with_other_rules_is_named(self):
+        a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "max"'))
+        b = Node(self, "b")
+        a.do("set", "limit", "5")
+        a.do("bundle", self.place / "a.bundle")
+        b.do("apply", self.place / "a.bundle")
+        self.assertIn("rules: 'a' has other conflict rules", b.do("status"))
+
+    def test_each_restore_names_the_rules_of_its_backup(self):
+        a, backups = Node(self, "a"), self.place / "backups"
+        a.do("set", "limit", "5", "--area", "shop")
+        a.do("backup", backups, "--name", "plain")
+        a.stop()
+        a.start("--config", self.config('[[rule]]\nkey = "limit"\nresolve = "min"'))
+        a.do("backup", backups, "--name", "ruled")
+
+        def restore(*words):
+            outcome = run("restore", backups, "--dir", self.place / "copy", "--dry-run", *words)
+            self.assertEqual(outcome.returncode, DONE, outcome.err)
+            return outcome.out
+        for words in [(), ("--at", "ruled"), ("--area", "shop"), ("--replace", "a")]:
+            self.assertIn("made under conflict rules", restore(*words), words)
+            self.assertEqual(json.loads(restore("--json", *words))["rules"], ["limit: min"], words)
+        self.assertNotIn("rules", restore("--at", "plain"))
+        note, = (backups / "rules").iterdir()
+        note.write_bytes(b"damaged")
+        self.assertIn("made under conflict rules", restore())
+
+
+class UnderRules(Pair):
+    def restart(self, rules):
+        self.a.stop()
+        self.config.write_text(rules)
+        self.a.start()
+
+    def test_an_export_begins_with_the_value_that_is_read(self):
+        self.apart(lambda a: a.do("set", "limit", "5", "--type", "mv_register"),
+                   lambda b: b.do("set", "limit", "80", "--type", "mv_register"))
+        for how, exported in [("min", [5, 80]), ("max", [80, 5]), ("sum", [85, 80, 5]), ("manual", [80, 5])]:
+            self.restart(f'[[rule]]\nresolve = "{how}"')
+            self.assertEqual(json.loads(self.a.do("export"))["value"], exported, how)
+
+    def test_a_watch_that_resumes_under_other_rules_begins_with_the_state(self):
+        self.write("name")
+        watch = Watch(self, self.a, **{"from": "state"})
+        watch.until(lambda line: line.get("state") == "complete")
+        self.a.do("set", "later", "1")
+        self.assertEqual(Watch(self, self.a, **{"from": watch.position}).line()["key"], "later")
+        self.assertEqual(Watch(self, self.b, **{"from": watch.position}).line()["key"], "later")
+        watch.close()
+        self.restart('[[rule]]\nresolve = "min"')
+        again = Watch(self, self.a, **{"from": watch.position})
+        self.assertEqual(again.line(), {"state": "begins"})
+        again.until(lambda line: line.get("state") == "complete")
+        self.a.do("set", "last", "1")
+        self.assertEqual(Watch(self, self.a, **{"from": again.position}).line()["key"], "last")
 
 
 if __name__ == "__main__":

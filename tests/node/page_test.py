@@ -812,6 +812,17 @@ class Settle(Page):
         self.reads("#conflicts", "register", 'holds "many"', "counter", "holds 1")
         self.clean()
 
+    def test_conflicts_that_rules_have_decided_are_counted_too(self):
+        config = self.place / "weft.toml"
+        config.write_text('[[rule]]\nkey = "limit:*"\nresolve = "min"\n')
+        a, _ = self.apart(*((f"limit:{n}", (5, 80)) for n in range(3)))
+        a.stop()
+        self.browser.open(a.start("--config", config).http_url)
+        self.reads("#figures", "Conflicts\n1", "for you to settle; 3 decided by rules")
+        a.do("conflicts resolve", "visits", "--take", "1")
+        self.reads("#figures", "Conflicts\nnone waits", "3 decided by rules")
+        self.clean()
+
     def test_the_keyboard_is_enough(self):
         a, b = self.apart(("place", ("Wien", "Vienna")))
         b.do("delete", "visits")

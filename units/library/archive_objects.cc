@@ -21,6 +21,7 @@
 #include "recovery/archive/repository_format.cpp"
 #include "recovery/archive/restore.cpp"
 #include "recovery/archive/revoked_tokens.cpp"
+#include "recovery/archive/rule_notes.cpp"
 #include "recovery/archive/run_index.cpp"
 #include "recovery/archive/run_order.cpp"
 #include "recovery/archive/run_tree.cpp"

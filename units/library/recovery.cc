@@ -14,7 +14,6 @@
 #include "recovery/replay.cpp"
 #include "recovery/paged_start.cpp"
 #include "recovery/scratch_blocks.cpp"
-#include "recovery/slow_strategies.cpp"
 #include "recovery/stores/directory_store.cpp"
 #include "recovery/stores/encrypted_object.cpp"
 #include "recovery/stores/encrypted_store.cpp"

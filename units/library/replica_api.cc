@@ -24,6 +24,7 @@
 #include "replica/api/device_calls.cpp"
 #include "replica/api/replica_probe.cpp"
 #include "replica/api/reset_calls.cpp"
+#include "replica/api/rules_in_force.cpp"
 #include "replica/api/scoped_subscription.cpp"
 #include "replica/api/sequence_handles.cpp"
 #include "replica/api/sorted_set_handle.cpp"

@@ -5,6 +5,7 @@
 #include "replica/cluster/map_frame.cpp"
 #include "replica/cluster/member_registration.cpp"
 #include "replica/cluster/neighbours.cpp"
+#include "replica/cluster/priority_check.cpp"
 #include "replica/presence/earlier_writes.cpp"
 #include "replica/presence/messages.cpp"
 #include "replica/presence/presence.cpp"

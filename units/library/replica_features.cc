@@ -12,6 +12,7 @@
 #include "replica/devices/device_channels.cpp"
 #include "replica/devices/device_door.cpp"
 #include "replica/devices/device_refusal.cpp"
+#include "replica/devices/device_rules.cpp"
 #include "replica/devices/device_serving.cpp"
 #include "replica/devices/own_device.cpp"
 #include "replica/devices/wait_watch.cpp"

@@ -25,3 +25,4 @@
 #include "replica/history/state_transfer.cpp"
 #include "replica/history/undo_plan.cpp"
 #include "replica/history/pager.cpp"
+#include "replica/history/unmatched_rules.cpp"

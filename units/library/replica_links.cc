@@ -21,6 +21,7 @@
 #include "replica/links/idle_cuts.cpp"
 #include "replica/links/hello_verdict.cpp"
 #include "replica/links/holder_roll_call.cpp"
+#include "replica/links/peer_rules.cpp"
 #include "replica/links/poll_callers.cpp"
 #include "replica/links/roll_relay.cpp"
 #include "replica/links/holders.cpp"

@@ -9,6 +9,7 @@
 #include "replica/runtime/link_effects.cpp"
 #include "replica/runtime/loop_first_mutex.cpp"
 #include "replica/runtime/shutdown_state.cpp"
+#include "replica/runtime/slow_strategies.cpp"
 #include "replica/runtime/step_pacer.cpp"
 #include "replica/runtime/storage_effects.cpp"
 #include "replica/runtime/usage_meter.cpp"

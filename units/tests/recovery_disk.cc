@@ -6,7 +6,6 @@
 #include "tests/recovery/reserved_space_test.cpp"
 #include "tests/recovery/short_runs_test.cpp"
 #include "tests/recovery/slow_callbacks_test.cpp"
-#include "tests/recovery/slow_strategies_test.cpp"
 #include "tests/recovery/snapshot_test.cpp"
 #include "tests/recovery/volume_test.cpp"
 #include "tests/recovery/vote_file_test.cpp"

@@ -3,3 +3,4 @@
 #include "tests/replica/runtime/driver_test.cpp"
 #include "tests/replica/runtime/loop_first_mutex_test.cpp"
 #include "tests/replica/runtime/write_order_test.cpp"
+#include "tests/replica/slow_strategies_test.cpp"

@@ -87,7 +87,7 @@ BOOST_AUTO_TEST_CASE(under_new_rules_the_first_step_decides_what_the_replay_left
     BOOST_TEST(a.judge.take_audits().empty());
     a.judge.start(log_index{2});
     BOOST_TEST(a.judge.decides_anew());
-    a.judge.begin_step(log_index{2});
+    a.judge.begin_step(keyspace(), log_index{2});
     BOOST_TEST(!a.judge.decides_anew());
     auto entries = a.recorded();
     BOOST_REQUIRE(entries.size() == 1U);

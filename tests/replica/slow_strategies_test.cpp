@@ -1,5 +1,5 @@
 #include "base/limits.hpp"
-#include "recovery/slow_strategies.hpp"
+#include "replica/runtime/slow_strategies.hpp"
 #include "simulator/disk.hpp"
 #include "tests/recovery/test_loop.hpp"
 
@@ -64,7 +64,7 @@ struct watched_world {
 
 } // namespace
 
-BOOST_AUTO_TEST_SUITE(recovery_slow_strategies)
+BOOST_AUTO_TEST_SUITE(replica_slow_strategies)
 
 BOOST_AUTO_TEST_CASE(a_slow_strategy_is_reported_and_decides_all_the_same) {
     watched_world w;

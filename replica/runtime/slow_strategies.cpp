@@ -1,4 +1,4 @@
-#include "recovery/slow_strategies.hpp"
+#include "replica/runtime/slow_strategies.hpp"
 
 #include "base/limits.hpp"
 #include "base/thread_safety.hpp"
@@ -68,7 +68,7 @@ rules watched(const rules& all, env& environment) {
             };
             return timed(*by, inner.name, of, [&] { return inner.resolve(what); });
         };
-        return strategy{inner.name, resolve};
+        return strategy{inner.name, resolve, inner.prefers};
     };
     auto check_of = [&](const rule& one) {
         auto violated = [by, inner = *one.check, key = one.key](const value& read) {
