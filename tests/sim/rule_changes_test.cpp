@@ -130,9 +130,10 @@ struct direct_reads {
         const replica_status status = area.status().value();
         more = fmt::format("{} {} {} ", status.conflicts, status.conflicts_waiting,
                            status.conflicts_out_of_bounds);
-        const auto answer =
-            area.sql(R"(select key, rank from "task:*" where rank > 3 order by 2, 1)");
-        BOOST_TEST((answer || answer.error().code == errc::incompatible)); // without SQLite
+        const auto answer = area.sql("select key, rank from task where rank >= 5 order by 2, 1");
+        // A build without SQLite refuses.
+        BOOST_TEST(
+            (answer ? answer->rows.size() == count : answer.error().code == errc::incompatible));
         for (const auto& row : answer.value_or(sql_answer()).rows)
             more += to_string(row[0]) + to_string(row[1]);
     }
