@@ -256,9 +256,7 @@ void matches::show(const frozen_state& state) {
         const read_scope pins(objects);
         row.content = weigh({}, *objects.root_of(key).find({key, of_map})).digest;
         // Other rules give the same writes other values.
-        const conflict_index& ruled_by = state.view().conflicts;
-        if (!ruled_by.rules().empty() && !ruled_by.contested_in(objects, key).empty())
-            row.content.words[0] ^= ruled_by.rules().version();
+        row.content.words[0] ^= state.view().conflicts.hash_of_readings(objects, key);
     }
     shown_ = std::make_shared<const shown_rows>(std::move(rows));
     stale_.clear();

@@ -58,16 +58,17 @@ std::vector<std::string> plan_commands(const restore_report& r, const std::strin
     return out;
 }
 
+// The warning is the last line, which is all that a runbook shows of a step.
 void print_rules(const restore_report& r) {
     constexpr std::size_t shown_max = 10;
     if (r.rules_version == 0) return;
-    print_line("rules      the backup was made under conflict rules, which are not restored. Start "
-               "with the same ones (--config), or some keys may read other values");
     for (std::size_t at = 0; at < std::min(r.rules.size(), shown_max); ++at)
-        print_line("           " + r.rules[at]);
+        print_line("rule       " + r.rules[at]);
     if (r.rules.size() > shown_max)
-        print_line("           and " + std::to_string(r.rules.size() - shown_max) +
+        print_line("rule       and " + std::to_string(r.rules.size() - shown_max) +
                    " more; --json lists all");
+    print_line("warning    the backup was made under conflict rules, which are not restored. Start "
+               "with the same ones (--config), or some keys may read other values");
 }
 
 void print(const restore_command& args, const restore_report& r) {
@@ -131,7 +132,6 @@ void print(const restore_command& args, const restore_report& r) {
                    ". A new cluster begins as a plain mesh. When its members have joined, run:");
         for (const std::string& one : commands) print_line("           " + one);
     }
-    print_rules(r);
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir) +
                         dir_key_words(args.options.dir_key);
@@ -222,6 +222,7 @@ int run(const restore_command& args) {
         print_content(to_text(json_of(*made, args.dir)));
     } else {
         print(args, *made);
+        print_rules(*made);
     }
     if (made->may_lack_members) {
         print_error("weft: warning: this cluster has no list of members, so the backup knows only "

@@ -253,8 +253,11 @@ private:
         noted_rules_version_ = ruled_by.version;
         auto begin = [into = repository_, who, ruled_by = std::move(ruled_by), since, outcome] {
             auto opened = into->open(who);
-            if (opened) opened = put_rule_note(into->whole_store(), ruled_by, who.now_ms);
             *outcome = opened ? into->newest_mark_ms(who.member, since) : fail(opened.error());
+            if (!*outcome) return;
+            auto noted = put_rule_note(into->whole_store(), {note_series::use::archive, who.member},
+                                       ruled_by, who.now_ms, **outcome == 0);
+            if (!noted) *outcome = fail(noted.error());
         };
         worker_->run(begin, [weak = weak_from_this(), outcome] {
             auto self = weak.lock();

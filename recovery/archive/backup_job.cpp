@@ -127,16 +127,15 @@ public:
         using there = std::pair<std::vector<listed_backup>, existing_parts>;
         repository_user who = user_of(*engine, repository_->whole_place());
         who.begins_anew = role_ == role::replaces_archive;
-        std::optional<rule_note> ruled_by;
-        if (role_ != role::part) ruled_by = note_of(engine->conflict_rules().rules());
+        const rule_note ruled_by = note_of(engine->conflict_rules().rules());
         on_worker<there>(
-            [who, ruled_by, claim = claim_of(*engine),
+            [who, ruled_by, is_part = role_ == role::part, claim = claim_of(*engine),
              decides = !archives_here(*engine)](repository& into) -> result<there> {
                 if (auto opened = into.open(who); !opened) return fail(opened.error());
-                if (ruled_by) {
-                    auto noted = put_rule_note(into.whole_store(), *ruled_by, who.now_ms);
-                    if (!noted) return fail(noted.error());
-                }
+                const note_series own{note_series::use::backups, who.member};
+                auto noted = is_part ? result<void>()
+                                     : put_rule_note(into.whole_store(), own, ruled_by, who.now_ms);
+                if (!noted) return fail(noted.error());
                 auto backups = into.backups();
                 if (!backups) return fail(backups.error());
                 if (auto followed = follow_member(into, claim, *backups, decides); !followed)

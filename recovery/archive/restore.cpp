@@ -234,7 +234,10 @@ public:
         take_areas_of_backup();
         auto built = with_common_ ? rebuild_common(*archive) : leave_common_empty(*archive);
         if (!built) return fail(built.error());
-        if (auto noted = note_rules(*archive); !noted) return noted;
+        auto ruled = rule_history::of(store_);
+        if (!ruled) return fail(ruled.error());
+        rules_ = std::move(*ruled);
+        rules_.add_backups(archive->backups());
         report_.from = built->from;
         report_.upto = built->image.header.vector();
         for (const image_origin& o : built->image.header.origins) ++report_.writers[o.who.member];
@@ -255,7 +258,7 @@ public:
                 return write_attachments(area, what, nullptr);
             });
         if (!read) return fail(read.error());
-        return std::move(report_);
+        return finished_report();
     }
 
     // The file that marks the directory as half restored is removed last.
@@ -277,7 +280,7 @@ public:
         if (written) written = files.sync_directory();
         if (!written) return fail(written.error());
         report_.writable_ms = time_.now().ms_since(begun_);
-        return std::move(report_);
+        return finished_report();
     }
 
 private:
@@ -359,16 +362,14 @@ private:
         return built;
     }
 
-    result<void> note_rules(const archive_reader& archive) {
-        std::uint64_t wall_ms = moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX;
-        for (const listed_backup& one : archive.backups()) {
-            if (one.name == options_.when.at) wall_ms = one.what.made_ms;
-        }
-        auto found = rule_note_at(store_, wall_ms);
-        if (!found) return fail(found.error());
-        report_.rules_version = found->version;
-        report_.rules = std::move(found->rules);
-        return {};
+    // Only the first area that is rebuilt may tell the time of a version vector or a change.
+    restore_report finished_report() {
+        rule_note found =
+            rules_.at(store_, {moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX,
+                               options_.when.at, report_.from});
+        report_.rules_version = found.version;
+        report_.rules = std::move(found.rules);
+        return std::move(report_);
     }
 
     void note_timeline(const std::string& area, const archive_reader& archive, const moment& when) {
@@ -516,6 +517,7 @@ private:
              archive->members().value_or(std::map<std::string, std::uint64_t>{}))
             archiving_.insert(member);
         for (const listed_backup& one : archive->backups()) archiving_.insert(one.what.member);
+        if (!options_.areas.empty()) rules_.add_backups(archive->backups());
         ++report_.areas;
         return take(area, *archive, std::move(*built));
     }
@@ -597,6 +599,7 @@ private:
     area_moments moments_;
     restored common_;
     torn_changes torn_;
+    rule_history rules_;
     revoked_tokens revoked_;
     std::set<std::string> writers_;   // members that wrote in any area
     std::set<std::string> archiving_; // members that archived an area, or made a backup of one

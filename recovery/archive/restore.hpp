@@ -87,8 +87,8 @@ struct restore_report {
     // With `replace`: the cluster has no list of members, so the restored member knows only those that wrote
     // or archived. It must be given the others as peers, or expiry does not wait for them.
     bool may_lack_members = false;
-    // The conflict rules of the member that made the backup or archived last. They are not restored, and
-    // a replica without them may read other values. The version is 0 if there were none, or if a release
+    // The conflict rules of the member that made the backup, or of one that archived. They are not restored,
+    // and a replica without them may read other values. The version is 0 if there were none, or if a release
     // before 0.6.0 wrote the archive.
     std::uint64_t rules_version = 0;
     std::vector<std::string> rules = {}; // in words

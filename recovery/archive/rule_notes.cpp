@@ -17,33 +17,56 @@ constexpr std::string_view rule_note_magic = "weft-ru\n";
 constexpr std::uint32_t rule_note_format = 1;
 constexpr std::size_t hex_number_size = 16;
 
-struct listed_rule_note {
-    std::uint64_t from_ms = 0;
-    std::uint64_t version = 0;
+using listed_note = rule_history::listed_note;
 
-    [[nodiscard]] std::string name() const {
-        return std::string(rule_notes_prefix) + to_hex(from_ms) + '-' + to_hex(version);
-    }
-};
-
-std::optional<listed_rule_note> parse_rule_note_name(std::string_view name) {
-    listed_rule_note out;
-    if (name.size() != out.name().size()) return std::nullopt;
-    const std::string_view time = name.substr(rule_notes_prefix.size(), hex_number_size);
-    const std::string_view version = name.substr(name.size() - hex_number_size);
-    (void)std::from_chars(time.data(), time.data() + time.size(), out.from_ms, 16);
-    (void)std::from_chars(version.data(), version.data() + version.size(), out.version, 16);
-    return out.name() == name ? std::optional(out) : std::nullopt;
+std::string folder_of_notes(const note_series& series) {
+    return std::string(rule_notes_prefix) +
+           (series.of == note_series::use::backups ? "backups/" : "archive/") +
+           as_name(series.member, capitals::escaped) + '/';
 }
 
-result<listed_rule_note> newest_rule_note(object_store& whole, std::uint64_t wall_ms) {
-    auto all = whole.list(rule_notes_prefix);
+std::string name_of_note(const listed_note& note) {
+    return folder_of_notes(note.series) + to_hex(note.from_ms) + '-' + to_hex(note.version);
+}
+
+std::optional<listed_note> parse_note_name(std::string_view name) {
+    constexpr std::size_t before_member = rule_notes_prefix.size() + 8;
+    constexpr std::size_t behind_member = 2 * (1 + hex_number_size);
+    if (name.size() <= before_member + behind_member) return std::nullopt;
+    listed_note out;
+    if (name[rule_notes_prefix.size()] == 'a') out.series.of = note_series::use::archive;
+    out.series.member =
+        from_name(name.substr(before_member, name.size() - before_member - behind_member))
+            .value_or("");
+    const char* end = name.data() + name.size();
+    (void)std::from_chars(end - behind_member + 1, end, out.from_ms, 16);
+    (void)std::from_chars(end - hex_number_size, end, out.version, 16);
+    return name_of_note(out) == name ? std::optional(std::move(out)) : std::nullopt;
+}
+
+// Oldest first.
+result<std::vector<listed_note>> list_notes(object_store& whole, std::string_view prefix) {
+    auto all = whole.list(prefix);
     if (!all) return fail(all.error());
-    listed_rule_note out;
+    std::vector<listed_note> out;
     for (const stored_object& one : *all) {
-        const auto found = parse_rule_note_name(one.name);
-        if (found && found->from_ms <= wall_ms && found->from_ms >= out.from_ms) out = *found;
+        if (auto found = parse_note_name(one.name)) out.push_back(std::move(*found));
     }
+    std::ranges::stable_sort(out, {}, &listed_note::from_ms);
+    return out;
+}
+
+// The name says that there were rules, so a damaged note must not stop a restore.
+rule_note read_note(object_store& whole, const listed_note& listed) {
+    rule_note out{listed.version};
+    if (out.version == 0) return out;
+    const bytes content = whole.get(name_of_note(listed), 0, UINT32_MAX).value_or(bytes());
+    const auto opened = unwrap(rule_note_magic, content);
+    if (!opened || opened->version != rule_note_format) return out;
+    byte_reader in(opened->body);
+    for (std::size_t left = in.count(1); left > 0 && in.good(); --left)
+        out.rules.emplace_back(in.text(limits::value_bytes_max));
+    if (!in.good()) out.rules.clear();
     return out;
 }
 
@@ -55,33 +78,65 @@ rule_note note_of(const rules& all) {
     return out;
 }
 
-result<void> put_rule_note(object_store& whole, const rule_note& note, std::uint64_t now_ms) {
-    auto newest = newest_rule_note(whole, UINT64_MAX);
-    if (!newest) return fail(newest.error());
-    if (newest->version == note.version) return {};
+result<void> put_rule_note(object_store& whole, const note_series& series, const rule_note& note,
+                           std::uint64_t now_ms, bool is_first) {
+    auto all = list_notes(whole, folder_of_notes(series));
+    if (!all) return fail(all.error());
+    if ((all->empty() ? 0 : all->back().version) == note.version) return {};
+    listed_note fresh{series, now_ms, note.version};
+    if (all->empty() && is_first) fresh.from_ms = 0;
+    if (!all->empty()) // the clock may have been set back
+        fresh.from_ms = std::max(now_ms, all->back().from_ms + 1);
     byte_writer body;
     body.varint(note.rules.size());
     for (const std::string& one : note.rules) body.text(one);
-    // It must be the newest one, also if the clock of another member is ahead.
-    const listed_rule_note fresh{std::max(now_ms, newest->from_ms + 1), note.version};
-    auto stored = whole.put(fresh.name(), wrap(rule_note_magic, rule_note_format, body.view()));
+    auto stored =
+        whole.put(name_of_note(fresh), wrap(rule_note_magic, rule_note_format, body.view()));
     return stored ? result<void>() : fail(stored.error());
 }
 
-// The name says that there were rules, so a damaged note must not stop a restore.
-result<rule_note> rule_note_at(object_store& whole, std::uint64_t wall_ms) {
-    auto found = newest_rule_note(whole, wall_ms);
-    if (!found) return fail(found.error());
-    rule_note out{found->version};
-    if (out.version == 0) return out;
-    const bytes content = whole.get(found->name(), 0, UINT32_MAX).value_or(bytes());
-    const auto opened = unwrap(rule_note_magic, content);
-    if (!opened || opened->version != rule_note_format) return out;
-    byte_reader in(opened->body);
-    for (std::size_t left = in.count(1); left > 0 && in.good(); --left)
-        out.rules.emplace_back(in.text(limits::value_bytes_max));
-    if (!in.good()) out.rules.clear();
+result<rule_history> rule_history::of(object_store& whole) {
+    auto all = list_notes(whole, rule_notes_prefix);
+    if (!all) return fail(all.error());
+    rule_history out;
+    out.notes_ = std::move(*all);
     return out;
+}
+
+void rule_history::add_backups(const std::vector<listed_backup>& all) {
+    if (notes_.empty()) return;
+    for (const auto& [name, what] : all)
+        backups_.push_back({name, what.member, what.moment.wall_ms, what.made_ms});
+}
+
+listed_note rule_history::note_at(const note_series& series, std::uint64_t wall_ms) const {
+    listed_note out;
+    for (const listed_note& one : notes_) {
+        if (one.series == series && one.from_ms <= wall_ms) out = one;
+    }
+    return out;
+}
+
+rule_note rule_history::at(object_store& whole, const restored_moment& when) const {
+    const std::uint64_t wall_ms = when.wall_ms;
+    auto of_backup = [this](const dated_backup& one) {
+        return note_at({note_series::use::backups, one.member}, one.made_ms);
+    };
+    const dated_backup* newest = nullptr;
+    for (const dated_backup& one : backups_) {
+        if (one.name == when.asked) return read_note(whole, of_backup(one));
+        if ((one.moment_ms <= wall_ms || one.name == when.base) &&
+            (newest == nullptr || one.made_ms > newest->made_ms))
+            newest = &one;
+    }
+    listed_note found = newest != nullptr ? of_backup(*newest) : listed_note();
+    for (const listed_note& one : notes_) {
+        const bool holds = one.series.of == note_series::use::archive && one.version != 0 &&
+                           one.from_ms <= wall_ms &&
+                           note_at(one.series, wall_ms).from_ms == one.from_ms;
+        if (holds && (found.version == 0 || one.from_ms >= found.from_ms)) found = one;
+    }
+    return read_note(whole, found);
 }
 
 } // namespace weft

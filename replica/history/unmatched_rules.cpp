@@ -24,12 +24,15 @@ bool is_of_structure(type_kind kind) {
            kind == type_kind::list_objects || kind == type_kind::expiry;
 }
 
+bool is_counted(type_id type) {
+    return type.kind == type_kind::counter || type.kind == type_kind::grow_counter;
+}
+
 std::string why_other_type(type_id type) {
-    const bool counts = type.kind == type_kind::counter || type.kind == type_kind::grow_counter;
     std::string out = "its type is " + to_string(type);
     if (is_register(type.kind)) return out + ", and the rule states another type";
     return out + ", which merges without conflicts" +
-           (counts ? ". To bound it, state that type in the rule" : "");
+           (is_counted(type) ? ". To bound it, state that type in the rule" : "");
 }
 
 } // namespace
@@ -43,13 +46,18 @@ void unmatched_rules::follow(const rules& in_force) {
     in_force_ = &in_force;
     for (const rule& one : in_force.all()) {
         if (!one.field.empty()) by_field_.emplace(one.field, &one);
-        if (!one.key.empty() && !one.key.ends_with('*')) by_whole_key_.emplace(one.key, &one);
+        if (!one.key.empty() && !one.key.ends_with('*')) {
+            by_whole_key_.emplace(one.key, &one);
+        } else if (one.field.empty() && !one.type && (one.min || one.max)) {
+            untyped_bounds_.push_back(&one);
+        }
     }
 }
 
 void unmatched_rules::note(std::span<const std::string_view> path, type_id type) {
     if (is_reserved(path.front()) || is_of_structure(type.kind)) return;
     if (!by_whole_key_.empty()) note_key(path, type);
+    if (path.size() == 1 && is_counted(type)) note_counter(path, type);
     for (std::size_t depth = 1; depth < path.size(); ++depth) note_field(path, depth, type);
 }
 
@@ -92,12 +100,23 @@ void unmatched_rules::note_key(std::span<const std::string_view> path, type_id t
     by_whole_key_.erase(nearest);
 }
 
+void unmatched_rules::note_counter(std::span<const std::string_view> path, type_id type) {
+    const auto found = std::ranges::find_if(
+        untyped_bounds_, [&](const rule* one) { return one->fits_key(path.front()); });
+    if (found == untyped_bounds_.end()) return;
+    if (in_force_->find(path, type) == nullptr) warn(**found, path, why_other_type(type));
+    untyped_bounds_.erase(found);
+}
+
 void unmatched_rules::sample(const keyspace& state) {
     std::set<std::string_view> prefixes;
+    auto add = [&](const rule* one) {
+        prefixes.insert(std::string_view(one->key).substr(0, one->key.find('*')));
+    };
     for (const rules_by_name* some : {&by_field_, &by_whole_key_}) {
-        for (const auto& [name, one] : *some)
-            prefixes.insert(std::string_view(one->key).substr(0, one->key.find('*')));
+        for (const auto& [name, one] : *some) add(one);
     }
+    std::ranges::for_each(untyped_bounds_, add);
     for (const std::string_view prefix : prefixes) {
         std::size_t keys_left = sampled_keys_max;
         std::size_t objects_left = sampled_objects_max;

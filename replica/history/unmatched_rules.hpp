@@ -19,7 +19,7 @@ inline constexpr std::string_view unmatched_rule_event = "rules.unmatched";
 // Finds rules that name an object, but do not apply to it: the object is a nested record or has another type,
 // or the key lacks its star. Each such rule is reported once. It changes no decision.
 //
-//   cost    a look-up for each part of the path. Rules for a prefix without a field cost nothing
+//   cost    a look-up for each part of the path. For a counter also O(r), for r bounds without a type
 class unmatched_rules {
 public:
     // Begins anew. `in_force` must stay unchanged until the next call.
@@ -35,6 +35,7 @@ private:
 
     void note_field(std::span<const std::string_view> path, std::size_t depth, type_id type);
     void note_key(std::span<const std::string_view> path, type_id type);
+    void note_counter(std::span<const std::string_view> path, type_id type);
     void note_all_in(const object& there, type_id type, std::vector<std::string_view>& path,
                      std::size_t& left);
     void warn(const rule& about, std::span<const std::string_view> path, const std::string& why);
@@ -42,7 +43,8 @@ private:
     const rules* in_force_ = nullptr;
     // The rules that are not reported yet.
     rules_by_name by_field_;
-    rules_by_name by_whole_key_; // until that key is seen with a fitting type
+    rules_by_name by_whole_key_;              // until that key is seen with a fitting type
+    std::vector<const rule*> untyped_bounds_; // for a prefix; they do not bound its counters
     std::vector<std::string> unreported_;
 };
 

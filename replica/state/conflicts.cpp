@@ -395,6 +395,19 @@ std::vector<conflict_index::place> conflict_index::contested_in(const keyspace& 
     return out;
 }
 
+std::uint64_t conflict_index::hash_of_readings(const keyspace& state, std::string_view key) const {
+    if (rules_.empty()) return 0;
+    byte_writer all;
+    for (const place& where : contested_in(state, key)) {
+        const auto found = conflict_at(state, path_views(where.path), where.type);
+        if (!found || !found->made.read) continue;
+        for (const std::string& part : where.path) all.text(part);
+        all.varint(found->made.read->values.size());
+        for (const value& one : found->made.read->values) encode(all, one);
+    }
+    return all.size() == 0 ? 0 : hash_of(as_text(all.view()));
+}
+
 void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out,
                              const std::optional<std::vector<std::string>>& keys) {
     std::vector<place> before;

@@ -137,6 +137,9 @@ public:
     // The places in the objects of `key` where a conflict may be.
     [[nodiscard]] std::vector<place> contested_in(const keyspace& state,
                                                   std::string_view key) const;
+    // A hash of what the rules decide in the objects of `key`; 0 if they decide nothing there. With the
+    // objects themselves it tells whether the key reads as it did.
+    [[nodiscard]] std::uint64_t hash_of_readings(const keyspace& state, std::string_view key) const;
     // Open conflicts that wait for a person.
     [[nodiscard]] std::size_t waiting() const { return waiting_; }
     // Open conflicts in which a strategy failed.

@@ -48,6 +48,7 @@ result<std::shared_ptr<change_feed>> change_feed::open(replica& node, std::strin
     }
     // The position may come from another member, and cover changes that have not arrived here. These are sent
     // again when they arrive, with the values that are read then.
+    if (given->seen.empty()) given->rules_version = here->rules_version; // nothing was read yet
     given->seen.meet(here->seen);
     out->position_ = std::move(*given);
     return out;
@@ -87,6 +88,9 @@ result<std::vector<change_event>> change_feed::take(result<missed_changes> answe
         answer.error().code == errc::outdated) { // the watcher gets the whole state again
         auto here = node_.position();
         if (!here) return fail(here.error());
+        // A watcher without positions does not empty its copy, so it needs the removes of the log, too.
+        if (!positions_ && position_.rules_version != here->rules_version)
+            *here = {position_.seen, position_.next, here->rules_version};
         next_ = position_ = std::move(*here);
         state_after_ = "";
         waits_ = false;
@@ -111,9 +115,9 @@ bool change_feed::knows(const change_event& what) const {
 }
 
 void change_feed::mark_sent(const change_event& what) {
-    // Until the watcher has read the whole state again, its copy may have values of either rules.
-    constexpr std::uint64_t mixed_rules = 1;
-    if (what.rules_version != position_.rules_version) position_.rules_version = mixed_rules;
+    // Such a change comes behind all that other rules had to say about the watcher's keys.
+    if (what.first.counter > 0 && !what.state_follows && !knows(what))
+        position_.rules_version = what.rules_version;
     if (what.first.counter > 0) position_.seen.advance(what.first.replica, what.end - 1);
 }
 

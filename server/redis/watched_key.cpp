@@ -41,11 +41,12 @@ watched_key::watched_key(redis_database& in, std::string_view key) {
         if (at->value.live()) objects_.emplace_back(at->key.type(), at->value);
     }
     if (!objects_.empty()) moment_ms_ = in.moment_of(key);
+    readings_ = in.state().conflicts.hash_of_readings(in.state().objects, key);
 }
 
 bool watched_key::has_changed(redis_database& in, std::string_view key) const {
     const watched_key now(in, key);
-    return moment_ms_ != now.moment_ms_ ||
+    return moment_ms_ != now.moment_ms_ || readings_ != now.readings_ ||
            !std::ranges::equal(objects_, now.objects_, has_same_content);
 }
 

@@ -19,6 +19,7 @@ public:
 private:
     std::vector<std::pair<type_id, object>> objects_;
     std::int64_t moment_ms_ = never_ms;
+    std::uint64_t readings_ = 0; // other conflict rules change a value without a write
 };
 
 } // namespace weft

@@ -465,6 +465,7 @@ class Configuration(Case):
         a.do("backup", backups, "--name", "plain")
         a.stop()
         a.start("--config", self.config('[[rule]]\nkey = "limit"\nresolve = "min"'))
+        a.do("set", "other", "1")
         a.do("backup", backups, "--name", "ruled")
 
         def restore(*words):
@@ -475,9 +476,32 @@ class Configuration(Case):
             self.assertIn("made under conflict rules", restore(*words), words)
             self.assertEqual(json.loads(restore("--json", *words))["rules"], ["limit: min"], words)
         self.assertNotIn("rules", restore("--at", "plain"))
-        note, = (backups / "rules").iterdir()
+        self.assertIn("made under conflict rules", restore().splitlines()[-1], "a runbook shows that line")
+        vector = ",".join(f"{id}:{n}" for id, n in a.status()["version_vector"].items())
+        self.assertIn("made under conflict rules", restore("--at", "{" + vector + "}"))
+
+        a.stop()
+        a.start()
+        self.assertNotEqual(a.weft("backup", backups, "--name", "ruled").returncode, DONE)
+        self.assertIn("made under conflict rules", restore(), "a refused backup changes nothing")
+        note = min((backups / "rules/backups/a").iterdir())
         note.write_bytes(b"damaged")
         self.assertIn("made under conflict rules", restore())
+
+    def test_an_archiving_member_without_rules_does_not_hide_those_of_another(self):
+        archive = self.place / "archive"
+        a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "min"'))
+        a.do("set", "limit", "5")
+        change = a.ops({"op": "set", "key": "limit", "value": 6})[1]["change"]
+        a.stop()
+        a.start("--archive", archive)
+        eventually("archived", lambda: a.status()["archive"]["complete_until"])
+        b = Node(self, "b", "--join", a.url, "--archive", archive)
+        eventually("archived", lambda: b.status()["archive"]["complete_until"])
+        self.assertEqual((b.stop(), a.stop()), (DONE, DONE))
+        for words in [(), ("--before", change)]:
+            outcome = run("restore", archive, "--dir", self.place / "copy", "--dry-run", *words)
+            self.assertIn("made under conflict rules", outcome.out, outcome.err)
 
 
 class UnderRules(Pair):
@@ -500,6 +524,7 @@ class UnderRules(Pair):
         self.a.do("set", "later", "1")
         self.assertEqual(Watch(self, self.a, **{"from": watch.position}).line()["key"], "later")
         self.assertEqual(Watch(self, self.b, **{"from": watch.position}).line()["key"], "later")
+        self.assertEqual(Watch(self, self.a, **{"from": "0"}).line()["changes"][0]["what"], "write")
         watch.close()
         self.restart('[[rule]]\nresolve = "min"')
         again = Watch(self, self.a, **{"from": watch.position})

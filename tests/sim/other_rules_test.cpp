@@ -196,20 +196,21 @@ BOOST_AUTO_TEST_CASE(a_rule_that_names_an_object_and_cannot_apply_is_reported_on
                              by("q:", "min"),
                              by("limit", "min"),
                              by("job:*", "min"),
-                             {.key = "stock", .min = 0}});
+                             {.key = "stock", .min = 0},
+                             {.key = "seats:*", .max = 9}});
     for (const char* area : {"north", "south", "north"}) {
         BOOST_REQUIRE(a->area(area).transact([](transaction& t) {
             (void)t.map("customer:1").map("address").put("city", "Oslo");
             (void)t.map("customer:1").counter("visits").increment();
             (void)t.map("job:1").map("address").counter("n").increment();
-            (void)t.counter("stock").increment();
+            for (const char* key : {"stock", "seats:1"}) (void)t.counter(key).increment();
             for (const char* key : {"q:1", "limit", "limits"}) (void)t.lww_register(key).set(1);
         }));
         s.run_ms(100);
     }
-    BOOST_TEST(a.count("rules.unmatched") == 4U);
+    BOOST_TEST(a.count("rules.unmatched") == 5U);
     BOOST_TEST(unmatched_at(a, "it is a nested record") == 1U);
-    BOOST_TEST(unmatched_at(a, "its type is counter") == 2U);
+    BOOST_TEST(unmatched_at(a, "its type is counter") == 3U);
     BOOST_TEST(unmatched_at(a, "write 'q:*'") == 1U);
 
     BOOST_REQUIRE(a->map("shop:1").map("hours").put("monday", 8));
@@ -337,8 +338,12 @@ BOOST_AUTO_TEST_CASE(an_archive_notes_the_rules_of_each_time) {
         s.run_ms(5'000);
     }
     const auto from = s.store.open();
+    must_be(put_rule_note(*from, {note_series::use::archive, "Other/one"}, note_of(largest()), 1));
+    must_be(
+        put_rule_note(*from, {note_series::use::archive, "Other/one"}, {}, periods[0].first - 1));
+    BOOST_TEST(must_be(rule_history::of(*from)).at(*from, {1}).version == largest().version());
     for (const auto& [wall_ms, all] : periods) {
-        const rule_note found = must_be(rule_note_at(*from, wall_ms));
+        const rule_note found = must_be(rule_history::of(*from)).at(*from, {wall_ms});
         BOOST_TEST(found.version == all.version());
         BOOST_TEST(found.rules == note_of(all).rules);
     }

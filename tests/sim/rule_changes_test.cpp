@@ -46,6 +46,9 @@ rules drawn_rules(random_generator& dice) {
                      rule{.key = "limit:*"}, rule{.key = "offer:*"}}) {
         if (dice.chance(0.35)) continue;
         one.how = parse_resolver(strategies.at(dice.below(strategies.size()))).value();
+        // Another function under the same name leaves the version of the rules as it is.
+        if (dice.chance(0.15))
+            one.how = resolver({{"own", (dice.chance(0.5) ? fold_min() : fold_max()).resolve}});
         one.keeps_removes = dice.chance(0.3);
         if (dice.chance(0.25)) one.max = value(dice.between(3, 8));
         all.push_back(std::move(one));
