@@ -37,6 +37,9 @@ inline constexpr std::string_view expiry_reports_key{"\0weft-expired", 13};
 // Which indexes all members keep: replica/history/indexes.hpp.
 inline constexpr std::string_view indexes_key{"\0weft-indexes", 13};
 
+// The conflict rules of the cluster: replica/state/stored_rules.hpp.
+inline constexpr std::string_view rules_key{"\0weft-rules", 11};
+
 // Verdicts on forks, and which void changes were written again: replica/state/fork_notes.hpp.
 inline constexpr std::string_view forks_key{"\0weft-forks", 11};
 

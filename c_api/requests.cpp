@@ -1,12 +1,14 @@
-// weft_sql and weft_ask.
+// weft_sql, weft_ask, and the calls that stand for one request each.
 #include "base/error_names.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/replicas.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "json/values.hpp"
+#include "server/config/config_file.hpp"
 #include "server/http/pending_api.hpp"
 #include "server/http/routes.hpp"
+#include "server/http/rule_json.hpp"
 
 #include <algorithm>
 #include <future>
@@ -61,7 +63,30 @@ http_response whole_answer(const replica_call& call, http_request request) {
     return out;
 }
 
+// The rules are those of the whole replica, also at the handle of an area.
+void ask_about_rules(weft_replica* replica, const char* toml, bool dry_run,
+                     const weft_value** out) {
+    replica_call call(replica);
+    http_request request = call.request(toml == nullptr ? "GET" : "POST", {"rules"}, {});
+    request.query.clear();
+    if (dry_run) request.query.emplace("dry_run", "true");
+    if (toml != nullptr)
+        request.body = to_text(settings_of(must(parse_rules_file(toml, "the rules"))));
+    const http_response answer = whole_answer(call, std::move(request));
+    if (answer.status != 200) throw_refusal(answer);
+    if (out != nullptr) *out = hand_out_json(answer.body);
+}
+
 } // namespace
+
+extern "C" weft_code weft_rules(weft_replica* replica, const weft_value** out) {
+    return guarded([&] { ask_about_rules(replica, nullptr, false, given(out, "out")); });
+}
+
+extern "C" weft_code weft_set_rules(weft_replica* replica, const char* toml, int dry_run,
+                                    const weft_value** out) {
+    return guarded([&] { ask_about_rules(replica, given(toml, "the rules"), dry_run != 0, out); });
+}
 
 extern "C" weft_code weft_sql(weft_replica* replica, const char* query,
                               const weft_value* parameters, size_t count, const weft_value** out) {

@@ -267,13 +267,12 @@ std::optional<health_finding> rules_of(const replica_status& status) {
     for (const std::string& name : names) text += (text.empty() ? "'" : ", '") + name + "'";
     if (count > names.size()) text += " and " + std::to_string(count - names.size()) + " more";
     text += count == 1 ? " has" : " have";
-    return health_finding{"rules",
-                          health_level::warn,
-                          false,
-                          text + " other conflict rules than this replica, and may read other "
-                                 "values. Give all members and devices the same rules",
-                          static_cast<double>(count),
-                          "replicas"};
+    text += " other conflict rules than this replica, and may read other values. ";
+    text += status.rules_revision == 0
+                ? "Store one set for all with 'weft rules set FILE', or give all the same rules"
+                : "If that lasts, upgrade to a release that reads stored rules, or check the links";
+    return health_finding{"rules", health_level::warn,         false,
+                          text,    static_cast<double>(count), "replicas"};
 }
 
 // A device that waits for a reason of its own is no warning, or one stolen tablet could raise an alarm.
@@ -395,6 +394,11 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (status.backup) out.push_back(copies_of("backup", *status.backup));
     out.push_back(clock_of(status));
     out.push_back(conflicts_of(status));
+    std::string of_rules;
+    for (const std::string& one : status.rule_warnings)
+        of_rules += (of_rules.empty() ? "" : "; ") + one;
+    if (!of_rules.empty())
+        out.push_back({"stored_rules", health_level::warn, false, of_rules, std::nullopt, ""});
     if (auto found = rules_of(status)) out.push_back(*std::move(found));
     if (now.primary.enabled) out.push_back(primary_of(now.primary));
     return out;

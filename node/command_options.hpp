@@ -41,6 +41,7 @@ void describe_topology(CLI::App& app, const chosen_command& chosen);
 void describe_members(CLI::App& app, const chosen_command& chosen);
 void describe_archive(CLI::App& app, const chosen_command& chosen);
 void describe_conflicts(CLI::App& app, const chosen_command& chosen);
+void describe_rules(CLI::App& app, const chosen_command& chosen);
 void describe_primary(CLI::App& app, const chosen_command& chosen);
 void describe_health(CLI::App& app, const chosen_command& chosen);
 void describe_bundles(CLI::App& app, const chosen_command& chosen);

@@ -53,6 +53,7 @@ public:
         describe_areas(app_, chosen);
         describe_reset(app_, chosen);
         describe_conflicts(app_, chosen);
+        describe_rules(app_, chosen);
         describe_topology(app_, chosen);
         describe_members(app_, chosen);
         describe_archive(app_, chosen);
@@ -588,7 +589,7 @@ void command_line::group_commands() {
     group("Attachments", {"attach", "attachment", "attachments"});
     group("Areas", {"areas", "hold", "release", "area"});
     group("Devices", {"devices", "device", "pending"});
-    group("Conflicts", {"conflicts", "audit"});
+    group("Conflicts", {"conflicts", "rules", "audit"});
     group("Cluster", {"members", "member", "topology", "primary", "secret", "key", "token",
                       "bundle", "apply"});
     group("Archive and recovery",

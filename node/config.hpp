@@ -333,6 +333,13 @@ struct index_command {
     bool json = false;
 };
 
+struct rules_command {
+    std::string dir;
+    std::optional<std::string> file; // of rules to store
+    bool dry_run = false;
+    bool json = false;
+};
+
 struct export_command {
     std::string dir;
     std::string area;
@@ -545,7 +552,7 @@ using command = std::variant<
     pending_command, areas_command, area_move_command, area_remove_command, presence_command,
     publish_command, listen_command, sql_command, index_command, reset_command, void_command,
     stdio_command, rekey_command, device_command, attach_command, attachment_get_command,
-    attachments_command>;
+    attachments_command, rules_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

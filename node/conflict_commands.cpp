@@ -14,6 +14,34 @@ constexpr std::int64_t count_max = std::int64_t{1} << 32U;
 
 } // namespace
 
+void describe_rules(CLI::App& app, const chosen_command& chosen) {
+    CLI::App& rules = *app.add_subcommand("rules", "show or store the rules that decide conflicts");
+    rules.footer("Example:\n  weft rules\n  weft rules set rules.toml --dry-run\n"
+                 "  weft rules set rules.toml\n\n"
+                 "Stored rules reach all members, devices and backups. They also decide the "
+                 "conflicts that are there already.");
+    rules.require_subcommand(0, 1);
+    auto shown = std::make_shared<rules_command>();
+    node_options(rules, shown->dir).required(false);
+    rules.add_flag("--json", shown->json, "one JSON object");
+    rules.callback([chosen, shown, &rules] {
+        if (!rules.get_subcommands().empty()) {
+            if (rules.parse_order().empty()) return;
+            throw CLI::ValidationError("options go after 'set'");
+        }
+        if (shown->dir.empty()) throw CLI::RequiredError("--dir");
+        chosen([shown] { return command(*shown); });
+    });
+    auto [set, args] =
+        new_command<rules_command>(rules, chosen, "set", "store the next revision of the rules");
+    node_options(set, args.dir);
+    set.add_option("FILE", args.file.emplace(),
+                   "a TOML file of [[rule]] tables; an empty file ends all rules")
+        ->required();
+    set.add_flag("--dry-run", args.dry_run, "only show which values would read differently");
+    set.add_flag("--json", args.json, "one JSON object");
+}
+
 void describe_conflicts(CLI::App& app, const chosen_command& chosen) {
     using what = conflicts_command::what;
     CLI::App& conflicts =

@@ -1,5 +1,6 @@
 #pragma once
 #include "recovery/open_replica.hpp"
+#include "replica/member/rules_file.hpp"
 
 #include <memory>
 
@@ -22,6 +23,9 @@ struct engine_place {
     bool expects_state = false;
     bool copied = false;
     bool cut = false;
+    // Of the common area: the rules of the application, and those that the directory has kept.
+    rules given_rules = {};
+    kept_rules kept = {};
 };
 
 // Replays the directory of one area, the common one too, and starts its driver. In open_replica.cpp.

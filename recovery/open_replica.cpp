@@ -171,6 +171,15 @@ result<void> check_stores(replica_home& home, const replica_options& options) {
     return good;
 }
 
+// The rules that were probably in force at the last stop. The first step lets the rule_keeper choose.
+rules rules_for_replay(const rules& given, const stored_rules& kept) {
+    if (kept.revision == 0 || kept.revision < given.revision()) return given;
+    rule_functions known;
+    known.add(given);
+    const auto decoded = decode_rules(kept.content, known);
+    return decoded ? decoded->at_revision(kept.revision) : given;
+}
+
 // ---- the directory
 
 // Puts aside damaged snapshots that the start did without.
@@ -488,6 +497,11 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                     {log->first(), log->floor(), (*snapshots)->kept(), (*transfers)->staged(),
                      *known && (*known)->id == who.id, *known && (*known)->is_unsent_only_here},
                     environment.time.now());
+    if (decisions.common) {
+        rule_keeper& keeper = decisions.common->rule_keeper;
+        keeper.give(std::move(place.given_rules));
+        if (options.is_device()) keeper.hear(std::move(place.kept.set), place.kept.restored_ms);
+    }
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();
 
     auto audits = open_trail(environment, options, decisions, who.id);
@@ -569,13 +583,17 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     options.memory = std::make_shared<memory_budget>(
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
     options.cache = make_cache(options, home.guards_memory, environment.time);
-    options.conflict_rules = watched(requested.conflict_rules, environment);
+    engine_place place;
+    place.given_rules = watched(requested.conflict_rules, environment)
+                            .at_revision(options.is_device() ? 0 : options.rules_revision);
+    if (!options.rejoin) place.kept = read_kept_rules(environment);
+    options.conflict_rules = rules_for_replay(place.given_rules, place.kept.set);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);
     if (auto good = check_stores(home, options); !good) return fail(good.error());
 
     home.archive.areas = options.archive.url.empty() ? nullptr : std::make_shared<area_rounds>();
-    auto opened = open_engine(home, options, {});
+    auto opened = open_engine(home, options, std::move(place));
     if (!opened) return fail(opened.error());
     std::shared_ptr<driver> engine = std::move(*opened);
     result<void> started;

@@ -149,7 +149,9 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     if (area) {
         area->area_holders.tick();
     } else {
+        if (data.history.reserved_changed()) follow_rules(happened.wall_ms);
         common->member_registration.tick();
+        common->rule_keeper.tick();
         common->neighbours.follow_list();
     }
     links.claims.answer_sent_rights();
@@ -213,7 +215,7 @@ instant core::deadline() const {
              : std::min({links.handshake.due(), links.old_members.due(),
                          common->member_registration.due(), common->neighbours.due(),
                          common->map_exchange.due(), common->absence_checks.due(),
-                         common->priority_check.due()});
+                         common->priority_check.due(), common->rule_keeper.due()});
     if (!relayed.sessions.is_idle()) of_members = std::min(of_members, relayed.sessions.due());
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
@@ -280,6 +282,8 @@ std::vector<effect> core::close() {
 }
 
 std::vector<effect> core::end_step(std::vector<effect> spare) {
+    // Before anybody hears that a state has come.
+    if (common && data.history.reserved_changed()) follow_rules(basics.step.wall_ms);
     links.forks.pass_on_verdicts();
     data.arbiter.hand_out_audits();
     basics.subscribers.read_now(view());
@@ -337,6 +341,7 @@ void core::on_compared(const compare_log& asked, std::vector<finding> findings,
 void core::check_invariants() const {
     links.sessions.check_invariants();
     links.detours.check_invariants();
+    if (common) common->rule_keeper.check_invariants();
     if (links.devices) links.devices->check_invariants();
     for (const peer_entry& p : links.peers)
         WEFT_CHECK(!p.session || links.sessions.at(*p.session).peer == links.peers.id_of(p));
@@ -368,6 +373,10 @@ void core::adopt_rules(rules fresh, std::uint64_t wall_ms) {
     links.handshake.rules_of_peers().on_adopted();
     if (common) common->priority_check.begin();
     basics.step.again();
+}
+
+void core::follow_rules(std::uint64_t wall_ms) {
+    if (auto chosen = common->rule_keeper.choose()) adopt_rules(std::move(*chosen), wall_ms);
 }
 
 result<subscription_id> core::subscribe(subscription_filter filter, change_callback callback,
@@ -427,7 +436,11 @@ replica_identity core::identity() const {
     return out;
 }
 
-replica_status core::status(instant now) const { return status_of(basics, data, links, now); }
+replica_status core::status(instant now) const {
+    replica_status out = status_of(basics, data, links, now);
+    if (common) out.rule_warnings = common->rule_keeper.warnings();
+    return out;
+}
 
 cluster_status core::cluster(instant now) const {
     return cluster_of(basics, data, links, *common, now);

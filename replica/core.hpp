@@ -77,6 +77,8 @@ public:
 
     // From now on these rules decide all conflicts of this area, also the old ones. No change may be open.
     void adopt_rules(rules fresh, std::uint64_t wall_ms);
+    // In the common area: adopts the rules that the rule_keeper chooses.
+    void follow_rules(std::uint64_t wall_ms);
 
     // As in subscribers and progress_watch.
     [[nodiscard]] result<subscription_id> subscribe(subscription_filter filter,

@@ -106,6 +106,7 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
     : member_registration(basics.options, basics.random, basics.step, basics.formats, data.ids,
                           data.durability, data.history, data.initial_sync, data.changes,
                           links.membership, links.peers, links.sessions, links.addresses),
+      rule_keeper(basics.options, basics.step, data.history, data.changes, member_registration),
       map_exchange(basics.options, basics.step, links.membership, links.peers, links.sessions,
                    links.session_teardown, links.handshake.rules_of_peers(),
                    links.handshake.nonce()),

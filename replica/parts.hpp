@@ -5,6 +5,7 @@
 #include "replica/cluster/map_exchange.hpp"
 #include "replica/cluster/neighbours.hpp"
 #include "replica/cluster/priority_check.hpp"
+#include "replica/cluster/rule_keeper.hpp"
 #include "replica/history/indexes.hpp"
 #include "replica/history/pager.hpp"
 #include "replica/history/resolutions.hpp"
@@ -115,6 +116,7 @@ struct common_parts {
     common_parts(basic_parts& basics, history_parts& data, link_parts& links);
 
     weft::member_registration member_registration;
+    weft::rule_keeper rule_keeper;
     weft::map_exchange map_exchange;
     weft::neighbours neighbours;
     weft::absence_checks absence_checks;

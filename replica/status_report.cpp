@@ -297,6 +297,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.conflicts_out_of_bounds = data.arbiter.conflicts().out_of_bounds();
     out.rules = data.arbiter.conflicts().rules().all().size();
     out.rules_version = data.arbiter.conflicts().rules().version();
+    out.rules_revision = data.arbiter.conflicts().rules().revision();
     const std::set<std::string> other_rules = links.handshake.rules_of_peers().others();
     out.other_rules.assign(other_rules.begin(), other_rules.end());
     basics.clocks.describe(out, now);

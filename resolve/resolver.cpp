@@ -69,6 +69,13 @@ decision resolver::resolve(const conflict& what) const {
         return out;
     }
     for (const strategy& each : chain_) {
+        if (each.is_missing) { // the next strategy would hide that others read another value
+            out.failed.push_back({errc::incompatible,
+                                  presentable("this replica lacks the resolver '" + each.name + "'",
+                                              limits::strategy_reason_bytes_max)});
+            out.lacks_function = true;
+            return out;
+        }
         auto made = ask(each, what);
         if (!made) {
             out.failed.push_back(

@@ -33,6 +33,8 @@ struct strategy {
     std::string name; // as it is written in rules: "last_writer_wins", "priority(berlin, oslo)"
     resolve_function resolve;
     std::vector<std::string> prefers = {}; // the members and regions that a priority lists
+    // Stored rules name it, but this process does not have the function. It stops the chain.
+    bool is_missing = false;
 };
 
 // What came of a conflict.
@@ -40,6 +42,8 @@ struct decision {
     std::optional<reading> read; // nothing: it waits for a person
     std::string strategy;        // who decided it; "manual" if nobody did
     std::vector<error> failed;   // of strategies that failed, in their order; short, valid UTF-8
+    bool lacks_function =
+        false; // the chain has stopped at a missing strategy, which `failed` names
 
     bool operator==(const decision&) const = default;
 };

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cmath>
 #include <exception>
+#include <set>
 #include <tuple>
 
 namespace weft {
@@ -105,6 +106,18 @@ std::uint64_t version_of(std::span<const rule> all) {
     return std::max<std::uint64_t>(XXH3_64bits(out.view().data(), out.size()), 1);
 }
 
+std::vector<std::string> missing_in(std::span<const rule> all) {
+    std::set<std::string> out;
+    for (const rule& one : all) {
+        if (one.check && one.check->is_missing) out.insert(one.check->name);
+        if (!one.how) continue;
+        for (const strategy& each : one.how->chain()) {
+            if (each.is_missing) out.insert(each.name);
+        }
+    }
+    return {out.begin(), out.end()};
+}
+
 } // namespace
 
 result<rules> rules::make(std::vector<rule> all) {
@@ -147,6 +160,13 @@ result<rules> rules::make(std::vector<rule> all) {
     out.bounded_field_keys_ = keys(std::move(of_fields));
     std::sort(out.bounded_fields_.begin(), out.bounded_fields_.end());
     if (!out.all_.empty()) out.version_ = version_of(out.all_);
+    out.missing_ = missing_in(out.all_);
+    return out;
+}
+
+rules rules::at_revision(std::uint64_t revision) const {
+    rules out = *this;
+    out.revision_ = revision;
     return out;
 }
 

@@ -17,6 +17,7 @@ namespace weft {
 struct bound_check {
     std::string name;
     std::function<std::string(const value&)> violated; // why a value is refused; empty if it is not
+    bool is_missing = false; // as in `strategy`. Such a check refuses no value
 };
 
 // What happens to conflicts of the objects that it applies to. `key`, `field` and `type` say which these are;
@@ -94,10 +95,18 @@ public:
     [[nodiscard]] std::span<const rule> all() const; // most specific first
     // Differs where the rules do; 0 for none. Strategies count by their names.
     [[nodiscard]] std::uint64_t version() const { return version_; }
+    // Of rules that are stored in the cluster; else 0. It is no part of `version`.
+    [[nodiscard]] std::uint64_t revision() const { return revision_; }
+    // The same rules under that revision.
+    [[nodiscard]] rules at_revision(std::uint64_t revision) const;
+    // The names of the strategies and checks that are missing in this process, in order.
+    [[nodiscard]] const std::vector<std::string>& missing_functions() const { return missing_; }
 
 private:
     std::vector<rule> all_;
     std::uint64_t version_ = 0;
+    std::uint64_t revision_ = 0;
+    std::vector<std::string> missing_;
     bool any_keeps_removes_ = false;
 
     // The keys that some rules are about. A stem that is covered by a shorter one is left out.

@@ -61,6 +61,8 @@ inline constexpr std::uint64_t feature_comparisons = 4'194'304;
 inline constexpr std::uint64_t feature_link_map = 8'388'608;
 // Bit 24: it takes detours, and passes them on if it is a full member.
 inline constexpr std::uint64_t feature_detours = 16'777'216;
+// Bit 25: it reads by the rules that are stored in the cluster.
+inline constexpr std::uint64_t feature_stored_rules = 33'554'432;
 
 struct hello_message { // the first message of both sides
     std::uint16_t protocol_min = 1;
@@ -84,8 +86,9 @@ struct hello_message { // the first message of both sides
     std::string url = {};    // where other members reach it; empty if it only dials
     std::string region = {}; // as in its entry in the list of members
     bool observer = false;   // as in that entry, too
-    std::uint32_t keep_alive_ms = 0; // if its line is metered, or with bit 21
-    std::string token = {};          // of a device, for the listener that it dialed
+    std::uint32_t keep_alive_ms = 0;  // if its line is metered, or with bit 21
+    std::string token = {};           // of a device, for the listener that it dialed
+    std::uint64_t rules_revision = 0; // of stored rules; else 0
 
     bool operator==(const hello_message&) const = default;
 };

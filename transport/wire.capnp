@@ -144,6 +144,9 @@ struct Hello {
   # A hash of the rules by which the sender settles concurrent writes; 0 for none.  They change what is
   # read, never what is stored, so a reader with others goes on, and tells its operator.
 
+  rulesRevision @23 :UInt64;
+  # With bit 25: the revision of these rules if they are stored in the cluster; else 0.
+
   formats @12 :List(MemberFormat);
   # What the sender knows of the formats that members read, its own among them.  A sender whose own entry
   # is missing reads level 1.

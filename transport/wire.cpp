@@ -132,6 +132,7 @@ message read(wire::Hello::Reader from, reading_rules& rules) {
     m.region = rules.text(from.getRegion(), limits::name_bytes_max, "hello: region");
     m.observer = from.getObserver();
     m.keep_alive_ms = from.getKeepAliveMs();
+    m.rules_revision = from.getRulesRevision();
     m.token = rules.text(from.getToken(), limits::name_bytes_max, "hello: token");
     return m;
 }

@@ -27,7 +27,8 @@ std::size_t variable_words(const std::vector<member_format>& formats) {
 std::size_t variable_words(const hello_message& m) {
     return m.rights.size() + m.claims.size() + 3 * m.applied.size() + 2 * m.floor.size() +
            words_for(m.cluster.size() + 1) + words_for(m.name.size() + 1) +
-           words_for(m.url.size() + 1) + words_for(m.region.size() + 1) + variable_words(m.formats);
+           words_for(m.url.size() + 1) + words_for(m.region.size() + 1) +
+           words_for(m.token.size() + 1) + variable_words(m.formats);
 }
 std::size_t variable_words(const interest_message& m) {
     return m.except.size() + 2 * m.applied.size();
@@ -169,6 +170,7 @@ void write(wire::Message::Builder out, const hello_message& m) {
     to.setClock(m.clock.raw);
     write_entries(to.initFloor(count(m.floor.size())), m.floor.entries());
     to.setRulesVersion(m.rules_version);
+    to.setRulesRevision(m.rules_revision);
     if (!m.formats.empty()) write(to.initFormats(count(m.formats.size())), m.formats);
     write_ids(to.initRights(count(m.rights.size())), m.rights);
     write_ids(to.initClaims(count(m.claims.size())), m.claims);

@@ -223,6 +223,13 @@ weft_code weft_contains(weft_replica* replica, weft_names path, weft_value eleme
 // Gives an object with the arrays "columns", "rows" and "notes". Each ? takes one of `parameters`.
 weft_code weft_sql(weft_replica* replica, const char* query, const weft_value* parameters,
                    size_t count, const weft_value** out);
+// The conflict rules in force: the object of GET /v1/rules.
+weft_code weft_rules(weft_replica* replica, const weft_value** out);
+// Stores conflict rules for the whole cluster. `toml` has [[rule]] tables. With `dry_run` nothing is stored,
+// and the answer says which values would read differently. `out` may be null; it gets the answer of
+// POST /v1/rules.
+weft_code weft_set_rules(weft_replica* replica, const char* toml, int dry_run,
+                         const weft_value** out);
 // Any request of the HTTP API, without a server: status, keys, conflicts, presence, members, backups.
 // `path` is what follows /v1/, and `parameters` has names and values in turn; nothing is escaped. `out` may
 // be null. It gets the parsed answer, whose `data` is the JSON text.

@@ -67,6 +67,9 @@ void print_rules(const restore_report& r) {
     if (r.rules.size() > shown_max)
         print_line("rule       and " + std::to_string(r.rules.size() - shown_max) +
                    " more; --json lists all");
+    if (r.rules_revision > 0)
+        return print_line("rules      revision " + std::to_string(r.rules_revision) +
+                          " of the stored conflict rules comes with the data");
     print_line("warning    the backup was made under conflict rules, which are not restored. Start "
                "with the same ones (--config), or some keys may read other values");
 }
@@ -191,6 +194,7 @@ json::object json_of(const restore_report& r, const std::string& dir) {
     }
     if (r.rules_version != 0) {
         out["rules_version"] = to_hex(r.rules_version);
+        out["rules_revision"] = r.rules_revision;
         out["rules"] = json::array(r.rules.begin(), r.rules.end());
     }
     return out;

@@ -185,7 +185,8 @@ void print_other_rules(const json::object& answer) {
     }
     for (const std::string& name : names)
         print_line("warning: '" + name +
-                   "' has other conflict rules, so it may read other values from the same data");
+                   "' has other conflict rules, so it may read other values from the same data; "
+                   "see 'weft rules'");
     if (unnamed > 0)
         print_line("warning: the same holds for " + counted(unnamed, "more device") +
                    "; see 'weft devices'");

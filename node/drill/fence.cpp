@@ -29,7 +29,7 @@ bool acts_only_on_its_node(const Command&) {
         remove_command, insert_command, put_command, convert_command, delete_command,
         presence_command, publish_command, listen_command, conflicts_command, audit_command,
         areas_command, hold_command, release_command, pending_command, area_move_command,
-        area_remove_command, reset_command, void_command, primary_command>;
+        area_remove_command, reset_command, void_command, primary_command, rules_command>;
 }
 bool acts_only_on_its_node(const import_command& c) { return c.file.find("://") == c.file.npos; }
 bool acts_only_on_its_node(const topology_command& c) { return c.how.svg.empty(); }

@@ -104,6 +104,17 @@ class Replica(Area):
         """On a device: all waits, whenever they change. An empty list says that the changes go on."""
         return self._watch(waits_from, waiting=True)
 
+    def rules(self) -> dict[str, Any]:
+        """The conflict rules in force, as `weft rules --json` prints them."""
+        return dict(self.ask("GET", "rules"))
+
+    def set_rules(self, rules: Iterable[Mapping[str, Any]], *, dry_run: bool = False) -> dict[str, Any]:
+        """Stores conflict rules for the whole cluster: `set_rules([{"key": "limit:*", "resolve": "min"}])`.
+
+        With `dry_run` nothing is stored, and the answer says which values would read differently."""
+        body = json.dumps([dict(one) for one in rules])
+        return dict(self.ask("POST", "rules", body=body, **({"dry_run": True} if dry_run else {})))
+
     def pending(self) -> Pending:
         """Whether all work is uploaded, in all areas and with all attachments, and what is left."""
         return pending_from(self.ask("GET", "pending"))

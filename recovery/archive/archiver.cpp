@@ -144,8 +144,10 @@ private:
         round_running_ = true;
         // The state that has come may name another archive for this place.
         if (opened_unsure_ && !engine->position().awaits_initial_sync) opened_ = false;
-        auto version_now = [](locked_state& now) { return now.conflict_rules().version(); };
-        if (engine->with_state(version_now) != noted_rules_version_) opened_ = false;
+        auto rules_now = [](locked_state& now) {
+            return std::pair(now.conflict_rules().revision(), now.conflict_rules().version());
+        };
+        if (engine->with_state(rules_now) != noted_rules_) opened_ = false;
         if (!opened_) return open(*engine);
         auto asked = std::make_shared<result<std::vector<missing_runs>>>();
         auto silent = std::make_shared<std::set<std::string>>(silent_);
@@ -250,7 +252,7 @@ private:
         std::uint64_t since = kept && !kept->empty() ? kept->front().wall_ms : engine.wall_ms();
         auto outcome = std::make_shared<result<std::uint64_t>>();
         rule_note ruled_by = note_of(engine.conflict_rules().rules());
-        noted_rules_version_ = ruled_by.version;
+        noted_rules_ = {ruled_by.stored.revision, ruled_by.version};
         auto begin = [into = repository_, who, ruled_by = std::move(ruled_by), since, outcome] {
             auto opened = into->open(who);
             *outcome = opened ? into->newest_mark_ms(who.member, since) : fail(opened.error());
@@ -477,7 +479,7 @@ private:
     std::uint64_t marks_until_ms_ = UINT64_MAX; // later marks wait for the areas
     std::unique_ptr<timer> timer_;
     round_schedule schedule_;
-    std::uint64_t noted_rules_version_ = 0;
+    std::pair<std::uint64_t, std::uint64_t> noted_rules_; // revision and version
     bool opened_ = false;
     bool opened_unsure_ = false;           // before the member had its cluster's state
     bool round_running_ = false;           // a round

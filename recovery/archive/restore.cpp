@@ -12,9 +12,9 @@
 #include "recovery/archive/ended_changes.hpp"
 #include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/restored_rules.hpp"
 #include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revoked_tokens.hpp"
-#include "recovery/archive/rule_notes.hpp"
 #include "recovery/cache_budget.hpp"
 #include "recovery/disk/encrypted_disk.hpp"
 #include "recovery/disk/identity.hpp"
@@ -98,16 +98,11 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
     return out;
 }
 
-// One change by a fresh replica id removes the old members, their primary, their archives and the `revoked`
-// access tokens and devices from the state. It also records which archive the state came from, because
-// archiving there again would mix two histories.
-result<void> begin_new_cluster(state_image& image, replica_id by, const std::string& member,
-                               const repository_about& from, std::uint64_t now_ms,
-                               const revoked_tokens& revoked) {
-    run_encoder run;
-    version_vector seen = image.header.vector();
-    hybrid_clock clock(image.header.newest);
-    run.begin_change(clock.stamp(now_ms), seen.entries());
+// Removes the old members, their primary, their archives and the `revoked` access tokens and devices from
+// the state. It also records which archive the state came from, because archiving there again would mix two
+// histories.
+void begin_new_cluster(run_encoder& run, const state_image& image, const repository_about& from,
+                       const revoked_tokens& revoked) {
     auto remove = [&](std::span<const std::string_view> path, type_kind kind) {
         if (image.objects.find(path, {kind}) != nullptr)
             run.add(operation_at(path, kind, action::remove));
@@ -136,15 +131,6 @@ result<void> begin_new_cluster(state_image& image, replica_id by, const std::str
     note.what = action::write;
     note.argument = value(true);
     run.add(note);
-    run.end_change();
-    shared_bytes sealed(run.seal(by, 1, {}, {member, "", {}}, codec::none));
-    auto header = read_run_header(sealed.view);
-    if (!header) return fail(header.error());
-    if (auto applied = apply_run(image, *header, sealed); !applied) return applied;
-    image.header.newest = clock.last();
-    image.header.objects = image.objects.objects();
-    image.header.digest = image.objects.digest();
-    return {};
 }
 
 // The newest id of a member: no other one follows it.
@@ -257,8 +243,9 @@ public:
             read = each_area([this](const std::string& area, restored& what) {
                 return write_attachments(area, what, nullptr);
             });
+        if (read) read = settle_rules();
         if (!read) return fail(read.error());
-        return finished_report();
+        return std::move(report_);
     }
 
     // The file that marks the directory as half restored is removed last.
@@ -275,12 +262,13 @@ public:
         if (written && report_.devices > 0) written = write_pause(files);
         if (written) written = write_attachments("", common_, &files);
         if (report_.may_lack_members) count_writers_of_areas();
+        if (written) written = settle_rules();
         if (written) written = write_history(environment, common_);
         if (written) written = files.remove(half_restored);
         if (written) written = files.sync_directory();
         if (!written) return fail(written.error());
         report_.writable_ms = time_.now().ms_since(begun_);
-        return finished_report();
+        return std::move(report_);
     }
 
 private:
@@ -363,13 +351,17 @@ private:
     }
 
     // Only the first area that is rebuilt may tell the time of a version vector or a change.
-    restore_report finished_report() {
-        rule_note found =
-            rules_.at(store_, {moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX,
-                               options_.when.at, report_.from});
-        report_.rules_version = found.version;
-        report_.rules = std::move(found.rules);
-        return std::move(report_);
+    result<void> settle_rules() {
+        const std::uint64_t wall_ms = moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX;
+        rule_note noted = rules_.at(store_, {wall_ms, options_.when.at, report_.from});
+        if (!with_common_ && noted.stored.revision > 0) {
+            auto stored =
+                store_rules_in(common_.image, common_.who, replica_id{random_.draw() | 1U},
+                               noted.stored, time_.wall_ms());
+            if (!stored) return stored;
+        }
+        report_rules(common_.image.objects, std::move(noted), report_);
+        return {};
     }
 
     void note_timeline(const std::string& area, const archive_reader& archive, const moment& when) {
@@ -473,8 +465,10 @@ private:
         members.erase(who.member);
         for (const std::string& member : members)
             who.formats.push_back({member, member_formats::uncounted, 1});
-        return begin_new_cluster(out.image, who.id, who.member, about_, time_.wall_ms(),
-                                 std::exchange(revoked_, {})); // the common area comes first
+        const revoked_tokens revoked = std::exchange(revoked_, {}); // the common area comes first
+        return apply_first_change(
+            out.image, who.id, who.member, time_.wall_ms(),
+            [&](run_encoder& run) { begin_new_cluster(run, out.image, about_, revoked); });
     }
 
     [[nodiscard]] result<void> check_replaced() const {

@@ -92,6 +92,7 @@ struct restore_report {
     // before 0.6.0 wrote the archive.
     std::uint64_t rules_version = 0;
     std::vector<std::string> rules = {}; // in words
+    std::uint64_t rules_revision = 0; // above 0, they are stored rules instead, and were restored
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <tuple>
 
 namespace weft {
 namespace {
@@ -26,12 +27,13 @@ std::string folder_of_notes(const note_series& series) {
 }
 
 std::string name_of_note(const listed_note& note) {
-    return folder_of_notes(note.series) + to_hex(note.from_ms) + '-' + to_hex(note.version);
+    return folder_of_notes(note.series) + to_hex(note.from_ms) + '-' + to_hex(note.revision) + '-' +
+           to_hex(note.version);
 }
 
 std::optional<listed_note> parse_note_name(std::string_view name) {
     constexpr std::size_t before_member = rule_notes_prefix.size() + 8;
-    constexpr std::size_t behind_member = 2 * (1 + hex_number_size);
+    constexpr std::size_t behind_member = 3 * (1 + hex_number_size);
     if (name.size() <= before_member + behind_member) return std::nullopt;
     listed_note out;
     if (name[rule_notes_prefix.size()] == 'a') out.series.of = note_series::use::archive;
@@ -40,6 +42,7 @@ std::optional<listed_note> parse_note_name(std::string_view name) {
             .value_or("");
     const char* end = name.data() + name.size();
     (void)std::from_chars(end - behind_member + 1, end, out.from_ms, 16);
+    (void)std::from_chars(end - 2 * hex_number_size - 1, end, out.revision, 16);
     (void)std::from_chars(end - hex_number_size, end, out.version, 16);
     return name_of_note(out) == name ? std::optional(std::move(out)) : std::nullopt;
 }
@@ -66,14 +69,17 @@ rule_note read_note(object_store& whole, const listed_note& listed) {
     byte_reader in(opened->body);
     for (std::size_t left = in.count(1); left > 0 && in.good(); --left)
         out.rules.emplace_back(in.text(limits::value_bytes_max));
-    if (!in.good()) out.rules.clear();
+    const byte_view set = in.raw(in.varint());
+    if (!in.good()) return {listed.version};
+    if (listed.revision > 0)
+        out.stored = {listed.revision, listed.version, {set.begin(), set.end()}};
     return out;
 }
 
 } // namespace
 
 rule_note note_of(const rules& all) {
-    rule_note out{all.version()};
+    rule_note out{.version = all.version(), .stored = to_stored(all)};
     for (const rule& one : all.all()) out.rules.push_back(to_string(one));
     return out;
 }
@@ -82,14 +88,16 @@ result<void> put_rule_note(object_store& whole, const note_series& series, const
                            std::uint64_t now_ms, bool is_first) {
     auto all = list_notes(whole, folder_of_notes(series));
     if (!all) return fail(all.error());
-    if ((all->empty() ? 0 : all->back().version) == note.version) return {};
-    listed_note fresh{series, now_ms, note.version};
+    const listed_note newest = all->empty() ? listed_note() : all->back();
+    if (newest.version == note.version && newest.revision == note.stored.revision) return {};
+    listed_note fresh{series, now_ms, note.version, note.stored.revision};
     if (all->empty() && is_first) fresh.from_ms = 0;
     if (!all->empty()) // the clock may have been set back
         fresh.from_ms = std::max(now_ms, all->back().from_ms + 1);
     byte_writer body;
     body.varint(note.rules.size());
     for (const std::string& one : note.rules) body.text(one);
+    body.text(as_text(note.stored.content));
     auto stored =
         whole.put(name_of_note(fresh), wrap(rule_note_magic, rule_note_format, body.view()));
     return stored ? result<void>() : fail(stored.error());
@@ -131,10 +139,12 @@ rule_note rule_history::at(object_store& whole, const restored_moment& when) con
     }
     listed_note found = newest != nullptr ? of_backup(*newest) : listed_note();
     for (const listed_note& one : notes_) {
-        const bool holds = one.series.of == note_series::use::archive && one.version != 0 &&
-                           one.from_ms <= wall_ms &&
+        const bool holds = one.series.of == note_series::use::archive && one.from_ms <= wall_ms &&
                            note_at(one.series, wall_ms).from_ms == one.from_ms;
-        if (holds && (found.version == 0 || one.from_ms >= found.from_ms)) found = one;
+        auto weight = [](const listed_note& of) {
+            return std::tuple(of.revision, of.version != 0, of.from_ms);
+        };
+        if (holds && weight(one) >= weight(found)) found = one;
     }
     return read_note(whole, found);
 }

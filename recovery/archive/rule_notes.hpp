@@ -1,6 +1,7 @@
 #pragma once
 #include "recovery/archive/repository.hpp"
 #include "recovery/stores/object_store.hpp"
+#include "replica/state/stored_rules.hpp"
 #include "resolve/rules.hpp"
 
 #include <cstdint>
@@ -15,6 +16,8 @@ namespace weft {
 struct rule_note {
     std::uint64_t version = 0;           // 0: there were none
     std::vector<std::string> rules = {}; // in words; empty if the note cannot be read
+    stored_rules stored =
+        {}; // if they have a revision. A restore without the common area stores them
 };
 [[nodiscard]] rule_note note_of(const rules& all);
 
@@ -28,8 +31,8 @@ struct note_series {
     auto operator<=>(const note_series&) const = default;
 };
 
-// Adds the note, unless the newest one of the series has its version. A series without a note has had no
-// rules. With `is_first`, a first note also covers all earlier times.
+// Adds the note, unless the newest one of the series has its version and revision. A series without a note
+// has had no rules. With `is_first`, a first note also covers all earlier times.
 [[nodiscard]] result<void> put_rule_note(object_store& whole, const note_series& series,
                                          const rule_note& note, std::uint64_t now_ms,
                                          bool is_first = false);
@@ -54,6 +57,7 @@ public:
         note_series series;
         std::uint64_t from_ms = 0;
         std::uint64_t version = 0;
+        std::uint64_t revision = 0;
     };
 
 private:

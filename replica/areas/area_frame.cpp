@@ -50,6 +50,10 @@ void write_fields(byte_writer& out, const device_terms& what) {
     }
     if (what.restored_ms > 0 || what.accepted_loss_ms) out.varint(what.restored_ms);
     if (what.accepted_loss_ms) out.varint(*what.accepted_loss_ms);
+    if (!what.accepted_loss_ms || !what.conflict_rules) return;
+    out.varint(what.conflict_rules->revision);
+    out.u64(what.conflict_rules->version);
+    out.text(as_text(what.conflict_rules->content));
 }
 void write_fields(byte_writer& out, const part_frame& what) {
     constexpr std::size_t fields_bytes_max = 48;
@@ -106,6 +110,12 @@ device_terms read_device_terms(byte_reader& in) {
     }
     if (in.good() && !in.at_end()) out.restored_ms = in.varint();
     if (in.good() && !in.at_end()) out.accepted_loss_ms = in.varint();
+    if (!in.good() || in.at_end()) return out;
+    stored_rules& told = out.conflict_rules.emplace();
+    told.revision = in.varint();
+    told.version = in.u64();
+    const byte_view content = in.raw(in.varint());
+    told.content.assign(content.begin(), content.end());
     return out;
 }
 

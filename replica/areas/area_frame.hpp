@@ -3,6 +3,7 @@
 #include "base/codec.hpp"
 #include "clock/dot.hpp"
 #include "replica/state/attachment_table.hpp"
+#include "replica/state/stored_rules.hpp"
 #include "replica/types/devices.hpp"
 
 #include <optional>
@@ -85,6 +86,8 @@ struct device_terms {
     // When an operator gave up what the cluster has lost, for this device; 0 if none has. Nothing: the
     // member's release does not let devices heal.
     std::optional<std::uint64_t> accepted_loss_ms = {};
+    // With `accepted_loss_ms`, in the first terms of a link, if the device's Hello has other stored rules.
+    std::optional<stored_rules> conflict_rules = {};
     bool operator==(const device_terms&) const = default;
 };
 

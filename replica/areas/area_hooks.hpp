@@ -32,6 +32,8 @@ public:
     // ---- areas
 
     virtual void on_opened(driver& engine) = 0;
+    // The member has adopted other conflict rules.
+    virtual void on_rules_changed() = 0;
     // An area's core is given the member's current settings.
     virtual void configure(core& locked) = 0;
     // The area is about to close with this summary.

@@ -104,6 +104,7 @@ void area_links::follow_member() {
         bool answers = false; // questions about comparisons
         link_timeouts timeouts;
     };
+    areas_.follow_rules(); // before areas learn that the member's state is here
     std::map<session_id, open_link> links;
     auto circle = std::make_shared<member_circle>();
     const bool lacked_offers = areas_.view().lacks_offers();

@@ -73,10 +73,10 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
     partial_ = options.is_partial();
     in_use_ = partial_;
     member_name_ = options.name;
-    rules_.in_force = options.conflict_rules;
-    // Summaries of releases before 0.6.0 do not name their rules.
-    const bool had_other_rules =
-        member->with_core([](core& c) { return c.data.arbiter.had_other_rules(); });
+    const bool had_other_rules = member->with_core([this](core& c) {
+        rules_ = {c.conflicts().rules(), c.common->rule_keeper.news(), {}};
+        return c.data.arbiter.had_other_rules(); // summaries before 0.6.0 do not name their rules
+    });
     read_confirmations(*member, false);
     if (const std::string& url = options.archive.url; !url.empty())
         archive_.hash = XXH3_64bits(url.data(), url.size()) | 1U;
@@ -329,23 +329,29 @@ result<void> area_set::hold(const std::string& name) {
     return {};
 }
 
-result<void> area_set::adopt_rules(const rules& fresh) {
-    auto adopt_in = [&](driver& engine) {
+void area_set::follow_rules() {
+    if (member_ == nullptr) return;
+    const bool has_news = member_->with_core([this](core& c) {
+        const std::uint64_t news = c.common->rule_keeper.news();
+        if (news == rules_.news) return false;
+        rules_ = {c.conflicts().rules(), news, {}};
+        return true;
+    });
+    if (!has_news) return;
+    hooks_->on_rules_changed();
+    auto adopt_in = [this](driver& engine) {
         const std::uint64_t wall_ms = engine.wall_ms();
         return engine.with_open_core([&](core& c) -> result<void> {
-            c.adopt_rules(fresh, wall_ms);
+            c.adopt_rules(rules_.in_force, wall_ms);
             return {};
         });
     };
-    if (auto adopted = adopt_in(*member_); !adopted) return adopted;
-    rules_ = {fresh, {}};
     for (const auto& [name, area] : held_) {
         if (area.open && !area.open->closing && adopt_in(*area.open->engine)) continue;
-        if (area.summary.hash != 0 && area.summary.rules_version != fresh.version())
+        if (area.summary.hash != 0 && area.summary.rules_version != rules_.in_force.version())
             rules_.outdated.push_back(name);
     }
     tick_soon();
-    return member_->closed() ? fail(member_->why_closed()) : result<void>();
 }
 
 bool area_set::may_open_now(const std::string& name) const {
@@ -376,6 +382,7 @@ void area_set::stepped(driver& engine, const core_glance& glance) {
         if (view_.glance().awaited_writes != glance.awaited_writes) awaiting_writes_.emplace();
         bool changed = view_.on_step(glance, engine.environment().time);
         hooks_->after_member_step(changed);
+        if (glance.rule_news != rules_.news) tick_soon();
         bool discovers = links_.discovery().is_active() || links_.discovery().has_news(glance);
         if (!awaiting_writes_.empty() || (changed && (in_use() || discovers || !waiters_.empty())))
             tick_soon();
@@ -480,6 +487,7 @@ void area_set::tick() {
     auto keep = shared_from_this();
     auto member = engine_of("");
     if (!member) return;
+    if (view_.glance().rule_news != rules_.news) follow_rules();
     if (view_.is_stale()) links_.follow_member();
     if (member_ != nullptr) links_.tick_discovery();
     if (std::exchange(disk_.published, disk_.full) != disk_.full) {

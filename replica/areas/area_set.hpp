@@ -52,6 +52,7 @@ struct archive_of_areas {
 // The conflict rules of a member, as its area_set knows them.
 struct rules_of_areas {
     rules in_force;
+    std::uint64_t news = 0;            // as in rule_keeper
     std::vector<std::string> outdated; // closed areas whose conflicts were counted by other rules
 };
 
@@ -136,9 +137,9 @@ public:
     [[nodiscard]] bool may_open_now(const std::string& name) const;
     // `is_starting`: nobody uses an area yet, so any may close to free memory.
     void close_idle(instant when, bool is_starting = false);
-    // The member and its open areas go by these rules at once. The closed areas are opened, a few at a time,
-    // so that their reports follow. The member must be running.
-    [[nodiscard]] result<void> adopt_rules(const rules& fresh);
+    // Gives the open areas the rules of the common area, if those have changed. The closed areas are opened,
+    // a few at a time, so that their reports follow.
+    void follow_rules();
     // Forgets a closed area, and removes its files.
     void erase(const std::string& name);
 

@@ -52,6 +52,7 @@ struct core_glance {
     // Of the common area.
     std::uint64_t member_news = 0; // membership::news
     std::uint64_t format_news = 0; // member_formats::revision
+    std::uint64_t rule_news = 0;   // rule_keeper::news
     bool knows_levels = false;
     std::uint64_t area_givers = 0; // as in initial_sync
     bool is_removed = false;

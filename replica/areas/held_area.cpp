@@ -39,6 +39,7 @@ core_glance glance_at(const core& decisions) {
             out.hears_of_restore =
                 why->refusal == device_refusal::paused || why->refusal == device_refusal::unknown;
         out.format_news = decisions.basics.formats.revision();
+        out.rule_news = decisions.common->rule_keeper.news();
         out.area_givers = decisions.data.initial_sync.area_givers();
         out.knows_levels = decisions.knows_levels();
         out.is_removed = decisions.links.membership.knows_removal();

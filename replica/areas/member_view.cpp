@@ -33,6 +33,10 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
         if (list.is_gone(one.member)) out.gone.insert(one.member);
     }
     out.other_rules = c.links.handshake.rules_of_peers().linked_others();
+    out.awaits_rules =
+        c.data.initial_sync.awaits() && std::ranges::any_of(c.links.sessions, [&](const auto& e) {
+            return e.second.greeting.rules_revision > c.conflicts().rules().revision();
+        });
     out.ways = c.links.interests.ways();
     out.complete_mesh = c.links.membership.complete_mesh();
     out.knows_members = c.links.membership.knows_members();

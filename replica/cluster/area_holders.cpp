@@ -119,7 +119,8 @@ void area_holders::count_holders() {
 // knows of a better source says in its Hello that it is new, and does not count peers that say the same.
 void area_holders::check_initial_sync() {
     bool needs_whole = options_.is_partial() || (circle_ && circle_->lacks_areas);
-    if (initial_sync_.awaits() && has_first_state(needs_whole)) {
+    if (initial_sync_.awaits() && !(circle_ && circle_->awaits_rules) &&
+        has_first_state(needs_whole)) {
         initial_sync_.end_waiting();
         membership_.mark(stale::count);
     }

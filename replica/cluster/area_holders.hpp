@@ -20,6 +20,7 @@ struct member_circle {
     std::set<std::string> gone;        // removed for good
     std::set<std::string> should_link; // the members that this one is to link with
     std::set<std::string> other_rules; // as peer_rules::linked_others
+    bool awaits_rules = false;         // the common area has not come, and it brings stored rules
     change_ways ways;
     bool complete_mesh = true;
     bool knows_members = true;

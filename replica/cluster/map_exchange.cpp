@@ -70,7 +70,8 @@ void map_exchange::on_frame(const session& s, const map_frame& frame) {
     n.needs_bridge = frame.needs_bridge;
     n.question = std::max(n.question, frame.question);
     n.answered = std::max(n.answered, frame.answer);
-    if (frame.rules_version) peer_rules_.hear(sessions_.at(s.id), *frame.rules_version);
+    if (frame.rules_version)
+        peer_rules_.hear(sessions_.at(s.id), *frame.rules_version, frame.rules_revision);
     if (frame.missing) n.missing = *frame.missing;
     if (frame.lists_all) n.has.clear();
     n.has_listed = n.has_listed || frame.lists_all;
@@ -395,7 +396,10 @@ void map_exchange::send(const session& s, neighbour& n, const map_reach& alive) 
         out.view = view_.since(std::exchange(n.sent_view, view_.number()));
     add_records(s, n, alive, out);
     add_missing(s, n, out);
-    out.rules_version = peer_rules_.take_news(sessions_.at(s.id));
+    if (peer_rules_.take_news(sessions_.at(s.id))) {
+        out.rules_version = options_.conflict_rules.version();
+        out.rules_revision = options_.conflict_rules.revision();
+    }
     if (out == map_frame{.wants_records = n.sent_wants, .needs_bridge = n.sent_needs}) return;
     n.sent_wants = out.wants_records;
     n.sent_needs = out.needs_bridge;

@@ -136,7 +136,10 @@ bytes encode_map_frame(const map_frame& what) {
         out.varint(what.missing->size());
         for (const std::string& name : *what.missing) out.text(name);
     }
-    if (what.rules_version) out.u64(*what.rules_version);
+    if (what.rules_version) {
+        out.u64(*what.rules_version);
+        out.varint(what.rules_revision);
+    }
     return out.take();
 }
 
@@ -169,7 +172,10 @@ result<map_frame> decode_map_frame(byte_view data) {
         out.missing.emplace(read_bounded_count(in, 2, limits::view_members_max));
         for (std::string& name : *out.missing) name = in.text(limits::name_bytes_max);
     }
-    if ((bits & has_rules_bit) != 0) out.rules_version = in.u64();
+    if ((bits & has_rules_bit) != 0) {
+        out.rules_version = in.u64();
+        out.rules_revision = in.varint();
+    }
     if (!in.good()) return fail(errc::bad_message, "a frame of the map of links: " + in.problem());
     return out;
 }

@@ -40,6 +40,7 @@ struct map_frame {
     // For a reader without records: all members that it is to search for from now on.
     std::optional<std::vector<std::string>> missing = {};
     std::optional<std::uint64_t> rules_version = {}; // the sender's conflict rules have changed
+    std::uint64_t rules_revision = 0;                // with `rules_version`
 
     bool operator==(const map_frame&) const = default;
 };

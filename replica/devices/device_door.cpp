@@ -365,18 +365,20 @@ void device_door::greet(session_id id, const hello_message& hello) {
     ours.process_nonce = nonce_;
     ours.features = feature_areas | feature_forks | feature_pieces | feature_quiet |
                     feature_attachments | feature_many_parts | feature_rare_pings |
-                    feature_comparisons;
+                    feature_comparisons | feature_stored_rules;
     ours.formats = {{ours.name, format_level, 1}};
-    ours.rules_version = guests_.at(id).told_rules_version = rules_.own_version();
+    ours.rules_version = rules_.own_version();
+    ours.rules_revision = rules_.own_revision();
+    guests_.at(id).told_rules = {ours.rules_revision, ours.rules_version};
     links_.send(id, *shown_to_device(std::move(ours)));
     links_.send(id, interest_message{});
     heartbeat_message time; // the device needs it before any area
     time.clocks.wall_ms = agreed_ms_of(member_);
     links_.send(id, time);
-    send_terms(id);
+    send_terms(id, rules_.lacked_by(hello));
 }
 
-void device_door::send_terms(session_id id) {
+void device_door::send_terms(session_id id, std::optional<stored_rules> lacked) {
     auto found = guests_.find(id);
     if (found == guests_.end()) return;
     const device_account& account = *found->second.device->account;
@@ -388,7 +390,7 @@ void device_door::send_terms(session_id id) {
     one.told_waits = waits_of(account, false);
     one.told_loss_ms = accepted_loss_ms_of(account);
     channels_.send(id, device_terms{text_of_settings(account.settings), one.told_waits,
-                                    restored_ms_, one.told_loss_ms});
+                                    restored_ms_, one.told_loss_ms, std::move(lacked)});
 }
 
 void device_door::send_heartbeat(session_id id, std::uint64_t pong) {
@@ -431,7 +433,7 @@ void device_door::watch(session_id id, instant now, bool rereads) {
     if (silent_ms >= one.keep_alive_ms + device_silence_ms)
         return close(
             id, {errc::link_lost, "it was silent for " + std::to_string(silent_ms) + " ms"}, false);
-    if (one.told_rules_version != rules_.own_version())
+    if (one.told_rules != std::pair(rules_.own_revision(), rules_.own_version()))
         return close(id, {errc::closed, "the conflict rules have changed"}, false);
     if (rereads ||
         (account.settings.until_ms != 0 && member_.wall_ms() >= account.settings.until_ms)) {

@@ -86,7 +86,8 @@ private:
         instant sends_since = instant::never(); // data has come, but no heartbeat behind it
         std::vector<device_wait> told_waits = {};
         std::uint64_t told_loss_ms = 0;
-        std::uint64_t told_rules_version = 0; // in the Hello
+        std::pair<std::uint64_t, std::uint64_t> told_rules =
+            {}; // revision and version, in the Hello
     };
 
     void on_link(std::unique_ptr<link> fresh);
@@ -96,7 +97,7 @@ private:
                                                         const std::string& token_hash) const;
     [[nodiscard]] result<void> let_in(session_id id, const hello_message& hello);
     void greet(session_id id, const hello_message& hello);
-    void send_terms(session_id id);
+    void send_terms(session_id id, std::optional<stored_rules> lacked = {});
     void send_heartbeat(session_id id, std::uint64_t pong);
     void watch(session_id id, instant now, bool rereads);
     void close(session_id id, const error& why, bool tells);

@@ -13,13 +13,17 @@ void device_rules::hear(core& common, const hello_message& hello, const std::str
     follow(common, false);
     by_name_[hello.name] = {hello.rules_version, token_hash};
     others_.erase(hello.name);
-    if (hello.rules_version != own_version_) {
-        others_.insert(hello.name);
+    if (hello.rules_version != own_version_) others_.insert(hello.name);
+    if (differs(hello.name) && !lacked_by(hello)) {
         common.basics.step.report_rate_limited(
             severity::warning, "conflict.other_rules", hello.name,
             "the device settles conflicts by other rules than this member: both may read the same "
             "siblings differently");
     }
+    // Under stored rules, only older releases see the region of a device.
+    if (own_.revision > 0 && (hello.features & feature_stored_rules) != 0 &&
+        common.links.peers.reach.older().empty())
+        return;
     const std::span<const rule> all = common.conflicts().rules().all();
     const auto favouring =
         std::ranges::find_if(all, [&](const rule& one) { return one.prefers(hello.region); });
@@ -33,6 +37,9 @@ void device_rules::hear(core& common, const hello_message& hello, const std::str
 
 void device_rules::follow(core& common, bool rereads) {
     const std::uint64_t version = common.conflicts().rules().version();
+    if (std::pair(common.conflicts().rules().revision(), version) !=
+        std::pair(own_.revision, own_version_))
+        own_ = to_stored(common.conflicts().rules());
     if (std::exchange(own_version_, version) != version) {
         others_.clear();
         for (const auto& [name, one] : by_name_) {
@@ -50,6 +57,13 @@ void device_rules::follow(core& common, bool rereads) {
             at = others_.erase(at);
         }
     }
+}
+
+std::optional<stored_rules> device_rules::lacked_by(const hello_message& hello) const {
+    const bool has_them = hello.rules_revision == own_.revision &&
+                          (own_.revision == 0 || hello.rules_version == own_.version);
+    if (has_them || (hello.features & feature_stored_rules) == 0) return std::nullopt;
+    return own_;
 }
 
 devices_with_other_rules device_rules::totals() const {

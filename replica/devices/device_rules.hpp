@@ -1,7 +1,9 @@
 #pragma once
+#include "replica/state/stored_rules.hpp"
 #include "replica/types/devices.hpp"
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -21,6 +23,9 @@ public:
     void follow(core& common, bool rereads);
 
     [[nodiscard]] std::uint64_t own_version() const { return own_version_; }
+    [[nodiscard]] std::uint64_t own_revision() const { return own_.revision; }
+    // What a device with that Hello has to be told; nothing if it has the stored rules, or cannot take them.
+    [[nodiscard]] std::optional<stored_rules> lacked_by(const hello_message& hello) const;
     [[nodiscard]] bool differs(const std::string& name) const { return others_.contains(name); }
     [[nodiscard]] devices_with_other_rules totals() const;
     void check_invariants() const;
@@ -32,6 +37,7 @@ private:
     };
 
     std::uint64_t own_version_ = 0;
+    stored_rules own_;
     std::map<std::string, heard> by_name_; // of the device's replica
     std::set<std::string> others_;         // those whose version is not own_version_
 };

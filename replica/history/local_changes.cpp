@@ -223,8 +223,8 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
         return remove_seen(op.path.front());
-    if (arbiter_.conflicts().may_hide() && !arbiter_.conflicts().all().empty() &&
-        adds_state(op.what)) [[unlikely]] {
+    if (arbiter_.conflicts().guards_writes() && adds_state(op.what)) [[unlikely]] {
+        if (auto may = check_decidable(op); !may) return may;
         if (auto removed = remove_ruled_out(op); !removed) return removed;
     }
     const keyspace& state = history_.objects();

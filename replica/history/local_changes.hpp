@@ -105,6 +105,7 @@ private:
     [[nodiscard]] result<void> add_to_register(operation& op, const object* there);
     [[nodiscard]] result<void> create_document(const operation& op);
     [[nodiscard]] result<void> remove_seen(std::string_view key);
+    [[nodiscard]] result<void> check_decidable(const operation& op);
     [[nodiscard]] result<void> remove_ruled_out(const operation& op);
 
     // local_expiry.cpp

@@ -50,7 +50,9 @@ result<void> local_changes::remove_ruled_out(const operation& op) {
     const conflict_index& conflicts = arbiter_.conflicts();
     auto first =
         conflicts.all().lower_bound({{std::string(op.path.front())}, conflict_index::whole_name});
-    if (first == conflicts.all().end() || first->first.path.front() != op.path.front()) return {};
+    if (!conflicts.may_hide() || first == conflicts.all().end() ||
+        first->first.path.front() != op.path.front())
+        return {};
     history_.apply_pending();
     for (std::size_t depth = 1; depth <= op.path.size(); ++depth) {
         auto path = op.path.first(depth);
@@ -70,6 +72,19 @@ result<void> local_changes::remove_ruled_out(const operation& op) {
 }
 
 // ---- registers
+
+// A remove and a resolution say what they mean, whatever this replica reads.
+result<void> local_changes::check_decidable(const operation& op) {
+    const conflict_index& conflicts = arbiter_.conflicts();
+    if (conflicts.rules().missing_functions().empty() ||
+        (op.what != action::write && op.what != action::increment) || !is_register(op.type.kind) ||
+        !conflicts.all().contains({owned_path(op.path), op.type}))
+        return {};
+    history_.apply_pending();
+    const object* there = history_.objects().find(op.path, op.type);
+    return there == nullptr ? result<void>()
+                            : conflicts.check_decidable(op.path, op.type, *there->writes());
+}
 
 result<void> local_changes::take_sums(std::span<const std::string_view> path) {
     const object* there = history_.objects().find_record(path, {type_kind::lww_register});

@@ -236,6 +236,11 @@ private:
 
     // A conflict returns as the one value that readers saw.
     void write_register(type_id type, const object_times& of) {
+        for (const object* one : {of.then, of.begun, of.now}) {
+            auto known = is_live(one) ? conflicts_.check_decidable(views(), type, *one->writes())
+                                      : result<void>();
+            if (!known) return out_.impossible.push_back(known.error().detail);
+        }
         // The remove that is taken back may have won against a write that came here later.
         bool is_still_removed =
             is_live(of.now) && is_ruled_out(type, *of.now) && !read(type, of.begun);

@@ -9,7 +9,8 @@ namespace {
 constexpr std::uint64_t features_of_devices =
     feature_bare_runs | feature_areas | feature_forks | feature_pieces | feature_differences |
     feature_metered | feature_wants_log | feature_wants_difference | feature_quiet |
-    feature_attachments | feature_many_parts | feature_rare_pings | feature_comparisons;
+    feature_attachments | feature_many_parts | feature_rare_pings | feature_comparisons |
+    feature_stored_rules;
 
 // Of all that the sender knows of formats, only its own.
 std::vector<member_format> own_format_in(const hello_message& hello) {
@@ -46,6 +47,7 @@ public:
             out.url = hello.url;
             out.region = hello.region;
             out.rules_version = hello.rules_version;
+            out.rules_revision = hello.rules_revision;
         } else {
             out.applied = hello.applied;
         }
@@ -168,6 +170,7 @@ struct outward_gate {
         out.codecs = hello.codecs;
         out.clock = hello.clock;
         out.rules_version = hello.rules_version;
+        out.rules_revision = hello.rules_revision;
         return out;
     }
     verdict operator()(heartbeat_message& beat) const {

@@ -110,8 +110,8 @@ hello_message handshake::make_hello() const {
                      feature_address | feature_areas | feature_presence | feature_forks |
                      feature_pieces | feature_differences | feature_quiet | feature_ends_offers |
                      feature_attachments | feature_many_parts |
-                     (options_.is_common() ? feature_comparisons : 0) | stated_features_ |
-                     (options_.is_partial() ? 0 : feature_full);
+                     (options_.is_common() ? feature_comparisons | feature_stored_rules : 0) |
+                     stated_features_ | (options_.is_partial() ? 0 : feature_full);
     if (options_.is_common() && !options_.is_device())
         hello.features |= feature_link_map | feature_detours;
     if (options_.is_common() && initial_sync_.polls()) hello.features |= feature_is_new;
@@ -131,6 +131,7 @@ hello_message handshake::make_hello() const {
     hello.clock = clocks_.last();
     hello.floor = history_.floor();
     hello.rules_version = options_.conflict_rules.version();
+    hello.rules_revision = options_.conflict_rules.revision();
     hello.formats = formats_.stated_in_hello();
     hello.applied = history_.heads();
     hello.rights.assign(ids_.rights().spendable().begin(), ids_.rights().spendable().end());
@@ -415,7 +416,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};
     if (hello.observer) s.greeting.states.observer = true;
     if (s.is_partial()) s.greeting.states.partial = true;
-    peer_rules_.hear(s, hello.rules_version);
+    peer_rules_.hear(s, hello.rules_version, hello.rules_revision);
     bool shapes = options_.rate_bytes_per_s > 0 || !options_.first.empty();
     if (shapes && options_.is_common() && (hello.features & feature_pieces) == 0) {
         step_.report_rate_limited(

@@ -36,9 +36,13 @@ std::set<std::string> peer_rules::others() const {
     return out;
 }
 
-void peer_rules::hear(session& s, std::uint64_t version) {
+void peer_rules::hear(session& s, std::uint64_t version, std::uint64_t revision) {
+    s.greeting.rules_revision = revision;
     if (std::exchange(s.greeting.rules_version, version) != version) membership_.note_news();
-    if (!options_.is_common() || version == own()) return;
+    // Stored rules reach the other side by themselves.
+    const bool will_follow =
+        s.has(feature_stored_rules) && (revision > 0 || options_.conflict_rules.revision() > 0);
+    if (!options_.is_common() || version == own() || will_follow) return;
     step_.report_rate_limited(severity::warning, "conflict.other_rules", s.name,
                               "it settles conflicts by other rules than this replica: both may "
                               "read the same siblings differently");
@@ -58,9 +62,8 @@ void peer_rules::on_adopted() {
     membership_.note_news();
 }
 
-std::optional<std::uint64_t> peer_rules::take_news(session& s) const {
-    if (std::exchange(s.greeting.sent_rules_version, own()) == own()) return std::nullopt;
-    return own();
+bool peer_rules::take_news(session& s) const {
+    return std::exchange(s.greeting.sent_rules_version, own()) != own();
 }
 
 void peer_rules::drop_outdated() {

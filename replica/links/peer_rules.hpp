@@ -7,7 +7,6 @@
 #include "replica/types/options.hpp"
 
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 
@@ -33,14 +32,14 @@ public:
     [[nodiscard]] std::set<std::string> others() const;
 
     // The peer has these rules now.
-    void hear(session& s, std::uint64_t version);
+    void hear(session& s, std::uint64_t version, std::uint64_t revision);
     void hear_by_bundle(const std::string& member, std::uint64_t version);
     // In an area: what linked_others gives in the common area.
     void follow_member(std::set<std::string> linked) { told_by_member_ = std::move(linked); }
 
     void on_adopted();
-    // The version here, if the peer has been told another one. It counts as told then.
-    [[nodiscard]] std::optional<std::uint64_t> take_news(session& s) const;
+    // Whether the peer has been told another version than the one here. It counts as told then.
+    [[nodiscard]] bool take_news(session& s) const;
     // In the common area.
     void tick() {
         if (has_adopted_ || !by_bundle_.empty()) drop_outdated();

@@ -41,8 +41,9 @@ struct session_greeting {
     // What the peer said.
     bool is_accepted = false; // something other than a refusal has followed its Hello
     std::uint64_t nonce = 0;
-    replica_id claimed_id{};            // of a device, which does not choose `their_id`
-    std::uint64_t rules_version = 0;    // of what settles conflicts there
+    replica_id claimed_id{};         // of a device, which does not choose `their_id`
+    std::uint64_t rules_version = 0; // of what settles conflicts there
+    std::uint64_t rules_revision = 0;
     std::uint64_t features = 0;         // what it can do that others may lack
     std::uint32_t reads = format_level; // the format level that its release reads
     bool joins = false;             // it looks for a cluster to join, and had no list of members

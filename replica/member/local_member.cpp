@@ -70,6 +70,7 @@ result<void> local_member::start() {
     driver& member = areas_.member();
     const replica_options& options = member.options();
     detours_.start();
+    rules_.emplace(member).store();
     attachments_ = std::make_shared<attachment_keeper>(areas_, member, std::move(make_worker_));
     auto given = options.is_device() ? read_invitation(options.invitation) : invitation();
     if (options.is_device() && given) device_.emplace(areas_, *attachments_, std::move(*given));
@@ -98,6 +99,7 @@ void local_member::before_member_closes() {
 
 void local_member::stop() {
     check_.reset();
+    rules_.reset();
     detours_.stop();
     if (door_) door_->stop();
     if (device_) device_->waits().stop();
@@ -109,6 +111,10 @@ void local_member::stop() {
 
 void local_member::on_opened(driver& engine) {
     if (door_) read_backlogs(engine);
+}
+
+void local_member::on_rules_changed() {
+    if (rules_) rules_->store();
 }
 
 void local_member::configure(core& locked) {
@@ -167,7 +173,16 @@ void local_member::on_links_checked(const std::vector<session_id>& ended) {
 }
 
 void local_member::on_terms(session_id from, const device_terms& terms) {
-    if (device_) device_->on_terms(from, terms);
+    if (!device_) return;
+    if (terms.conflict_rules) { // they come before the state of any area
+        const std::uint64_t wall_ms = areas_.member().wall_ms();
+        areas_.member().with_core([&](core& c) {
+            c.common->rule_keeper.hear(*terms.conflict_rules, terms.restored_ms);
+            c.follow_rules(wall_ms);
+        });
+        areas_.follow_rules();
+    }
+    device_->on_terms(from, terms);
 }
 
 void local_member::try_to_heal(driver& engine) { host_of(engine).resets().on_terms(); }

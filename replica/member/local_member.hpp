@@ -9,6 +9,7 @@
 #include "replica/member/endpoints.hpp"
 #include "replica/member/pending_watch.hpp"
 #include "replica/member/pending_work.hpp"
+#include "replica/member/rules_file.hpp"
 #include "replica/storage/vote_store.hpp"
 
 #include <functional>
@@ -68,6 +69,7 @@ public:
     void before_member_closes() override;
     void stop() override;
     void on_opened(driver& engine) override;
+    void on_rules_changed() override;
     void configure(core& locked) override;
     void complete_summary(driver& engine, area_summary& summary) override;
     [[nodiscard]] bool has_set_aside(driver& engine) override;
@@ -108,6 +110,7 @@ private:
     std::optional<device_areas> device_;    // on a device
     std::optional<pending_work> pending_;   // what is not uploaded yet
     std::shared_ptr<pending_watch> watch_;  // who waits for that
+    std::optional<rules_file> rules_;       // keeps the stored rules for the next start
     std::optional<background_check> check_; // of the bytes that the start has skipped
 
     // What `start` makes the parts from.

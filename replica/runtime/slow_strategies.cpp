@@ -68,14 +68,14 @@ rules watched(const rules& all, env& environment) {
             };
             return timed(*by, inner.name, of, [&] { return inner.resolve(what); });
         };
-        return strategy{inner.name, resolve, inner.prefers};
+        return strategy{inner.name, resolve, inner.prefers, inner.is_missing};
     };
     auto check_of = [&](const rule& one) {
         auto violated = [by, inner = *one.check, key = one.key](const value& read) {
             auto of = [&key] { return "a value of '" + (key.empty() ? "*" : key) + "'"; };
             return timed(*by, "the check " + inner.name, of, [&] { return inner.violated(read); });
         };
-        return bound_check{one.check->name, violated};
+        return bound_check{one.check->name, violated, one.check->is_missing};
     };
     return all.with_functions(strategy_of, check_of);
 }

@@ -1,6 +1,8 @@
 #include "replica/state/conflicts.hpp"
 
 #include "base/check.hpp"
+#include "replica/state/object_path.hpp"
+#include "replica/types/devices.hpp"
 
 #include <algorithm>
 #include <set>
@@ -88,7 +90,8 @@ sibling conflict_index::written_by(dot at) const {
     sibling out{at, {}, std::nullopt};
     if (auto who = known_.find(at.replica); who != known_.end()) {
         out.member = who->second.member;
-        out.region = who->second.region;
+        // A device states its region itself. Without a revision, older releases must read the same.
+        if (rules_.revision() == 0 || !is_device_name(out.member)) out.region = who->second.region;
     }
     return out;
 }
@@ -192,6 +195,38 @@ conflict_index conflict_index::of_same_rules() const {
     return out;
 }
 
+conflict_index conflict_index::of_other_rules(weft::rules all) const {
+    conflict_index out(std::move(all));
+    out.known_ = known_;
+    return out;
+}
+
+result<void> conflict_index::check_decidable(path_view path, type_id type,
+                                             const register_store<value>& writes) const {
+    if (rules_.missing_functions().empty() || writes.size() < 2) return {};
+    const auto found = conflict_at(path, type, writes);
+    if (!found || !found->made.lacks_function) return {};
+    const std::vector<sibling>& all = found->what.siblings;
+    if (std::ranges::all_of(all, [&](const sibling& s) { return s.content == all[0].content; }))
+        return {};
+    const auto why = std::ranges::find(found->made.failed.rbegin(), found->made.failed.rend(),
+                                       errc::incompatible, &error::code);
+    return fail(errc::incompatible,
+                weft::shown(path) + " has concurrent values, and " + why->detail +
+                    " that decides among them. Use a replica that has it, or settle the conflict");
+}
+
+result<void> conflict_index::check_decidable(const keyspace& state, std::string_view key) const {
+    if (rules_.missing_functions().empty()) return {};
+    for (const place& where : contested_in(state, key)) {
+        const std::vector<std::string_view> path = path_views(where.path);
+        const object* there = is_register(where.type.kind) ? state.find(path, where.type) : nullptr;
+        if (there == nullptr) continue;
+        if (auto may = check_decidable(path, where.type, *there->writes()); !may) return may;
+    }
+    return {};
+}
+
 std::optional<reading> conflict_index::read(path_view path, type_id type,
                                             const register_store<value>& writes) const {
     if (!rules_.may_decide(path, type, writes.size())) return std::nullopt;
@@ -244,7 +279,6 @@ conflict conflict_index::settled(const touched& at, const conflict* was,
     return out;
 }
 
-// What everybody reads there.
 reading conflict_index::read(const keyspace& state, const place& where) const {
     reading out;
     auto path = path_views(where.path);

@@ -89,6 +89,18 @@ public:
     // An empty index with the same rules, and the same members for replica ids.
     [[nodiscard]] conflict_index of_same_rules() const;
 
+    // The same under other rules.
+    [[nodiscard]] conflict_index of_other_rules(weft::rules all) const;
+
+    // An error if a missing function would choose among the different values of that register. This replica
+    // does not know what others read there, so it must neither replace nor copy it.
+    [[nodiscard]] result<void> check_decidable(std::span<const std::string_view> path, type_id type,
+                                               const register_store<value>& writes) const;
+    // The same for all registers of a key.
+    [[nodiscard]] result<void> check_decidable(const keyspace& state, std::string_view key) const;
+    // What everybody reads at that place.
+    [[nodiscard]] reading read(const keyspace& state, const place& where) const;
+
     // What a rule makes readers see in the register; nothing if it reads as without rules.
     [[nodiscard]] std::optional<reading> read(std::span<const std::string_view> path, type_id type,
                                               const register_store<value>& writes) const;
@@ -148,6 +160,10 @@ public:
     [[nodiscard]] std::size_t out_of_bounds() const { return out_of_bounds_; }
     // Whether a rule may make a register read as absent. Removes that earlier rules have kept count, too.
     [[nodiscard]] bool may_hide() const { return rules_.any_keeps_removes() || hiding_ > 0; }
+    // Whether a local write has to look at the conflicts on its path first.
+    [[nodiscard]] bool guards_writes() const {
+        return !open_.empty() && (may_hide() || !rules_.missing_functions().empty());
+    }
     // The memory that open conflicts take, about. It is part of what a state takes.
     [[nodiscard]] std::uint64_t state_bytes() const { return bytes_; }
 
@@ -165,7 +181,6 @@ private:
               std::string_view settles, std::uint64_t stamp_ms, outcome& out);
     [[nodiscard]] conflict settled(const touched& at, const conflict* was,
                                    const keyspace& state) const;
-    [[nodiscard]] reading read(const keyspace& state, const place& where) const;
     void walk(const map_store& parent, std::vector<std::string_view>& path,
               const std::function<void(type_id)>& visit, std::string_view only = {}) const;
     void walk_all(const keyspace& state, std::vector<std::string_view>& path,

@@ -105,7 +105,7 @@ struct replica_options {
     std::uint64_t log_bytes_max = limits::log_bytes_max;
     std::uint64_t log_segment_bytes = limits::segment_bytes_target;
     // The rules that settle concurrent writes. They must be the same on every replica, and replicas compare
-    // them.
+    // them. If the cluster has stored rules, those hold, and these only supply functions.
     rules conflict_rules = {};
     // Segments of the audit trail are dropped beyond this age or this size. The least values are
     // limits::audit_age_ms_min and limits::audit_bytes_min.
@@ -203,6 +203,9 @@ struct replica_options {
     // Further URLs at which other members reach this one, such as a radio beside a LAN. At most
     // limits::further_addresses_max. Others try the first address, and then these in their order.
     std::vector<std::string> advertise_also = {};
+    // Above 0, a member stores `conflict_rules` in the cluster under this revision, unless the cluster has
+    // this revision or a higher one. All members and devices then read by them. A device ignores this.
+    std::uint64_t rules_revision = 0;
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

@@ -407,6 +407,9 @@ struct replica_status {
     // By name: the members that have other conflict rules, and so may read other values. It covers those that
     // are linked or relayed, and senders of bundles; in an area only linked ones. See also `devices`.
     std::vector<std::string> other_rules = {};
+    std::uint64_t rules_revision = 0; // 0 unless the rules are stored in the cluster
+    // For people: what is wrong with the stored rules, such as a missing function. Only in the common area.
+    std::vector<std::string> rule_warnings = {};
 
     // The first member on the way to a relayed one; else empty.
     [[nodiscard]] std::string way_to(std::string_view member) const;

@@ -4,10 +4,12 @@
 #include "base/plain_text.hpp"
 #include "recovery/opening.hpp"
 #include "replica/types/area_status.hpp"
+#include "resolve/rule_codec.hpp"
 #include "server/config/line_words.hpp"
 #include "server/config/toml_reader.hpp"
 #include "server/http/origin.hpp"
 #include "server/http/request.hpp"
+#include "server/http/rule_json.hpp"
 #include "transport/registry.hpp"
 
 #include <set>
@@ -22,6 +24,8 @@ constexpr std::uint64_t days_max = 36'500;
 class config_reader : public toml_reader {
 public:
     using toml_reader::toml_reader;
+
+    bool names_functions = false; // as in parse_rules_file
 
     setters add_store_options(store_options& into) const {
         return {
@@ -45,35 +49,38 @@ public:
 
     result<rule> read_rule(const toml::table& from) const {
         rule out;
-        result<void> read_all = read(
-            from, "part of a rule",
-            {{"key", text(out.key)},
-             {"field", text(out.field)},
-             {"type",
-              [&](const toml::node& there) -> result<void> {
-                  auto name = there.value_exact<std::string>();
-                  auto type = name ? parse_type(*name) : std::nullopt;
-                  if (!type) {
-                      return fail(
-                          at(there,
-                             "expected register, mv_register, counter or grow_counter, in quotes"));
-                  }
-                  out.type = type->kind;
-                  return {};
-              }},
-             {"resolve",
-              [&](const toml::node& there) -> result<void> {
-                  auto how = there.value_exact<std::string>();
-                  if (!how) return fail(at(there, "expected strategies in quotes"));
-                  auto parsed = parse_resolver(*how);
-                  if (!parsed) return fail(at(there, parsed.error().detail));
-                  out.how = std::move(*parsed);
-                  return {};
-              }},
-             {"keeps_removes", flag(out.keeps_removes)},
-             {"min", numeral(out.min)},
-             {"max", numeral(out.max)}});
-        if (!read_all) return fail(read_all.error());
+        std::string check;
+        setters known{
+            {"key", text(out.key)},
+            {"field", text(out.field)},
+            {"type",
+             [&](const toml::node& there) -> result<void> {
+                 auto name = there.value_exact<std::string>();
+                 auto type = name ? parse_type(*name) : std::nullopt;
+                 if (!type) {
+                     return fail(
+                         at(there,
+                            "expected register, mv_register, counter or grow_counter, in quotes"));
+                 }
+                 out.type = type->kind;
+                 return {};
+             }},
+            {"resolve",
+             [&](const toml::node& there) -> result<void> {
+                 auto how = there.value_exact<std::string>();
+                 if (!how) return fail(at(there, "expected strategies in quotes"));
+                 auto parsed = names_functions ? parse_with_customs(*how) : parse_resolver(*how);
+                 if (!parsed) return fail(at(there, parsed.error().detail));
+                 out.how = std::move(*parsed);
+                 return {};
+             }},
+            {"keeps_removes", flag(out.keeps_removes)},
+            {"min", numeral(out.min)},
+            {"max", numeral(out.max)}};
+        if (names_functions) known["check"] = text(check);
+        if (auto read_all = read(from, "part of a rule", known); !read_all)
+            return fail(read_all.error());
+        if (!check.empty()) out.check = rule_functions().check_named(check);
         if (auto alone = rules::make({out}); !alone)
             return fail(at(from, alone.error().detail)); // with its line
         return out;
@@ -340,8 +347,25 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
               o.packed = *known;
               return {};
           }},
+         {"rules_revision", reader.whole(o.rules_revision, 1, INT64_MAX)},
          {"rule",
           [&](const toml::node& there) { return reader.read_rules(there, o.conflict_rules); }}});
+}
+
+result<rules> parse_rules_file(std::string_view text, const std::string& file_name) {
+    auto table = parse_toml(text, file_name);
+    if (!table) return fail(table.error());
+    config_reader reader(file_name);
+    reader.names_functions = true;
+    rules out;
+    for (const auto& [key, there] : *table) {
+        if (key.str() != "rule") {
+            return fail(reader.at(there, "expected only [[rule]] tables in a file of rules, not '" +
+                                             std::string(key.str()) + "'"));
+        }
+        if (auto read = reader.read_rules(there, out); !read) return fail(read.error());
+    }
+    return out;
 }
 
 serve_options serve_options_of(const configuration& from) {

@@ -16,6 +16,9 @@ namespace weft {
 //           not_found: no such file
 [[nodiscard]] result<void> parse_config(std::string_view text, const std::string& file_name,
                                         configuration& into);
+// Parses a file that has nothing but [[rule]] tables. They may name functions that this process does not
+// have: `custom(NAME)` as a strategy, and `check = "NAME"`. Errors as above.
+[[nodiscard]] result<rules> parse_rules_file(std::string_view text, const std::string& file_name);
 [[nodiscard]] result<void> read_config_file(const std::string& file_name, configuration& into);
 [[nodiscard]] result<std::string> read_config_text(const std::string& file_name);
 // invalid_argument if the node may not listen where `args` says, or if an --http-name is not a valid name.

@@ -187,7 +187,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
                   "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
                   "watch, yjs/KEY, sql, tables, indexes, import, snapshot, backup, revert, verify, "
                   "claim, reset, void, pending, pending/keys, conflicts, "
-                  "conflicts/KEY, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
+                  "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                   "members, members/NAME, topology, primary, health, rights, dr, tokens, "
                   "devices, devices/NAME, resume/devices, attachments, attachments/KEY, collect, "
                   "presence, presence/NAME, messages, bundle, apply, reload, stop and "
@@ -224,6 +224,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return reply(answer_sql(area_of(request), request, queries_.get_token(), sql_turns_));
     if (path[1] == "yjs") return reply(answer_yjs(area_of(request), request));
     if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
+    if (path[1] == "rules") return answer_rules(request, reply);
     if (path[1] == "indexes") return indexes(request, reply);
     if (path[1] == "pending") return answer_pending(area_of(request), request, reply);
     if (path[1] == "link" && path.size() == 3)

@@ -108,8 +108,8 @@ public:
     // /replica and /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
-    // Whether the request counts keys, asks in SQL, reads a Yjs document, collects, moves keys or removes
-    // an area. That may take seconds, so `answer` may be called from another thread.
+    // Whether the request counts keys, asks in SQL, reads a Yjs document, collects, moves keys, previews
+    // rules or removes an area. That may take seconds, so `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
     // Whether the answer may wait for relayed members. It must not wait behind slow queries, too.
     [[nodiscard]] static bool asks_members(const http_request& request);
@@ -174,6 +174,7 @@ private:
     [[nodiscard]] http_response keys(const http_request& request) const;
     [[nodiscard]] static result<std::uint64_t>
     count_keys(const replica& area, std::string_view prefix, std::string_view after);
+    void answer_rules(const http_request& request, const reply_function& reply);
     void indexes(const http_request& request, const reply_function& reply);
     void objects(const http_request& request, const reply_function& reply) const;
     [[nodiscard]] http_response object_at(const http_request& request) const;

@@ -36,7 +36,12 @@ std::optional<json::object> list_object(const state_view& state, std::string_vie
         out["error"] = json_of(too_large(key, type, there)).at("error");
         return out;
     }
-    if (how == listed_as::exported) return exported(all, there, type, key, state.conflicts);
+    if (how == listed_as::exported) {
+        auto known = state.conflicts.check_decidable(state.objects, key);
+        if (known) return exported(all, there, type, key, state.conflicts);
+        out["error"] = json_of(known.error()).at("error");
+        return out;
+    }
     auto content = json_of(all, there, type, {key}, state.conflicts);
     if (!content) return std::nullopt;
     out["value"] = std::move(*content);

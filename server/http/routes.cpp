@@ -91,6 +91,8 @@ const std::vector<route>& routes() {
         {"POST", "backup", 2, as::operate, about::cluster, {"area"}, true},
         {"POST", "revert", 2, as::operate, about::cluster, {"area"}, true},
         {"DELETE", "revert", 2, as::operate, about::cluster, {"area"}},
+        {"GET", "rules", 2, as::read},
+        {"POST", "rules", 2, as::operate, about::cluster, {"dry_run"}, true},
         {"GET", "conflicts", 2, as::read, about::keys, {"prefix", "all", "after", "limit", "area"}},
         {"GET", "conflicts", 3, as::read, about::key, {"after", "limit", "area"}},
         {"POST", "conflicts", 3, as::write, about::key, {"ack", "timeout_ms", "area"}, true},
@@ -262,6 +264,7 @@ bool api::reads_long(const http_request& request) {
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
     return name == "sql" || name == "collect" || name == "move" || name == "tables" ||
+           (name == "rules" && request.query.contains("dry_run")) ||
            (name == "keys" && request.query.contains("count"));
 }
 

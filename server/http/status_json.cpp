@@ -323,6 +323,7 @@ json::object json_of(const replica_status& status) {
         {"conflicts_out_of_bounds", status.conflicts_out_of_bounds},
         {"rules", status.rules},
         {"rules_version", to_hex(status.rules_version)},
+        {"rules_revision", status.rules_revision},
         {"other_rules", json::array(status.other_rules.begin(), status.other_rules.end())},
         {"audit_bytes", status.audit_bytes},
         {"only_here", json_of(status.only_here)},

@@ -217,6 +217,20 @@ export async function look() {
     say(byId("conflicts-state"), conflicts.length > 0 ? "" : "None waits for a person.");
 }
 
+let rulesShown = null;
+
+// The rules in force, which are asked for when they have changed.
+export async function lookAtRules(status) {
+    const now = `${status.rules_revision} ${status.rules_version}`;
+    if (now === rulesShown) return;
+    const {revision, rules} = await read("/v1/rules");
+    rulesShown = now;
+    byId("rules").hidden = revision === 0 && rules.length === 0;
+    say(byId("rules-count"), `${count(rules.length, "rule")} in force: `,
+        revision > 0 ? `revision ${revision}, stored in the cluster` : "this node's own");
+    byId("rules-list").replaceChildren(...rules.map(one => make("li", {}, make("bdi", {}, name(one)))));
+}
+
 export const showRefusal = error => say(byId("conflicts-state"), error.message);
 
 byId("conflicts-more").onclick = () => {

@@ -17,7 +17,7 @@ const remedies = {
     archive: () => ["Writers go on, and the log is kept for it. Check the place, and the rights to write there."],
     backup: () => ["Check the place, then make one: ", command("weft backup URL"), "."],
     conflicts: () => [link("conflicts", "Settle them here"), "."],
-    rules: () => ["Compare their ", command("[[rule]]"), " entries."],
+    rules: () => ["Compare ", command("weft rules"), " here and there."],
     primary: () => ["Writes go on at every member. ", link("primary", "See who votes"), "."],
 };
 

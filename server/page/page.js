@@ -75,6 +75,7 @@ function show({status, cluster, primary, health, refused}) {
     }
     areas.show(status?.areas);
     devices.show(status);
+    if (status) conflicts.lookAtRules(status).catch(tolerate(() => {}));
     if (status) presence.look().catch(tolerate(() => {}));
     showArea(status).catch(tolerate(conflicts.showRefusal));
 }

@@ -82,6 +82,7 @@ void copy_object(redis_database& from, const child_entry& there, redis_database&
     if (text_bytes(from.root_of(there.key.name()), {there.key.name(), there.key.type()}, most) >
         most)
         refuse("over_limit: the object is too large to be copied in one change");
+    from.must(from.state().conflicts.check_decidable(from.state().objects, there.key.name()));
     auto whole = exported(from.root_of(there.key.name()), there.value, there.key.type(),
                           there.key.name(), from.state().conflicts);
     (void)to.remove(key);

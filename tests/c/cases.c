@@ -513,6 +513,21 @@ static void a_device_is_invited_and_hears_of_its_revocation(void) {
     OK(weft_close(device));
 }
 
+static void rules_are_stored_for_the_whole_replica(void) {
+    const char* toml = "[[rule]]\nresolve = 'min'";
+    const weft_value* answer = NULL;
+    weft_replica* area = NULL;
+    OK(weft_area(r, "a", &area));
+    OK(weft_set_rules(r, toml, 1, &answer));
+    CHECK(weft_field(answer, "changed")->integer == 0);
+    weft_free(answer);
+    FAILS(weft_set_rules(r, "[[rule]]\nresolve = 'least'", 0, NULL), INVALID_ARGUMENT, ":2: ");
+    OK(weft_set_rules(area, toml, 0, NULL));
+    OK(weft_rules(r, &answer));
+    CHECK(weft_field(answer, "revision")->integer == 1);
+    weft_free(answer);
+}
+
 static void a_key_is_given_as_bytes(void) {
     const unsigned char key[32] = {0, 1, 2};
     weft_replica* secret;
@@ -570,6 +585,7 @@ static const struct {
     CASE(a_wrong_shape_is_refused_with_its_place),
     CASE(the_log_comes_through_a_queue),
     CASE(a_device_is_invited_and_hears_of_its_revocation),
+    CASE(rules_are_stored_for_the_whole_replica),
     CASE(a_key_is_given_as_bytes),
     CASE(a_file_is_attached_and_read),
     CASE(misuse_is_an_error_and_sets_no_output),

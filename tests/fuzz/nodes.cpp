@@ -1,4 +1,5 @@
 #include "base/check.hpp"
+#include "resolve/rule_codec.hpp"
 #include "server/config/config_file.hpp"
 #include "server/import/import.hpp"
 #include "server/import/record_source.hpp"
@@ -86,7 +87,16 @@ void records(byte_view data) {
     }
 }
 
+// Rules that are read, from a file of rules or from their stored form, can be stored and read again.
+void check_storable(const result<rules>& read) {
+    if (!read) return;
+    const auto again = decode_rules(encode_rules(*read), {});
+    WEFT_CHECK(again && again->version() == read->version());
+}
+
 void config(byte_view data) {
+    check_storable(parse_rules_file(as_text(data), "rules.toml"));
+    check_storable(decode_rules(data, {}));
     configuration given;
     auto read = parse_config(as_text(data), "weft.toml", given);
     if (!read) {

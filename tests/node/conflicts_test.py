@@ -3,6 +3,7 @@
 
 usage: tests/node/conflicts_test.py PATH_TO_WEFT [unittest arguments]"""
 import json
+import shutil
 import subprocess
 import threading
 from urllib.parse import quote
@@ -532,6 +533,115 @@ class UnderRules(Pair):
         again.until(lambda line: line.get("state") == "complete")
         self.a.do("set", "last", "1")
         self.assertEqual(Watch(self, self.a, **{"from": again.position}).line()["key"], "last")
+
+
+class Stored(Pair):
+    MIN = '[[rule]]\nkey = "limit"\nresolve = "min"\n'
+
+    def setUp(self):
+        super().setUp()
+        self.apart(lambda a: a.do("set", "limit", "5"), lambda b: b.do("set", "limit", "80"))
+
+    def file(self, text):
+        (self.place / "rules.toml").write_bytes(text.encode())
+        return self.place / "rules.toml"
+
+    def test_rules_are_tried_set_and_restored(self):
+        self.assertIn("4 rules of this node's own", self.a.do("rules"))
+        rules = self.file("\ufeff" + self.MIN.replace("\n", "\r\n"))
+        self.assertRegex(self.a.do("rules set", rules, "--dry-run"), r"1 value would read.*\n.*\n.* limit +80 +5\n")
+        self.assertEqual(self.a.value("limit"), 80)
+        self.assertIn("revision 1, stored in the cluster: 1 rule\n  limit: min", self.a.do("rules set", rules))
+        self.assertEqual(self.a.value("limit"), 5)
+        eventually("oslo follows", lambda: self.b.value("limit") == 5)
+        self.assertTrue(json.loads(self.b.do("rules", "--json"))["overrides"])
+
+        self.a.do("backup", self.place / "backups")
+        restored = run("restore", self.place / "backups", "--dir", self.place / "copy", "--name", "copy")
+        self.assertIn("revision 1 of the stored conflict rules", restored.out)
+        self.assertEqual(Node(self, "copy").value("limit"), 5)
+
+    def test_a_bad_file_is_refused_whole_with_its_line(self):
+        for text, why in [('[[rule]]\nresolve = "nearest"', "5: no strategy 'nearest'"),
+                          ('[[rules]]\nresolve = "max"', "4: expected only [[rule]] tables"),
+                          (self.MIN, "4: rules 'limit: min' and"), ("[[rule", "4: invalid TOML")]:
+            outcome = self.a.weft("rules set", self.file(self.MIN + text))
+            self.assertNotEqual(outcome.returncode, DONE)
+            self.assertIn(f"rules.toml:{why}", outcome.err)
+        self.assertEqual(self.a.status()["rules_revision"], 0)
+
+    def test_the_settings_of_the_route_give_the_same_rules_again(self):
+        self.a.do("rules set", self.file(RULES.replace('region = "eu"', "") + "max = 5.0\n" +
+                                         '[[rule]]\nresolve = "custom(own) > max"\ncheck = "even"'))
+        _, before = self.a.http("GET", "/v1/rules")
+        _, after = self.a.http("POST", "/v1/rules", json.dumps(before["settings"]))
+        self.assertEqual((after["revision"], after["version"]), (2, before["version"]))
+        self.assertIn("to 5.0", " ".join(after["rules"]))
+        for body in ["", "{}", "[1]", '[{"reslove": "min"}]', '[{"min": "1"}]', '[{"type": "set"}]']:
+            self.assertEqual(self.a.http("POST", "/v1/rules", body)[0], 400, body)
+
+    def test_a_node_without_the_function_neither_overwrites_nor_exports(self):
+        self.a.do("set", "other", "1")
+        self.a.do("rules set", self.file('[[rule]]\nresolve = "custom(nearest) > max"\ncheck = "even"'))
+        self.assertIn("lacks functions that the rules name: 'even', 'nearest'", self.a.weft("health").out)
+        self.assertIn("lacks the resolver 'nearest'", self.a.weft("set", "limit", "81").err)
+        outcome = self.a.weft("export")
+        self.assertEqual((outcome.returncode, json.loads(outcome.out)["key"]), (DATA, "other"))
+        self.assertIn("limit", outcome.err)
+        self.a.do("conflicts resolve", "limit", "--value", "6")
+        self.a.do("set", "limit", "7")
+
+    def test_a_disk_that_went_back_learns_the_newer_rules(self):
+        self.a.do("rules set", self.file(self.MIN.replace("min", "sum")))
+        eventually("oslo follows", lambda: self.b.value("limit") == 85)
+        self.b.stop()
+        shutil.copytree(self.b.dir, self.place / "earlier")
+        self.b.start()
+        self.a.do("rules set", self.file(self.MIN))
+        eventually("oslo follows", lambda: self.b.value("limit") == 5)
+        self.b.stop()
+        newer = (self.b.dir / "rules.weft").read_bytes()
+        shutil.rmtree(self.b.dir)
+        shutil.copytree(self.place / "earlier", self.b.dir)
+        (self.b.dir / "rules.weft").write_bytes(newer)
+        self.a.stop()
+        self.assertEqual(self.b.start().value("limit"), 85, "the state corrects the file")
+        self.a.start("--peer", self.b.url)
+        eventually("it catches up", lambda: self.b.value("limit") == 5)
+
+    def test_a_member_that_rejoins_takes_the_rules_of_the_cluster(self):
+        c = Node(self, "cork", "--join", self.a.url)
+        self.a.do("set", "seen", "1", "--ack", "replicated=3")
+        c.stop()
+        self.a.do("member remove", "cork")
+        self.a.do("rules set", self.file(self.MIN))
+        c.start()
+        eventually("it is told", lambda: "member.removed" in c.events())
+        for _ in range(2):
+            c.do("rules set", self.file(self.MIN.replace("min", "sum")))
+        self.assertEqual(c.value("limit"), 85)
+        c.stop()
+        c.start("--rejoin")
+        eventually("it is back", lambda: "rejoin.done" in c.events())
+        self.converged(self.a, c)
+        self.assertEqual([(one.value("limit"), one.status()["rules_revision"]) for one in (self.a, c)], [(5, 1)] * 2)
+
+    def test_the_kept_rules_are_encrypted_and_may_be_damaged(self):
+        key = self.place / "dir.key"
+        run("key", "new", key)
+        self.a.do("rules set", self.file(self.MIN))
+        self.a.stop()
+        kept = self.a.dir / "rules.weft"
+        kept.write_bytes(kept.read_bytes()[:-1])
+        self.assertEqual(self.a.start().value("limit"), 5)
+        self.assertIn("rules.damaged", self.a.events())
+        self.a.stop()
+        self.assertIn(b"limit", kept.read_bytes())
+        outcome = run("rekey", "--dir", self.a.dir, "--to", key)
+        self.assertEqual(outcome.returncode, DONE, outcome.err)
+        self.assertFalse([one for one in self.a.dir.glob("*rules*") if b"limit" in one.read_bytes()])
+        self.assertEqual(self.a.start("--dir-key", key).value("limit"), 5)
+        self.assertEqual(self.a.events().count("rules.damaged"), 1)
 
 
 if __name__ == "__main__":

@@ -226,6 +226,26 @@ class Upgrade(Case):
         eventually("the root relays", lambda: len(links()[leaf]) == 2 and sum(map(len, links().values())) == 12)
         self.assertIn(f"tree from {leaf}", members["g"].do("topology"))
 
+    def test_an_older_member_passes_stored_rules_on_and_is_reported(self):
+        left = Member(self, "left", program=WEFT)
+        older = Member(self, "older", "--peer", left.url)
+        right = Member(self, "right", "--peer", older.url, program=WEFT, listen=None)
+        self.converged(left, older, right)
+        older.stop()
+        for member, limit in ((left, 5), (right, 80)):
+            member.do("set", "limit", limit)
+        older.start()
+        self.converged(left, older, right)
+        (self.place / "rules.toml").write_text('[[rule]]\nkey = "limit"\nresolve = "min"\n')
+        left.do("rules set", self.place / "rules.toml")
+        eventually("the rules pass the older member", lambda: right.value("limit") == 5)
+        self.assertEqual(older.read("limit")["value"], 80)
+        for member in (left, right):
+            eventually("it is reported", lambda one=member: "'older' has other rules" in one.do("rules"))
+        self.upgrade(older, kill=True)
+        self.assertEqual(older.value("limit"), 5)
+        eventually("nobody differs", lambda: "warning" not in left.do("rules") + right.do("rules"))
+
     def devices_at(self, program):
         """An old and a new device share an area. Each side is killed and upgraded while work is unsent."""
         if not HAS_DEVICES:

@@ -119,6 +119,20 @@ def test_a_form_keeps_what_others_wrote_and_is_refused_under_a_rule():
         pytest.raises(weft.NotFound, jobs.save, "job:2", as_read, copy.copy(as_read))
 
 
+def test_stored_rules_hold_without_an_option():
+    with weft.open("a") as r:
+        r["stock"] = 12
+        wanted = [{"key": "stock", "max": 9}]
+        assert r.set_rules(wanted, dry_run=True)["waiting_then"] == 1
+        assert r.rules()["revision"] == 0
+        assert r.set_rules(wanted)["rules"] == ["stock: at most 9"]
+        pytest.raises(weft.InvalidArgument, r.set_rules, [*wanted, {"resolve": 1}]).match("rule 2: ")
+    with weft.open("a") as r:
+        assert len(r.conflicts()) == 1
+        assert r.set_rules([])["revision"] == 2
+        assert r.conflicts() == []
+
+
 def test_conflicts_are_listed_and_settled(r, other):
     noon = datetime(2026, 5, 1, 12, tzinfo=timezone.utc)
     r["first"] = 1

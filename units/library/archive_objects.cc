@@ -20,6 +20,7 @@
 #include "recovery/archive/repository.cpp"
 #include "recovery/archive/repository_format.cpp"
 #include "recovery/archive/restore.cpp"
+#include "recovery/archive/restored_rules.cpp"
 #include "recovery/archive/revoked_tokens.cpp"
 #include "recovery/archive/rule_notes.cpp"
 #include "recovery/archive/run_index.cpp"

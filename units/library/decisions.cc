@@ -7,6 +7,7 @@
 #include "resolve/audit_trail.cpp"
 #include "resolve/conflict.cpp"
 #include "resolve/resolver.cpp"
+#include "resolve/rule_codec.cpp"
 #include "resolve/rules.cpp"
 #include "resolve/strategies.cpp"
 #include "topology/cost.cpp"

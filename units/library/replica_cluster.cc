@@ -6,6 +6,7 @@
 #include "replica/cluster/member_registration.cpp"
 #include "replica/cluster/neighbours.cpp"
 #include "replica/cluster/priority_check.cpp"
+#include "replica/cluster/rule_keeper.cpp"
 #include "replica/presence/earlier_writes.cpp"
 #include "replica/presence/messages.cpp"
 #include "replica/presence/presence.cpp"

@@ -22,6 +22,7 @@
 #include "replica/state/keyspace_expiry.cpp"
 #include "replica/state/keyspace_series.cpp"
 #include "replica/state/dropped_writes.cpp"
+#include "replica/state/stored_rules.cpp"
 #include "replica/state/type_rules.cpp"
 #include "replica/state/keyspace_unload.cpp"
 #include "replica/state/object_path.cpp"

@@ -45,6 +45,7 @@
 #include "node/commands/reset.cpp"
 #include "node/commands/restore.cpp"
 #include "node/commands/revert.cpp"
+#include "node/commands/rules.cpp"
 #include "node/commands/secret.cpp"
 #include "node/commands/serve.cpp"
 #include "node/commands/set.cpp"

@@ -26,6 +26,8 @@
 #include "server/http/request.cpp"
 #include "server/http/reset_api.cpp"
 #include "server/http/routes.cpp"
+#include "server/http/rule_json.cpp"
+#include "server/http/rules_api.cpp"
 #include "server/http/sql_api.cpp"
 #include "server/http/status_json.cpp"
 #include "server/http/write_api.cpp"

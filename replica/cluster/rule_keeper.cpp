@@ -1,0 +1,167 @@
+#include "replica/cluster/rule_keeper.hpp"
+
+#include "base/check.hpp"
+#include "base/reserved_key.hpp"
+
+#include <tuple>
+#include <utility>
+
+namespace weft {
+namespace {
+
+constexpr std::int64_t store_rules_again_ms = 5'000;
+
+} // namespace
+
+rule_keeper::rule_keeper(const replica_options& options, step_context& step, history& history,
+                         local_changes& changes, const member_registration& registration)
+    : options_(options), step_(step), history_(history), changes_(changes),
+      registration_(registration), given_(options.conflict_rules) {
+    functions_.add(given_);
+}
+
+void rule_keeper::replace_given(rules given) {
+    give(std::move(given));
+    has_new_functions_ = true;
+}
+
+void rule_keeper::give(rules given) {
+    WEFT_CHECK(given.revision() == 0 || !options_.is_device());
+    given_ = std::move(given);
+    functions_.add(given_);
+    is_stale_ = true;
+}
+
+void rule_keeper::hear(stored_rules told, std::uint64_t restored_ms) {
+    WEFT_CHECK(options_.is_device());
+    if (std::pair(restored_ms, told.rank()) <= std::pair(restored_ms_, stored_.rank())) return;
+    stored_ = std::move(told);
+    restored_ms_ = restored_ms;
+    is_stale_ = true;
+}
+
+std::optional<rules> rule_keeper::choose() {
+    if (!options_.is_device()) {
+        stored_rules now = stored_rules_in(history_.state(), &rivals_);
+        is_stale_ = is_stale_ || now.rank() != stored_.rank();
+        stored_ = std::move(now);
+    }
+    if (!std::exchange(is_stale_, false)) return std::nullopt;
+    unreadable_.reset();
+    rules chosen = given_;
+    if (stored_.revision > 0 && stored_.revision >= given_.revision()) {
+        auto decoded = decode_rules(stored_.content, functions_);
+        if (!decoded) {
+            unreadable_ = decoded.error();
+            return std::nullopt;
+        }
+        chosen = decoded->at_revision(stored_.revision);
+    }
+    report(chosen);
+    // A start has replayed by these rules, and storing them changes nothing either.
+    const bool has_new_functions = std::exchange(has_new_functions_, false);
+    if (!has_new_functions && chosen.revision() == in_force().revision() &&
+        chosen.version() == in_force().version())
+        return std::nullopt;
+    ++news_;
+    return chosen;
+}
+
+void rule_keeper::report(const rules& chosen) {
+    const std::string revision = "revision " + std::to_string(chosen.revision());
+    if (chosen.revision() != in_force().revision() ||
+        (chosen.revision() > 0 && chosen.version() != in_force().version())) {
+        step_.report(severity::info, "rules.adopted",
+                     chosen.revision() > 0 ? revision + " of the stored conflict rules is in force"
+                                           : "the cluster has no stored conflict rules any more");
+    }
+    if (!given_.empty() && given_.version() != chosen.version()) {
+        step_.report(severity::warning, "rules.overridden",
+                     "the conflict rules of this replica's options differ from " + revision +
+                         " in the cluster, which holds. To replace it, run 'weft rules set FILE', "
+                         "or raise rules_revision above that number");
+    }
+}
+
+result<rules> rule_keeper::as_next(const rules& fresh) const {
+    rule_functions known = functions_;
+    known.add(fresh);
+    auto out = decode_rules(encode_rules(fresh), known);
+    if (!out) return out;
+    const std::uint64_t newest = std::max(in_force().revision(), stored_.revision);
+    if (newest == UINT64_MAX) return fail(errc::over_limit, "the revision of the rules overflows");
+    return out->at_revision(newest + 1);
+}
+
+result<void> rule_keeper::store_next(const rules& fresh) {
+    if (options_.is_device())
+        return fail(errc::forbidden, "a device cannot set conflict rules: do that at a member");
+    if (auto joined = registration_.check_joined(); !joined) return joined;
+    auto next = as_next(fresh);
+    if (!next) return fail(next.error());
+    if (auto written = write(to_stored(*next)); !written) return written;
+    functions_.add(fresh);
+    return {};
+}
+
+result<void> rule_keeper::write(const stored_rules& fresh) {
+    if (auto good = changes_.check_readable(2, "a set of stored rules"); !good) return good;
+    for (const catalogue_write& one : writes_of(fresh, history_.state())) {
+        if (auto done = changes_.write_reserved(rules_key, one); !done) return done;
+    }
+    return {};
+}
+
+void rule_keeper::store_given() {
+    if (step_.now < due()) return;
+    next_try_ = step_.now.after_ms(store_rules_again_ms);
+    if (stored_rules_in(history_.state()).revision >= given_.revision()) return;
+    auto done = changes_.make(step_.wall_ms, [this] { return write(to_stored(given_)); });
+    if (!done)
+        step_.report_rate_limited(severity::warning, "rules.not_stored",
+                                  "revision " + std::to_string(given_.revision()),
+                                  done.error().detail);
+}
+
+instant rule_keeper::due() const {
+    if (given_.revision() <= stored_.revision || options_.read_only) return instant::never();
+    return std::max(next_try_, registration_.writes_from());
+}
+
+bool rule_keeper::overrides_given() const {
+    return !given_.empty() && given_.version() != in_force().version();
+}
+
+std::vector<std::string> rule_keeper::warnings() const {
+    std::vector<std::string> out;
+    const std::string revision = "revision " + std::to_string(stored_.revision);
+    if (unreadable_) {
+        out.push_back(revision +
+                      " of the stored rules cannot be read, so this replica may read "
+                      "other values. Upgrade it (" +
+                      unreadable_->detail + ")");
+    }
+    if (rivals_ > 0 && stored_.revision >= given_.revision()) {
+        out.push_back(std::to_string(rivals_ + 1) +
+                      " sets of rules were stored at the same time as " + revision +
+                      ", and only one holds. Check it with 'weft rules', and set the "
+                      "right rules again");
+    }
+    std::string names;
+    for (const std::string& name : in_force().missing_functions())
+        names += (names.empty() ? "'" : ", '") + name + "'";
+    if (!names.empty()) {
+        out.push_back("this replica lacks functions that the rules name: " + names +
+                      ". Conflicts that they would decide wait here, and cannot be overwritten");
+    }
+    return out;
+}
+
+void rule_keeper::check_invariants() const {
+    if (is_stale_ || unreadable_ || history_.reserved_changed()) return;
+    WEFT_CHECK(in_force().revision() == std::max(given_.revision(), stored_.revision));
+    const bool is_stored = stored_.revision > 0 && stored_.revision >= given_.revision();
+    WEFT_CHECK(is_stored || in_force().version() == given_.version());
+}
+
+} // namespace weft

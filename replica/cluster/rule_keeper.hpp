@@ -1,0 +1,73 @@
+#pragma once
+#include "replica/cluster/member_registration.hpp"
+#include "replica/state/stored_rules.hpp"
+#include "resolve/rule_codec.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Decides which conflict rules are in force at a member or a device, and stores rules in the cluster.
+//
+//   given    the rules of the application. They hold if nothing is stored, or if their revision is higher.
+//            Then a member stores them. They always supply the functions
+//   stored   at a member the set in the state; on a device the one that members have told it
+class rule_keeper {
+public:
+    rule_keeper(const replica_options& options, step_context& step, history& history,
+                local_changes& changes, const member_registration& registration);
+
+    void give(rules given);          // at the start
+    void replace_given(rules given); // later
+    // On a device. A member's set counts if that member's cluster was restored later, or else if the set
+    // ranks higher. So two members cannot make a device alternate.
+    void hear(stored_rules told, std::uint64_t restored_ms);
+    [[nodiscard]] std::uint64_t restored_ms() const { return restored_ms_; }
+
+    // The rules that are to be adopted; nothing if those in force stay.
+    [[nodiscard]] std::optional<rules> choose();
+    // As these rules would be in force here if they were stored next.
+    [[nodiscard]] result<rules> as_next(const rules& fresh) const;
+    // In the open change: stores them under the next revision.
+    [[nodiscard]] result<void> store_next(const rules& fresh);
+
+    // Stores the given rules once this member may write.
+    void tick() {
+        if (given_.revision() > stored_.revision) store_given();
+    }
+    [[nodiscard]] instant due() const;
+
+    // Whether the application has given rules that differ from those in force.
+    [[nodiscard]] bool overrides_given() const;
+    [[nodiscard]] std::vector<std::string> warnings() const;
+    // Grows whenever `choose` gives rules.
+    [[nodiscard]] std::uint64_t news() const { return news_; }
+    void check_invariants() const;
+
+private:
+    [[nodiscard]] const rules& in_force() const { return options_.conflict_rules; }
+    [[nodiscard]] result<void> write(const stored_rules& fresh);
+    void store_given();
+    void report(const rules& chosen);
+
+    const replica_options& options_;
+    step_context& step_;
+    history& history_;
+    local_changes& changes_;
+    const member_registration& registration_;
+
+    rules given_;
+    rule_functions functions_;
+    stored_rules stored_;
+    std::size_t rivals_ = 0;          // as in stored_rules_in
+    std::uint64_t restored_ms_ = 0;   // of the member that told `stored_` to this device
+    std::optional<error> unreadable_; // why `stored_` is not in force
+    bool is_stale_ = false;           // `choose` has not seen what has changed
+    bool has_new_functions_ = false;
+    instant next_try_; // to store the given rules
+    std::uint64_t news_ = 0;
+};
+
+} // namespace weft

@@ -1,0 +1,64 @@
+#include "replica/state/stored_rules.hpp"
+
+#include "base/reserved_key.hpp"
+#include "resolve/rule_codec.hpp"
+
+#include <charconv>
+
+namespace weft {
+namespace {
+
+std::string name_of_rule_set(const stored_rules& one) {
+    return to_hex(one.revision) + '-' + to_hex(one.version);
+}
+
+// Calls `visit` with each set that is there, without its content, and with its register.
+template <class Visit>
+void for_each_rule_set(const keyspace& state, Visit visit) {
+    const object* all = state.resident().find({rules_key, {type_kind::map}});
+    if (all == nullptr) return;
+    for (const auto& child : all->as<map_store>().children()) {
+        const std::string_view name = child.key.name();
+        const char* end = name.data() + name.size();
+        stored_rules one;
+        const char* dash = std::from_chars(name.data(), end, one.revision, 16).ptr;
+        if (dash != end) (void)std::from_chars(dash + 1, end, one.version, 16);
+        if (child.value.live() && child.value.writes() != nullptr && name_of_rule_set(one) == name)
+            visit(one, *child.value.writes());
+    }
+}
+
+} // namespace
+
+stored_rules to_stored(const rules& all) {
+    if (all.revision() == 0) return {};
+    return {all.revision(), all.version(), encode_rules(all)};
+}
+
+// The names sort as the ranks do, so the last set holds.
+stored_rules stored_rules_in(const keyspace& state, std::size_t* rivals) {
+    stored_rules out;
+    const register_store<value>* holder = nullptr;
+    std::size_t others = 0;
+    for_each_rule_set(state, [&](const stored_rules& one, const register_store<value>& writes) {
+        others = one.revision == out.revision ? others + 1 : 0;
+        out = one;
+        holder = &writes;
+    });
+    if (rivals != nullptr) *rivals = others;
+    if (holder == nullptr) return out;
+    const byte_view content = latest(*holder)->payload.content.as_binary().value_or(byte_view());
+    out.content.assign(content.begin(), content.end());
+    return out;
+}
+
+std::vector<catalogue_write> writes_of(const stored_rules& fresh, const keyspace& state) {
+    std::vector<catalogue_write> out;
+    for_each_rule_set(state, [&](const stored_rules& one, const register_store<value>&) {
+        out.push_back({{name_of_rule_set(one)}, std::nullopt});
+    });
+    out.push_back({{name_of_rule_set(fresh)}, value::of_bytes(fresh.content)});
+    return out;
+}
+
+} // namespace weft
