@@ -228,7 +228,7 @@ class Upgrade(Case):
 
     def test_an_older_member_passes_stored_rules_on_and_is_reported(self):
         left = Member(self, "left", program=WEFT)
-        older = Member(self, "older", "--peer", left.url)
+        older = Member(self, "older", "--peer", left.url, listen=f"tcp://127.0.0.1:{reserve_port()}")
         right = Member(self, "right", "--peer", older.url, program=WEFT, listen=None)
         self.converged(left, older, right)
         older.stop()
