@@ -205,8 +205,9 @@ static_assert(2 * presence_batch_bytes + 2 * presence_bytes_max + published_byte
 
 // Conflicts. One with more siblings than a resolver may get, or larger ones, waits for a person.
 inline constexpr std::size_t siblings_max = 1'000;
-inline constexpr std::size_t sibling_bytes_max = 8U << 20U;     // all siblings together
-inline constexpr std::size_t strategies_max = 16;               // in a chain
+inline constexpr std::size_t sibling_bytes_max = 8U << 20U; // all siblings together
+inline constexpr std::size_t checked_siblings_max = 7; // that check_resolver tries in every order
+inline constexpr std::size_t strategies_max = 16;      // in a chain
 inline constexpr std::size_t strategy_reason_bytes_max = 1'024; // its reason for not deciding
 inline constexpr std::size_t rules_max = 1'000;                 // conflict rules of one replica
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict

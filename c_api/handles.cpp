@@ -54,10 +54,10 @@ std::shared_ptr<owned> find_owned(const void* handle, const std::type_info& type
     return found->second;
 }
 
-later_frees::later_frees() { frees_wait = this; }
+later_frees::later_frees() : outer_(std::exchange(frees_wait, this)) {}
 
 later_frees::~later_frees() {
-    frees_wait = nullptr;
+    frees_wait = outer_;
     for (const auto& one : kept) one->on_free();
 }
 
@@ -72,7 +72,8 @@ extern "C" weft_code weft_free(const void* what) {
         std::shared_ptr<owned> gone = std::move(table().all.extract(found).mapped());
         hold.unlock();
         bool is_handle = reinterpret_cast<std::uintptr_t>(what) % 2 == 1;
-        if (frees_wait != nullptr && is_handle) return frees_wait->kept.push_back(std::move(gone));
+        if (frees_wait != nullptr && is_handle && !gone->is_plain_data())
+            return frees_wait->kept.push_back(std::move(gone));
         gone->on_free();
     });
 }

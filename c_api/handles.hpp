@@ -29,7 +29,8 @@ template <class T>
     return std::static_pointer_cast<T>(find_owned(handle, typeid(T), T::noun));
 }
 
-// Keeps what this thread frees until its own end. For transactions: ending a queue or a replica takes locks.
+// Keeps what this thread frees until its own end. For transactions and resolvers: ending a queue or a
+// replica takes locks.
 class later_frees {
 public:
     later_frees();
@@ -38,6 +39,9 @@ public:
     later_frees& operator=(const later_frees&) = delete;
 
     std::vector<std::shared_ptr<owned>> kept;
+
+private:
+    later_frees* outer_;
 };
 
 } // namespace weft::c

@@ -25,7 +25,61 @@ std::uint32_t checked_flags(std::uint32_t flags, std::uint32_t known) {
     return flags;
 }
 
-member_tree plain_data_of(const weft_value& from, std::size_t depth = 0) {
+// Reads maps by a shape, into the memory of one value.
+class record_reader {
+public:
+    explicit record_reader(value_tree& into) : tree_(into) {}
+
+    weft_value read(const stored_fields& from, const whole_shape& shape) {
+        const container_reader untyped = [this](const stored_fields& in,
+                                                const stored_fields::entry& field) {
+            containers_.push_back(in.with_place(field, [&](const map_store& around,
+                                                           std::span<const std::string_view> path,
+                                                           const conflict_index& rules) {
+                return content_of(tree_, around, field, path, rules).value_or(tree_.scalar({}));
+            }));
+            // What stands in for the container is an object whose clock is its position.
+            return value::of_object(object_name(0, {author_id{}, containers_.size() - 1}));
+        };
+        return value_of_part(read_by_shape(from, shape.top, &untyped));
+    }
+
+    weft_value value_of_part(const member_tree& part) {
+        using form = member_tree::form;
+        if (part.is_absent || part.what == form::value) {
+            auto container = containers_.empty() ? std::nullopt : part.content.as_object();
+            return container ? containers_.at(item_in_object_name(*container).clock)
+                             : tree_.scalar(part.content);
+        }
+        auto each = [this](const member_tree& one) { return value_of_part(one); };
+        if (part.what == form::set || part.what == form::list) {
+            weft_value out = tree_.array(part.parts, each);
+            out.data = part.what == form::set ? "set" : "list";
+            out.size = std::strlen(out.data);
+            return out;
+        }
+        std::vector<std::pair<std::string_view, const member_tree*>> fields;
+        fields.reserve(part.parts.size());
+        for (const member_tree& one : part.parts) {
+            if (!one.is_absent || one.is_optional) fields.emplace_back(one.name, &one);
+        }
+        return tree_.fields(fields,
+                            [&](std::string_view, const member_tree* one) { return each(*one); });
+    }
+
+private:
+    value_tree& tree_;
+    std::vector<weft_value> containers_; // that members of the kind `any` hold
+};
+
+weft_value object_of(value_tree& tree,
+                     const std::vector<std::pair<std::string_view, weft_value>>& parts) {
+    return tree.fields(parts, [](std::string_view, const weft_value& part) { return part; });
+}
+
+} // namespace
+
+member_tree plain_data_of(const weft_value& from, std::size_t depth) {
     member_tree out;
     if (from.kind != WEFT_ARRAY && from.kind != WEFT_OBJECT) {
         const value lent = lent_value(from);
@@ -48,60 +102,9 @@ member_tree plain_data_of(const weft_value& from, std::size_t depth = 0) {
     return out;
 }
 
-// Reads maps by a shape, into the memory of one value.
-class record_reader {
-public:
-    record_reader(value_tree& into, const whole_shape& shape) : tree_(into), shape_(shape) {}
-
-    weft_value read(const stored_fields& from) {
-        const container_reader untyped = [this](const stored_fields& in,
-                                                const stored_fields::entry& field) {
-            containers_.push_back(in.with_place(field, [&](const map_store& around,
-                                                           std::span<const std::string_view> path,
-                                                           const conflict_index& rules) {
-                return content_of(tree_, around, field, path, rules).value_or(tree_.scalar({}));
-            }));
-            // What stands in for the container is an object whose clock is its position.
-            return value::of_object(object_name(0, {author_id{}, containers_.size() - 1}));
-        };
-        return value_of_part(read_by_shape(from, shape_.top, &untyped));
-    }
-
-private:
-    weft_value value_of_part(const member_tree& part) {
-        using form = member_tree::form;
-        if (part.is_absent || part.what == form::value) {
-            auto container = part.content.as_object();
-            return container ? containers_.at(item_in_object_name(*container).clock)
-                             : tree_.scalar(part.content);
-        }
-        auto each = [this](const member_tree& one) { return value_of_part(one); };
-        if (part.what == form::set || part.what == form::list) {
-            weft_value out = tree_.array(part.parts, each);
-            out.data = part.what == form::set ? "set" : "list";
-            out.size = std::strlen(out.data);
-            return out;
-        }
-        std::vector<std::pair<std::string_view, const member_tree*>> fields;
-        fields.reserve(part.parts.size());
-        for (const member_tree& one : part.parts) {
-            if (!one.is_absent || one.is_optional) fields.emplace_back(one.name, &one);
-        }
-        return tree_.fields(fields,
-                            [&](std::string_view, const member_tree* one) { return each(*one); });
-    }
-
-    value_tree& tree_;
-    const whole_shape& shape_;
-    std::vector<weft_value> containers_; // that members of the kind `any` hold
-};
-
-weft_value object_of(value_tree& tree,
-                     const std::vector<std::pair<std::string_view, weft_value>>& parts) {
-    return tree.fields(parts, [](std::string_view, const weft_value& part) { return part; });
+weft_value value_of_member(value_tree& into, const member_tree& member) {
+    return record_reader(into).value_of_part(member);
 }
-
-} // namespace
 
 record_write::record_write(std::string_view key, weft_shape* of, const weft_value* as_read,
                            const weft_value* edited, weft_names named, std::uint32_t flags)
@@ -161,7 +164,7 @@ extern "C" weft_code weft_read(weft_replica* replica, weft_names path, weft_shap
                         "that element of " + place.at.place() + " is a value, and no object"};
         auto tree = std::make_shared<value_tree>();
         bool is_there = must(place.at.read_record([&](const stored_fields& fields) {
-            tree->root = record_reader(*tree, *by).read(fields);
+            tree->root = record_reader(*tree).read(fields, *by);
         }));
         weft_value* address = &tree->root;
         *out =
@@ -190,7 +193,7 @@ extern "C" weft_code weft_find(weft_replica* replica, const char* prefix, weft_s
                 weft_value record{};
                 auto failure = one.with_fields(
                     [&](const stored_fields& fields) {
-                        record = record_reader(tree, *by).read(fields);
+                        record = record_reader(tree).read(fields, *by);
                     },
                     left_out.get());
                 if (!failure) records.emplace_back(one.borrowed_key(), record);

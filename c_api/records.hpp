@@ -1,5 +1,6 @@
 #pragma once
 #include "c_api/handles.hpp"
+#include "c_api/values.hpp"
 #include "include/weft/weft.h"
 #include "replica/api/untyped.hpp"
 #include "replica/structs/record_shape.hpp"
@@ -12,6 +13,11 @@ struct shape_handle final : owned {
 
     std::shared_ptr<const whole_shape> shape;
 };
+
+// An argument as fit_to_shape takes it.
+[[nodiscard]] member_tree plain_data_of(const weft_value& from, std::size_t depth = 0);
+// What read_by_shape gave, for the application.
+[[nodiscard]] weft_value value_of_member(value_tree& into, const member_tree& member);
 
 // One call of weft_write, until its commit.
 struct record_write {

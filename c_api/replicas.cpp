@@ -3,6 +3,7 @@
 #include "base/system/sockets.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/queues.hpp"
+#include "c_api/resolvers.hpp"
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "recovery/opening.hpp"
@@ -20,13 +21,15 @@ namespace {
 constexpr std::array<std::string_view, 2> own_schemes{"own:", "tls+own:"};
 
 // weft_open and weft_serve each take their part of a node's configuration.
-configuration read_options(const char* options, bool of_servers) {
+configuration read_options(const char* options, bool of_servers,
+                           std::vector<strategy> resolvers = {}) {
     const std::set<std::string_view> for_servers{
         "http", "http_name", "probe",   "redis",          "redis_area",     "redis_ack",
         "dr",   "health",    "editors", "editors_origin", "editors_history"};
     std::string_view text = options == nullptr ? "" : options;
     configuration out;
     out.options.cluster.clear();
+    out.options.resolvers = std::move(resolvers);
     out.log.least = severity::warning;
     must(parse_config(text, "options", out));
     for (const std::string& name : must(changed_options("", text))) {
@@ -74,13 +77,13 @@ weft_replica* hand_out_replica(std::shared_ptr<member> of, std::string area_name
 }
 
 void open_member(const char* directory, const char* options, const encryption_key& own_key,
-                 weft_replica** out) {
+                 std::vector<strategy> resolvers, weft_replica** out) {
     check_outside();
     given(out, "out");
     if (*given(directory, "the directory") == 0) misuse("the directory's name is empty");
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT,
                               nullptr); // a program may exit with open replicas
-    configuration how = read_options(options, false);
+    configuration how = read_options(options, false, std::move(resolvers));
     encryption_key& key = how.options.dir_key;
     if (own_key.given() && key.given())
         misuse("give either the option 'dir_key' or the key's bytes");
@@ -165,14 +168,27 @@ http_request replica_call::request(std::string method, std::vector<std::string> 
 }
 
 extern "C" weft_code weft_open(const char* directory, const char* options, weft_replica** out) {
-    return guarded([&] { open_member(directory, options, {}, out); });
+    return guarded([&] { open_member(directory, options, {}, {}, out); });
 }
 
 extern "C" weft_code weft_open_with_key(const char* directory, const char* options, const void* key,
                                         size_t key_size, weft_replica** out) {
     return guarded([&] {
         byte_view secret(static_cast<const std::byte*>(key), key == nullptr ? 0 : key_size);
-        open_member(directory, options, encryption_key::of_bytes(secret), out);
+        open_member(directory, options, encryption_key::of_bytes(secret), {}, out);
+    });
+}
+
+extern "C" weft_code weft_open_with_resolvers(const char* directory, const char* options,
+                                              const void* key, size_t key_size,
+                                              const weft_resolver* resolvers, size_t count,
+                                              weft_replica** out) {
+    return guarded([&] {
+        const encryption_key own_key =
+            key == nullptr
+                ? encryption_key()
+                : encryption_key::of_bytes({static_cast<const std::byte*>(key), key_size});
+        open_member(directory, options, own_key, strategies_of(resolvers, count), out);
     });
 }
 

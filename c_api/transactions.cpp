@@ -3,6 +3,7 @@
 #include "c_api/batch.hpp"
 #include "c_api/calls.hpp"
 #include "c_api/replicas.hpp"
+#include "c_api/resolvers.hpp"
 #include "replica/types/devices.hpp"
 
 namespace weft::c {
@@ -62,6 +63,10 @@ result<void> commit_batch(weft_replica* replica, weft_batch* which, weft_change*
 bool is_in_transaction() { return inside != nullptr; }
 
 void check_outside() {
+    if (is_in_resolver())
+        throw error{
+            errc::nested_transaction,
+            "a resolver cannot call a replica: its result must depend only on the siblings"};
     if (inside == nullptr) return;
     throw error{errc::nested_transaction, "inside a transaction only objects are read and written, "
                                           "and only those of its own replica: "
@@ -70,6 +75,7 @@ void check_outside() {
 
 transaction* open_part(weft_replica* area) {
     if (inside == nullptr) return nullptr;
+    if (is_in_resolver()) check_outside();
     auto handle = find<replica_handle>(area);
     if (handle->of.get() != inside->of) check_outside();
     transaction& part = inside->change->area(handle->area_name);
@@ -91,7 +97,8 @@ extern "C" weft_code weft_commit(weft_replica* replica, weft_batch* batch, weft_
         try {
             checked = commit_batch(replica, batch, out);
         } catch (...) {
-            if (inside != nullptr && !inside->failure) inside->failure = std::current_exception();
+            if (inside != nullptr && !inside->failure && !is_in_resolver())
+                inside->failure = std::current_exception();
             throw;
         }
         must(std::move(checked));

@@ -6,7 +6,8 @@
 namespace weft::c {
 
 [[nodiscard]] bool is_in_transaction();
-// Throws nested_transaction inside weft_transact, where a call could wait for the lock that its thread holds.
+// Throws nested_transaction inside weft_transact or a resolver, where a call could wait for the lock that
+// its thread holds.
 void check_outside();
 template <class T>
 [[nodiscard]] std::shared_ptr<T> find_outside(const void* handle) {

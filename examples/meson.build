@@ -18,6 +18,11 @@ example_programs += executable('example_radio', 'radio/harbour.cpp',
 example_programs += executable('example_robots', 'robots/robots.cpp',
   dependencies: example_needs, override_options: without_work)
 
+foreach name, source : {'fleet': 'robots/fleet.cpp', 'fleet_tests': 'robots/fleet_tests.cpp'}
+  example_programs += executable('example_' + name, source,
+    dependencies: example_needs, include_directories: root, override_options: without_work)
+endforeach
+
 foreach name, source : {'office': 'inspections/office.cpp', 'tablet': 'inspections/tablet.cpp',
   'tests': 'inspections/tests.cpp'}
   example_programs += executable('example_inspections_' + name, source, include_directories: root,

@@ -176,6 +176,15 @@ public:
     result<void> update(std::string_view key, Change change) const {
         return update(key, [&](Struct& content) { return change(content); });
     }
+    // Updates the object, or creates it: as map_handle::upsert.
+    template <std::invocable<Struct&> Change>
+    result<void> upsert(std::string_view key, Change change) const {
+        auto good = check(key);
+        if (good && has_documents_)
+            return document_handle(access_, object_path().child(key))
+                .template upsert<Struct>(std::move(change));
+        return good ? map_at(key).template upsert<Struct>(std::move(change)) : good;
+    }
     // Saves a form, as map_handle::update.
     result<void> update(std::string_view key, const Struct& as_read, const Struct& edited) const {
         auto good = check(key);

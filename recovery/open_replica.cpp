@@ -172,9 +172,11 @@ result<void> check_stores(replica_home& home, const replica_options& options) {
 }
 
 // The rules that were probably in force at the last stop. The first step lets the rule_keeper choose.
-rules rules_for_replay(const rules& given, const stored_rules& kept) {
+rules rules_for_replay(const rules& given, std::span<const strategy> resolvers,
+                       const stored_rules& kept) {
     if (kept.revision == 0 || kept.revision < given.revision()) return given;
     rule_functions known;
+    known.add(resolvers);
     known.add(given);
     const auto decoded = decode_rules(kept.content, known);
     return decoded ? decoded->at_revision(kept.revision) : given;
@@ -584,10 +586,12 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
         options.memory_bytes_max, home.guards_memory ? system_limit_bytes : nullptr);
     options.cache = make_cache(options, home.guards_memory, environment.time);
     engine_place place;
-    place.given_rules = watched(requested.conflict_rules, environment)
-                            .at_revision(options.is_device() ? 0 : options.rules_revision);
+    place.given_rules =
+        watched(requested.conflict_rules, environment)
+            .at_revision(options.is_device() || options.read_only ? 0 : options.rules_revision);
     if (!options.rejoin) place.kept = read_kept_rules(environment);
-    options.conflict_rules = rules_for_replay(place.given_rules, place.kept.set);
+    for (strategy& one : options.resolvers) one = watched(one, environment);
+    options.conflict_rules = rules_for_replay(place.given_rules, options.resolvers, place.kept.set);
     fit_disk(options, environment.files.space().size);
     leave_out_self(environment, options);
     if (auto good = check_stores(home, options); !good) return fail(good.error());

@@ -151,7 +151,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     } else {
         if (data.history.reserved_changed()) follow_rules(happened.wall_ms);
         common->member_registration.tick();
-        common->rule_keeper.tick();
+        if (common->rule_keeper.tick()) follow_rules(happened.wall_ms);
         common->neighbours.follow_list();
     }
     links.claims.answer_sent_rights();
@@ -438,7 +438,7 @@ replica_identity core::identity() const {
 
 replica_status core::status(instant now) const {
     replica_status out = status_of(basics, data, links, now);
-    if (common) out.rule_warnings = common->rule_keeper.warnings();
+    if (common) out.rule_warnings = common->rule_keeper.warnings(links.peers.reach.older());
     return out;
 }
 

@@ -81,6 +81,8 @@ decision resolver::resolve(const conflict& what) const {
             out.failed.push_back(
                 {made.error().code, presentable(each.name + ": " + made.error().detail,
                                                 limits::strategy_reason_bytes_max)});
+            out.lacks_function = each.is_typed && made.error().code == errc::incompatible;
+            if (each.is_typed) return out; // it may not fail in other processes
         } else if (*made) {
             out.read = std::move(**made);
             out.strategy = each.name;

@@ -35,6 +35,9 @@ struct strategy {
     std::vector<std::string> prefers = {}; // the members and regions that a priority lists
     // Stored rules name it, but this process does not have the function. It stops the chain.
     bool is_missing = false;
+    // It reads the siblings as a type of the application, and its error stops the chain. `incompatible` says
+    // that it cannot read a sibling, and counts as a missing function.
+    bool is_typed = false;
 };
 
 // What came of a conflict.

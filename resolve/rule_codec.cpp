@@ -81,10 +81,13 @@ rule read_rule(byte_reader& in, const rule_functions& known) {
 void rule_functions::add(const rules& from) {
     for (const rule& one : from.all()) {
         if (one.check && !one.check->is_missing) checks_[one.check->name] = *one.check;
-        if (!one.how) continue;
-        for (const strategy& each : one.how->chain()) {
-            if (!each.is_missing) strategies_[each.name] = each;
-        }
+        if (one.how) add(one.how->chain());
+    }
+}
+
+void rule_functions::add(std::span<const strategy> all) {
+    for (const strategy& each : all) {
+        if (!each.is_missing) strategies_[each.name] = each;
     }
 }
 

@@ -13,6 +13,7 @@ class rule_functions {
 public:
     // Takes those of these rules, in place of others with their names.
     void add(const rules& from);
+    void add(std::span<const strategy> all);
     // An own strategy, or one that comes with weft. Else one that is marked as missing.
     [[nodiscard]] strategy strategy_named(const std::string& name) const;
     [[nodiscard]] bound_check check_named(const std::string& name) const;

@@ -121,6 +121,13 @@ std::vector<std::string> missing_in(std::span<const rule> all) {
 } // namespace
 
 result<rules> rules::make(std::vector<rule> all) {
+    for (std::size_t at = 0; at < all.size(); ++at) {
+        for (std::string& name : std::exchange(all[at].former_fields, {})) {
+            rule copy = all[at];
+            copy.field = std::move(name);
+            all.push_back(std::move(copy));
+        }
+    }
     if (all.size() > limits::rules_max) {
         return fail(errc::over_limit, std::to_string(all.size()) + " rules, limit " +
                                           std::to_string(limits::rules_max));
@@ -148,6 +155,10 @@ result<rules> rules::make(std::vector<rule> all) {
     std::vector<std::pair<std::string, bool>> of_fields;
     for (const rule& one : out.all_) {
         out.any_keeps_removes_ = out.any_keeps_removes_ || one.keeps_removes;
+        if (one.how && std::ranges::any_of(one.how->chain(), [](const strategy& each) {
+                return each.is_missing || each.is_typed;
+            }))
+            out.may_lack_function_ = true;
         if (!one.bounded()) continue;
         for (type_kind kind : {type_kind::lww_register, type_kind::mv_register, type_kind::counter,
                                type_kind::grow_counter}) {
@@ -162,6 +173,14 @@ result<rules> rules::make(std::vector<rule> all) {
     if (!out.all_.empty()) out.version_ = version_of(out.all_);
     out.missing_ = missing_in(out.all_);
     return out;
+}
+
+std::uint64_t rules::effect_version() const {
+    if (revision_ == 0 || empty()) return version_;
+    byte_writer out;
+    out.u64(version_);
+    for (const std::string& name : missing_) out.text(name);
+    return std::max<std::uint64_t>(XXH3_64bits(out.view().data(), out.size()), 1);
 }
 
 rules rules::at_revision(std::uint64_t revision) const {

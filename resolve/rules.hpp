@@ -42,6 +42,8 @@ struct rule {
     std::optional<value> min = {};
     std::optional<value> max = {};
     std::optional<bound_check> check = {};
+    // Other names of `field`. rules::make gives each a copy of this rule.
+    std::vector<std::string> former_fields = {};
 
     // Why a value is refused; empty if it is not.
     [[nodiscard]] std::string outside(const value& read) const;
@@ -95,12 +97,17 @@ public:
     [[nodiscard]] std::span<const rule> all() const; // most specific first
     // Differs where the rules do; 0 for none. Strategies count by their names.
     [[nodiscard]] std::uint64_t version() const { return version_; }
+    // As `version`, but it also differs where equal rules decide differently: by the functions that are
+    // missing, and because stored rules do not see the region of a device.
+    [[nodiscard]] std::uint64_t effect_version() const;
     // Of rules that are stored in the cluster; else 0. It is no part of `version`.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
     // The same rules under that revision.
     [[nodiscard]] rules at_revision(std::uint64_t revision) const;
     // The names of the strategies and checks that are missing in this process, in order.
     [[nodiscard]] const std::vector<std::string>& missing_functions() const { return missing_; }
+    // Whether a decision can have `lacks_function`.
+    [[nodiscard]] bool may_lack_function() const { return may_lack_function_; }
 
 private:
     std::vector<rule> all_;
@@ -108,6 +115,7 @@ private:
     std::uint64_t revision_ = 0;
     std::vector<std::string> missing_;
     bool any_keeps_removes_ = false;
+    bool may_lack_function_ = false;
 
     // The keys that some rules are about. A stem that is covered by a shorter one is left out.
     class keys {

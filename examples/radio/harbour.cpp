@@ -47,8 +47,9 @@ int main() {
     const auto place = std::filesystem::temp_directory_path() /
                        ("weft-radio-" + std::to_string(std::random_device()()));
     std::filesystem::create_directory(place);
-    radio::modem modem; // it outlives the replicas
-    std::thread event_loop([&modem] { modem.run(); });
+    radio::air air; // it and the modem outlive the replicas
+    radio::modem modem(air);
+    std::thread event_loop([&air] { air.run(); });
     int status = 0;
     try {
         run(place, modem);
@@ -56,7 +57,7 @@ int main() {
         std::fprintf(stderr, "%s\n", why.what());
         status = 1;
     }
-    modem.stop();
+    air.stop();
     event_loop.join();
     std::filesystem::remove_all(place);
     return status;

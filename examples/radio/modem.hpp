@@ -1,6 +1,6 @@
 #pragma once
 // Stands in for the library of a radio's maker. It has an event loop, and connections that carry small
-// packets reliably. All its functions but `post` and `stop` belong to the thread of `run`.
+// packets reliably. All its functions but `post` and `stop` belong to the thread of `air::run`.
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
@@ -17,12 +17,13 @@ namespace radio {
 
 inline constexpr std::size_t packet_bytes = 200;
 
+class air;
 class modem;
 
 // One end of a connection.
 class channel {
 public:
-    explicit channel(modem& of) : modem_(of) {}
+    explicit channel(air& of) : air_(of) {}
     std::function<void()>
         on_event; // bytes have arrived, there is room to send, or the other end has closed
 
@@ -51,29 +52,14 @@ private:
     friend class modem;
     void wake_other();
 
-    modem& modem_;
+    air& air_;
     std::weak_ptr<channel> other_;
     std::vector<std::byte> received_;
 };
 
-class modem {
+// The event loop that all radios share.
+class air {
 public:
-    using channel_handler = std::function<void(std::shared_ptr<channel>)>;
-
-    void listen(const std::string& station, channel_handler on_call) {
-        stations_[station] = std::move(on_call);
-    }
-    // `done` gets null if nobody answers.
-    void connect(const std::string& station, const channel_handler& done) {
-        if (!stations_.contains(station)) return done(nullptr);
-        const auto here = std::make_shared<channel>(*this);
-        const auto there = std::make_shared<channel>(*this);
-        here->other_ = there;
-        there->other_ = here;
-        stations_[station](there);
-        done(here);
-    }
-
     void post(std::function<void()> task) {
         const std::lock_guard hold(mutex_);
         tasks_.push_back(std::move(task));
@@ -94,15 +80,66 @@ public:
     }
 
 private:
+    friend class modem;
+
     std::mutex mutex_;
     std::condition_variable posted_;
     std::deque<std::function<void()>> tasks_;
-    std::map<std::string, channel_handler> stations_;
+    std::map<std::string, modem*> stations_;
     bool is_stopped_ = false;
 };
 
+// One radio.
+class modem {
+public:
+    using channel_handler = std::function<void(std::shared_ptr<channel>)>;
+    explicit modem(air& in) : air_(in) {}
+
+    void post(std::function<void()> task) { air_.post(std::move(task)); }
+    void listen(const std::string& station, channel_handler on_call) {
+        air_.stations_[station] = this;
+        on_call_ = std::move(on_call);
+    }
+    // `done` gets null if nobody answers.
+    void connect(const std::string& station, const channel_handler& done) {
+        const auto found = air_.stations_.find(station);
+        if (!is_on_ || found == air_.stations_.end() || !found->second->is_on_)
+            return done(nullptr);
+        const auto here = new_channel();
+        const auto there = found->second->new_channel();
+        here->other_ = there;
+        there->other_ = here;
+        found->second->on_call_(there);
+        done(here);
+    }
+    // A radio that is off loses its connections, and makes no new ones.
+    void set_power(bool is_on) {
+        is_on_ = is_on;
+        if (is_on) return;
+        for (const auto& weak : std::exchange(channels_, {})) {
+            const auto lost = weak.lock();
+            const auto handler = lost ? lost->on_event : nullptr;
+            if (lost) lost->close();
+            if (handler) handler();
+        }
+    }
+
+private:
+    std::shared_ptr<channel> new_channel() {
+        std::erase_if(channels_, [](const auto& one) { return one.expired(); });
+        auto fresh = std::make_shared<channel>(air_);
+        channels_.push_back(fresh);
+        return fresh;
+    }
+
+    air& air_;
+    channel_handler on_call_;
+    std::vector<std::weak_ptr<channel>> channels_;
+    bool is_on_ = true;
+};
+
 inline void channel::wake_other() {
-    modem_.post([weak = other_] {
+    air_.post([weak = other_] {
         const auto other = weak.lock();
         if (auto handler = other ? other->on_event : nullptr) handler();
     });

@@ -2,7 +2,7 @@
 //
 //   errors   a function returns WEFT_OK or an error's number. After an error no output is set
 //   memory   arguments are borrowed for the call. Each output is yours: give it to weft_free
-//   threads  every call may come from any thread. weft's threads never call you
+//   threads  every call may come from any thread. weft's threads call only your resolvers
 //   misuse   a handle that is null, freed or of another kind is WEFT_INVALID_ARGUMENT
 //   ABI      libweft_c.so.1 only gains functions and numbers. Those here, and weft_value, never change
 #ifndef WEFT_WEFT_H
@@ -27,7 +27,7 @@ enum {
     WEFT_NOT_FOUND = 4,          // no such object, field, peer or file
     WEFT_OUTDATED = 5,           // what a caller decided on has changed since it was read
     WEFT_BOUND_EXCEEDED = 6,     // beyond the rights of a bounded counter, or a rule's bound
-    WEFT_NESTED_TRANSACTION = 7, // this call is not allowed inside weft_transact
+    WEFT_NESTED_TRANSACTION = 7, // this call is not allowed inside weft_transact or a resolver
     WEFT_ABORTED = 8,            // the transaction's function asked to roll back
     WEFT_CLOSED = 9,             // the replica, link or file is closed
     WEFT_OVER_BUDGET = 10,       // the state or memory budget is full
@@ -285,6 +285,49 @@ weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape
 // null if it has no field. WEFT_WRONG_TYPE for counters, texts, sets, lists and maps, which do not record it.
 weft_code weft_last_write(weft_replica* replica, const char* key, weft_shape* shape,
                           const char* member, const weft_value** out);
+
+// ---- resolvers
+
+// One of several concurrent writes.
+typedef struct weft_sibling {
+    weft_value value;
+    const char* member; // who wrote it
+    const char* region;
+    uint64_t stamp; // a later write has a greater one; `stamp >> 16` is in Unix milliseconds
+} weft_sibling;
+typedef struct weft_decision weft_decision;
+
+// A function that decides conflicts. Rules name it as "custom(NAME)": docs/resolvers.md.
+typedef struct weft_resolver {
+    const char* name;
+    // The type of the values: that of this `member` of the shape. Without a member, the shape's first record,
+    // stored as one value. Without a shape, any single value. Only an optional type gets removes, as
+    // WEFT_NULL.
+    weft_shape* shape;
+    const char* member;
+    // Gets the siblings in no meaningful order, and calls weft_decide; if it does not, it defers. After an
+    // error the conflict waits, and after WEFT_INCOMPATIBLE it cannot be overwritten here either. The
+    // function must be pure. It runs on any thread, also on several at once, and often under the replica's
+    // lock. So calls on a replica, change or queue fail there with WEFT_NESTED_TRANSACTION.
+    weft_code (*function)(const weft_sibling* siblings, size_t count, weft_decision* decision,
+                          void* context);
+    void* context; // must be valid until the replica is closed
+} weft_resolver;
+
+// As weft_open, with resolvers. `key` is null, or as for weft_open_with_key.
+weft_code weft_open_with_resolvers(const char* directory, const char* options, const void* key,
+                                   size_t key_size, const weft_resolver* resolvers, size_t count,
+                                   weft_replica** out);
+// Inside a resolver: gives its result, which is copied. To take a sibling, give the address of its `value`.
+weft_code weft_decide(weft_decision* decision, const weft_value* result);
+// Inside a resolver: makes it fail, with this text for the event.
+weft_code weft_fail(weft_decision* decision, const char* why);
+// For interpreters, inside a resolver. If this thread may be about to decide more conflicts, it calls
+// `function` after the last, so the interpreter's lock can be kept until then. Otherwise WEFT_NOT_FOUND.
+weft_code weft_after_pass(void (*function)(void));
+// For tests: tries a resolver with up to 7 siblings in every order. WEFT_INVALID_ARGUMENT if results differ.
+weft_code weft_check_resolver(const weft_resolver* resolver, const weft_sibling* siblings,
+                              size_t count);
 
 // ---- events
 

@@ -1,19 +1,18 @@
 // weft._native: the functions of weft.h for the package. ../weft/_native.pyi has their types.
 //
 // A short call keeps the GIL, unless weft says that it is about to wait. A transaction runs Python under the
-// replica's lock; so while one is open, every call of another thread gives the GIL up first.
-#include "convert.h"
+// replica's lock; so while one is open, every call of another thread gives the GIL up first. Once there is a
+// resolver, every call does.
+#include "gil.h"
+#include "resolvers.h"
 
 #ifndef _WIN32
 #include <pthread.h>
-#include <unistd.h>
 #endif
 
 // ---- the GIL
 
 static int transactions; // that are open, or about to be
-static __thread bool in_transaction;
-static __thread PyThreadState* suspended;
 static weft_batch* spare_batch;
 
 static void release_gil(void) {
@@ -21,7 +20,7 @@ static void release_gil(void) {
 }
 
 static void begin_short_call(void) {
-    if (transactions > 0 && !in_transaction) release_gil();
+    if (has_resolvers || (transactions > 0 && !in_transaction)) release_gil();
     weft_before_wait(release_gil);
 }
 
@@ -130,7 +129,7 @@ static void free_arguments(const arguments* of) {
         arguments a = {.all = all};                                                                \
         PyObject* out = parse(&a, count, format) ? run_##name(&a) : NULL;                          \
         free_arguments(&a);                                                                        \
-        return out;                                                                                \
+        return has_resolvers ? unless_interrupted(out) : out;                                      \
     }                                                                                              \
     static PyObject* run_##name(__attribute__((unused)) const arguments* a)
 
@@ -147,15 +146,37 @@ FUNCTION(begin_exit, "") {
     return PyLong_FromLong(transactions);
 }
 
-FUNCTION(open, "vto") {
+FUNCTION(end_resolvers, "") { return PyLong_FromLong(end_resolvers()); }
+
+FUNCTION(open, "vtoo") {
     char* key = NULL;
     Py_ssize_t size = 0;
     if (a->all[2] != Py_None && PyBytes_AsStringAndSize(a->all[2], &key, &size) != 0) return NULL;
+    weft_resolver* resolvers = resolvers_from(a->all[3]);
+    if (resolvers == NULL) return NULL;
+    size_t count = (size_t)PyTuple_Size(a->all[3]);
     weft_replica* out = NULL;
-    weft_code code =
-        key == NULL ? LONG(weft_open(a->value.data, a->texts[0], &out))
-                    : LONG(weft_open_with_key(a->value.data, a->texts[0], key, (size_t)size, &out));
+    weft_code code = LONG(weft_open_with_resolvers(a->value.data, a->texts[0], key, (size_t)size,
+                                                   resolvers, count, &out));
+    PyMem_Free(resolvers);
     return new_handle(code, out, free_handle);
+}
+
+// The record is a list of lists: value, member, region and stamp.
+FUNCTION(check_resolver, "or") {
+    const weft_value* given = &a->records[0];
+    weft_resolver* checked = resolvers_from(a->all[0]);
+    if (checked == NULL) return NULL;
+    weft_sibling* all = PyMem_Calloc(given->count + 1, sizeof *all);
+    for (size_t at = 0; all != NULL && at < given->count; ++at) {
+        const weft_value* one = given->items[at].items;
+        all[at] = (weft_sibling){one[0], one[1].data, one[2].data, (uint64_t)one[3].integer};
+    }
+    PyObject* out = all == NULL ? PyErr_NoMemory()
+                                : nothing(LONG(weft_check_resolver(checked, all, given->count)));
+    PyMem_Free(all);
+    PyMem_Free(checked);
+    return out;
 }
 
 FUNCTION(area, "ht") {
@@ -270,28 +291,11 @@ static void call_body(void* function) {
     in_transaction = false;
 }
 
-#ifdef _WIN32
-// At exit Python ends a daemon thread here without unwinding its stack.
-static void call_without_unwinding(void* function) { call_body(function); }
-#else
-// At exit Python ends a daemon thread by unwinding its stack, which must not go on through weft.
-static void sleep_for_good(void* unused) {
-    (void)unused;
-    for (;;) pause();
-}
-
-static void call_without_unwinding(void* function) {
-    pthread_cleanup_push(sleep_for_good, NULL);
-    call_body(function);
-    pthread_cleanup_pop(0);
-}
-#endif
-
 static weft_code run_body(weft_replica* replica, void* function) {
     (void)replica;
-    call_without_unwinding(function);
+    call_without_unwinding(call_body, function);
     weft_code code = PyErr_Occurred() == NULL ? WEFT_OK : WEFT_ABORTED;
-    if (transactions > 1) release_gil();
+    if (transactions > 1 || has_resolvers) release_gil();
     return code;
 }
 
@@ -300,7 +304,7 @@ FUNCTION(transact, "hnoo") {
         return PyObject_CallFunction(raise_error, "sy", "closed", "the program is exiting");
     weft_change* change = NULL;
     weft_change** out = a->all[3] == Py_True ? &change : NULL;
-    if (transactions++ > 0) release_gil();
+    if (transactions++ > 0 || has_resolvers) release_gil();
     weft_before_wait(release_gil);
     weft_code code = end_call(weft_transact(a->handle, a->names[0], run_body, a->all[2], out));
     --transactions;
@@ -433,14 +437,15 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),     LISTED(begin_exit), LISTED(open),           LISTED(area),
-    LISTED(close),      LISTED(free),       LISTED(serve),          LISTED(link),
-    LISTED(commit),     LISTED(transact),   LISTED(in_transaction), LISTED(wait),
-    LISTED(get),        LISTED(peek),       LISTED(keys),           LISTED(count),
-    LISTED(contains),   LISTED(sql),        LISTED(attach),         LISTED(read_attachment),
-    LISTED(ask),        LISTED(watch),      LISTED(when),           LISTED(next),
-    LISTED(descriptor), LISTED(shape),      LISTED(read),           LISTED(find),
-    LISTED(last_write), LISTED(log),        LISTED(accept_tls),     {NULL, NULL, 0, NULL},
+    LISTED(set_up),        LISTED(begin_exit),    LISTED(open),           LISTED(area),
+    LISTED(close),         LISTED(free),          LISTED(serve),          LISTED(link),
+    LISTED(commit),        LISTED(transact),      LISTED(in_transaction), LISTED(wait),
+    LISTED(get),           LISTED(peek),          LISTED(keys),           LISTED(count),
+    LISTED(contains),      LISTED(sql),           LISTED(attach),         LISTED(read_attachment),
+    LISTED(ask),           LISTED(watch),         LISTED(when),           LISTED(next),
+    LISTED(descriptor),    LISTED(shape),         LISTED(read),           LISTED(find),
+    LISTED(last_write),    LISTED(log),           LISTED(accept_tls),     LISTED(check_resolver),
+    LISTED(end_resolvers), {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

@@ -20,6 +20,7 @@ from ._objects import Counter, List, Map, Set, Text
 from ._pending import Pending
 from ._query import Condition, Gaps, Page, WriteStamp, folded, search, where
 from ._replica import Replica, connect, open
+from ._resolvers import Resolver, Written, check_resolver, resolver
 from ._sql import Connection, Cursor
 from ._waiting import Change, Watch
 
@@ -27,9 +28,9 @@ __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "
            "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly",
            "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked",
            "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "Page",
-           "Pending", "ProgrammingError", "Replica", "Set", "Sibling", "Text", "TimedOut", "VoidChange", "Wait",
-           "Warning", "Watch", "Whole", "WriteStamp", "WrongKey", "WrongType", "connect", "folded", "open",
-           "register_converter", "search", "where"]
+           "Pending", "ProgrammingError", "Replica", "Resolver", "Set", "Sibling", "Text", "TimedOut", "VoidChange",
+           "Wait", "Warning", "Watch", "Whole", "WriteStamp", "Written", "WrongKey", "WrongType", "check_resolver",
+           "connect", "folded", "open", "register_converter", "resolver", "search", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

@@ -35,7 +35,7 @@ def _log(event: dict[str, str]) -> None:
 
 
 class _Forwarder:
-    """weft's threads never call Python. So events wait in a queue, which a thread of this class reads."""
+    """weft's threads call Python only for resolvers. So events wait in a queue, which a thread of this class reads."""
 
     def __init__(self) -> None:
         self.queue, self.lock, self.has_ended = _native.log(), threading.RLock(), False

@@ -14,6 +14,7 @@ from ._area import Area, open_stores
 from ._devices import Device, Wait, device_body, device_from, waits_from
 from ._errors import Closed, Error, Forbidden, InvalidArgument, Locked, NotFound, NotHeld, exiting
 from ._pending import Pending, pending_from
+from ._resolvers import Resolver, for_native
 from ._sql import Connection
 from ._store import Store, checked_ack
 from ._waiting import Watch, interruptible, milliseconds
@@ -160,14 +161,16 @@ class Replica(Area):
 
 
 def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: float | None = 30,
-         lock_wait: float | None = 0, **options: Any) -> Replica:
+         lock_wait: float | None = 0, resolvers: Iterable[Resolver[Any]] = (), **options: Any) -> Replica:
     """Opens or makes the replica in a directory.
 
     Each write waits for `ack`, for at most `timeout` seconds: "memory", "disk", "replicated=K" or "majority".
     While another process has the directory, this waits for up to `lock_wait` seconds, and then raises Locked.
+    `resolvers` are the functions that conflict rules may name (docs/resolvers.md).
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
     `secret`, which names a file. `dir_key` encrypts the directory: it names a key file, or is the key as bytes."""
     checked_ack(ack)
+    functions = for_native(resolvers)
     level = _events.begin(os.fsdecode(directory), options.get("log_level") is not None)
     if options.get("log_level") is None and options.get("log_format") != "json":
         options["log_level"] = level
@@ -181,7 +184,7 @@ def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: flo
     end = time.monotonic() + milliseconds(lock_wait) / 1000
     while True:
         try:
-            handle = interruptible(lambda: _native.open(path, text, key))
+            handle = interruptible(lambda: _native.open(path, text, key, functions))
             return Replica(Store(handle, "", ack, timeout), os.fsdecode(path))
         except Locked as why:
             if time.monotonic() >= end:
@@ -210,6 +213,15 @@ def _save_all() -> None:
 
 
 @atexit.register
+def _end() -> None:
+    try:
+        _close_all()
+    finally:  # no thread of weft may take the GIL while Python ends
+        end = time.monotonic() + EXIT_WAIT_S
+        while _native.end_resolvers() > 0 and time.monotonic() < end:
+            time.sleep(0.01)
+
+
 def _close_all() -> None:
     exiting.set()
     end = time.monotonic() + EXIT_WAIT_S

@@ -17,7 +17,8 @@ elif get_option('wheel_library') == ''
 else
   c_interface = declare_dependency(link_args: get_option('wheel_library') / 'libweft_c.so')
 endif
-python_package += shared_module('_native', '../native/convert.c', '../native/module.c',
+python_package += shared_module('_native', '../native/convert.c', '../native/gil.c', '../native/module.c',
+  '../native/resolvers.c',
   name_prefix: '',
   name_suffix: 'abi3.so',
   include_directories: include_directories('../../include'),
@@ -41,6 +42,7 @@ python_sources = [
   '_objects.py',
   '_pending.py', '_query.py',
   '_replica.py',
+  '_resolvers.py',
   '_sql.py',
   '_store.py',
   '_system.py',

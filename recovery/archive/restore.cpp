@@ -350,11 +350,20 @@ private:
         return built;
     }
 
+    // A backup of one area may be newer than the common area, or the only one.
+    [[nodiscard]] bool may_outdate_common() const {
+        return options_.when.is_latest() || report_.upto.empty();
+    }
+
     // Only the first area that is rebuilt may tell the time of a version vector or a change.
     result<void> settle_rules() {
         const std::uint64_t wall_ms = moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX;
         rule_note noted = rules_.at(store_, {wall_ms, options_.when.at, report_.from});
-        if (!with_common_ && noted.stored.revision > 0) {
+        if (!with_common_ && noted.stored.revision == 0)
+            noted.stored =
+                stored_rules_at(store_, options_.when, moments_.wall_ms(), time_.wall_ms());
+        if (!common_.replaces && may_outdate_common() &&
+            noted.stored.revision > stored_rules_in(common_.image.objects).revision) {
             auto stored =
                 store_rules_in(common_.image, common_.who, replica_id{random_.draw() | 1U},
                                noted.stored, time_.wall_ms());
@@ -511,7 +520,7 @@ private:
              archive->members().value_or(std::map<std::string, std::uint64_t>{}))
             archiving_.insert(member);
         for (const listed_backup& one : archive->backups()) archiving_.insert(one.what.member);
-        if (!options_.areas.empty()) rules_.add_backups(archive->backups());
+        if (!options_.areas.empty() || may_outdate_common()) rules_.add_backups(archive->backups());
         ++report_.areas;
         return take(area, *archive, std::move(*built));
     }

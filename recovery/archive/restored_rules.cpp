@@ -8,6 +8,19 @@
 
 namespace weft {
 
+stored_rules stored_rules_at(object_store& from, const wanted_moment& when, std::uint64_t wall_ms,
+                             std::uint64_t now_ms) {
+    auto archive = archive_reader::open(from);
+    if (!archive) return {};
+    const bool is_of_one_area = !when.before.empty() || parse_vector(when.at);
+    const auto found =
+        is_of_one_area ? archive->at_time(wall_ms) : find_moment(*archive, when, now_ms);
+    if (!found) return {};
+    const auto built = rebuild(*archive, *found, when.is_latest(),
+                               [](std::string_view key) { return key == rules_key; });
+    return built ? stored_rules_in(built->image.objects) : stored_rules();
+}
+
 result<void> store_rules_in(state_image& common, identity& who, replica_id by,
                             const stored_rules& set, std::uint64_t now_ms) {
     who.earlier.add(by, true);

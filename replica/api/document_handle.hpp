@@ -11,7 +11,7 @@ result<void> create_document(store_access& in, const object_path& key);
 // A document: a map that is removed as a whole. A remove also takes away concurrent writes of other members.
 // An object that is put under the same key later has nothing of the removed one.
 //
-//   create   only a `put` of the whole object creates it
+//   create   only a `put` of the whole object, or an `upsert`, creates it
 //   errors   every other write is not_found where the object is not there, also through handles on its fields
 //   place    it has a key of its own, and is no field of another map
 class document_handle : public map_handle {
@@ -28,6 +28,13 @@ public:
         return access_->together([&](store_access& all) {
             if (auto made = create_document(all, path_); !made) return made;
             return map_handle(all, path_).put(content);
+        });
+    }
+    // As map_handle::upsert.
+    template <has_fields Struct, std::invocable<Struct&> Change>
+    result<void> upsert(Change change) {
+        return struct_codec::upsert<Struct>(*access_, path_, change, [this](store_access& all) {
+            return create_document(all, path_);
         });
     }
     [[nodiscard]] result<bool> exists() const; // a plain map of that key does not count

@@ -622,13 +622,7 @@ public:
     result<void> update(Change change) {
         return struct_codec::with_struct<Struct>(
             *access_, path_, [&](store_access& all, Struct& content) {
-                member_tree before = struct_codec::tree_of(content);
-                if constexpr (std::is_void_v<std::invoke_result_t<Change, Struct&>>) {
-                    change(content);
-                } else if (result<void> changed = change(content); !changed) {
-                    return changed;
-                }
-                return write_members(all, path_, &before, struct_codec::tree_of(content), true);
+                return struct_codec::change_struct(all, path_, change, content);
             });
     }
     // Makes the compiler warn of a forgotten `&`.
@@ -637,6 +631,13 @@ public:
     [[deprecated("the function takes a copy of the record, so update writes nothing: add an &")]]
     result<void> update(Change change) {
         return update<Struct>([&](Struct& content) { return change(content); });
+    }
+    // As `update`, but if the map is absent, `change` gets a struct with its defaults. Members that keep
+    // their default are not stored, so two replicas that make the struct at once keep both their changes.
+    template <has_fields Struct, std::invocable<Struct&> Change>
+    result<void> upsert(Change change) {
+        return struct_codec::upsert<Struct>(*access_, path_, change,
+                                            [](store_access&) { return result<void>(); });
     }
     // Saves a form: writes what differs between the struct as it was read and as it was edited. What others
     // changed meanwhile stays. Further error: outdated if an edited element of a vector is gone, if edited

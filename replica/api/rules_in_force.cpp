@@ -69,7 +69,8 @@ void adopt_rules(replica& any_area, rules fresh, std::function<void(result<void>
 result<rules_in_force> rules_of(replica& any_area) {
     return any_area.area("").engine().with_open_core([](core& c) -> result<rules_in_force> {
         const rule_keeper& keeper = c.common->rule_keeper;
-        return rules_in_force{c.conflicts().rules(), keeper.overrides_given(), keeper.warnings()};
+        return rules_in_force{c.conflicts().rules(), keeper.overrides_given(),
+                              keeper.warnings(c.links.peers.reach.older())};
     });
 }
 
@@ -77,6 +78,9 @@ result<commit> set_rules(replica& any_area, const rules& fresh) {
     replica common = any_area.area("");
     driver& engine = common.engine();
     const rules timed = watched(fresh, engine.environment());
+    const auto may =
+        engine.with_open_core([&](core& c) { return c.common->rule_keeper.as_next(fresh); });
+    if (!may) return fail(may.error());
     auto made = common.transact(
         [&](transaction&) { return engine.unlocked_core().common->rule_keeper.store_next(timed); });
     if (!made) return made;

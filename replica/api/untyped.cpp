@@ -362,6 +362,7 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
         auto there = here.types();
         if (!there) return fail(there.error());
         std::optional<value> content;
+        result<void> is_known; // what others read in the register
         std::vector<std::string> fields;
         std::int64_t moment_ms = never_ms;
         auto was_read = all.read([&](const state_view& now) {
@@ -372,8 +373,11 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
                     if (child.value.live()) fields.emplace_back(child.key.name());
                 }
             }
-            if (const object* one = now.objects.find(path, {type_kind::lww_register}))
+            if (const object* one = now.objects.find(path, {type_kind::lww_register})) {
                 content = one_value_in(*one, path, {type_kind::lww_register}, now.conflicts);
+                is_known =
+                    now.conflicts.check_decidable(path, {type_kind::lww_register}, *one->writes());
+            }
         });
         if (!was_read) return was_read;
         for (const std::string& field : fields) {
@@ -382,6 +386,7 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
             out += *below;
         }
         if (!content || !can_read_as({to}, *content)) return {};
+        if (!is_known) return is_known;
         auto beside = here.as(type_id{to}).types();
         if (!beside || !beside->empty())
             return beside ? fail(errc::wrong_type, place() + " holds a " + to_string(type_id{to}) +

@@ -149,14 +149,18 @@ result<std::uint64_t> untyped_handle::convert_to_maps() const {
     auto done = access_->together([&](store_access& all) -> result<void> {
         const untyped_handle here(all, path_);
         std::optional<value> content;
+        result<void> is_known;                                 // what others read in the register
         std::vector<std::string> below;                        // fields and objects
         std::vector<std::pair<std::uint64_t, value>> elements; // that are JSON objects
         std::int64_t moment_ms = never_ms;
         auto was_read = here.look([&](const state_view& now,
                                       std::span<const std::string_view> path) {
             moment_ms = now.objects.moment_of(path_.key());
-            if (const object* one = find_shown(now, path, {type_kind::lww_register}))
+            if (const object* one = find_shown(now, path, {type_kind::lww_register})) {
                 content = one_value_in(*one, path, {type_kind::lww_register}, now.conflicts);
+                is_known =
+                    now.conflicts.check_decidable(path, {type_kind::lww_register}, *one->writes());
+            }
             if (const object* map = find_shown(now, path, {type_kind::map})) {
                 for (const child_entry& child : map->as<map_store>().children()) {
                     if (child.value.live()) below.emplace_back(child.key.name());
@@ -182,6 +186,7 @@ result<std::uint64_t> untyped_handle::convert_to_maps() const {
             ++out;
         }
         if (!content || !has_maps(*content) || is_object_name(path_.last())) return {};
+        if (!is_known) return is_known;
         ++out;
         result<void> written = here.as(type_id{type_kind::lww_register}).remove();
         if (written) written = write_as_maps(here, *content);

@@ -114,7 +114,8 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
             if (member_ == nullptr) return opened;
         } else if (area.summary.archived_at != archive_.hash && archive_.hash != 0) {
             archive_.lacks.push_back(name);
-        } else if (had_other_rules || area.summary.rules_version != rules_.in_force.version()) {
+        } else if (had_other_rules ||
+                   area.summary.rules_version != rules_.in_force.effect_version()) {
             rules_.outdated.push_back(name);
         }
     }
@@ -348,7 +349,8 @@ void area_set::follow_rules() {
     };
     for (const auto& [name, area] : held_) {
         if (area.open && !area.open->closing && adopt_in(*area.open->engine)) continue;
-        if (area.summary.hash != 0 && area.summary.rules_version != rules_.in_force.version())
+        if (area.summary.hash != 0 &&
+            area.summary.rules_version != rules_.in_force.effect_version())
             rules_.outdated.push_back(name);
     }
     tick_soon();

@@ -37,7 +37,7 @@ struct area_summary {
     // As they were when the area was closed, without `area` and `wanted`. Nothing if nobody counted them.
     std::optional<attachment_totals> attachments;
     std::optional<area_pending> pending; // the same
-    std::uint64_t rules_version = 0;     // of the rules by which the conflicts were counted
+    std::uint64_t rules_version = 0;     // rules::effect_version, when the conflicts were counted
     std::uint64_t conflicts = 0;         // also those that a rule has decided
     // The file does not have the rest. An area with expired objects is opened after a start.
     std::uint64_t expired_objects = 0;

@@ -103,7 +103,7 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     version_vector elsewhere = decisions.links.holders.elsewhere();
     elsewhere.join(confirmed);
     out.only_here = seen.operations_beyond(elsewhere);
-    out.rules_version = decisions.conflicts().rules().version();
+    out.rules_version = decisions.conflicts().rules().effect_version();
     out.conflicts = decisions.conflicts().all().size();
     out.conflicts_waiting = decisions.conflicts().waiting();
     out.conflicts_failing = decisions.conflicts().failing();

@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/state/device_list.hpp"
 
 #include <tuple>
 #include <utility>
@@ -10,13 +11,22 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t store_rules_again_ms = 5'000;
+constexpr std::int64_t follow_lower_rules_ms = 20'000;
+
+bool has_priority(const rule& one) {
+    return one.how && std::ranges::any_of(one.how->chain(), [](const strategy& each) {
+               return !each.prefers.empty();
+           });
+}
 
 } // namespace
 
 rule_keeper::rule_keeper(const replica_options& options, step_context& step, history& history,
-                         local_changes& changes, const member_registration& registration)
+                         local_changes& changes, const member_registration& registration,
+                         const sessions& sessions)
     : options_(options), step_(step), history_(history), changes_(changes),
-      registration_(registration), given_(options.conflict_rules) {
+      registration_(registration), sessions_(sessions), given_(options.conflict_rules) {
+    functions_.add(options.resolvers);
     functions_.add(given_);
 }
 
@@ -26,7 +36,7 @@ void rule_keeper::replace_given(rules given) {
 }
 
 void rule_keeper::give(rules given) {
-    WEFT_CHECK(given.revision() == 0 || !options_.is_device());
+    WEFT_CHECK(given.revision() == 0 || !(options_.is_device() || options_.read_only));
     given_ = std::move(given);
     functions_.add(given_);
     is_stale_ = true;
@@ -34,10 +44,36 @@ void rule_keeper::give(rules given) {
 
 void rule_keeper::hear(stored_rules told, std::uint64_t restored_ms) {
     WEFT_CHECK(options_.is_device());
-    if (std::pair(restored_ms, told.rank()) <= std::pair(restored_ms_, stored_.rank())) return;
+    if (std::pair(restored_ms, told.rank()) <= std::pair(restored_ms_, stored_.rank())) {
+        if (told.rank() != stored_.rank() && (!lower_ || lower_->set.rank() != told.rank()))
+            lower_ = {std::move(told), restored_ms};
+        return;
+    }
     stored_ = std::move(told);
     restored_ms_ = restored_ms;
+    lower_.reset();
     is_stale_ = true;
+}
+
+bool rule_keeper::follow_lower() {
+    std::size_t stating = 0;
+    std::size_t linked = 0;
+    for (const auto& [id, s] : sessions_) {
+        if (!s.open || !s.has(feature_stored_rules)) continue;
+        ++linked;
+        const std::uint64_t revision = s.greeting.rules_revision;
+        if (std::pair(revision, revision == 0 ? 0 : s.greeting.rules_version) == lower_->set.rank())
+            ++stating;
+    }
+    const bool is_agreed = stating > 0 && stating == linked;
+    lower_->due = is_agreed ? std::min(lower_->due, step_.now.after_ms(follow_lower_rules_ms))
+                            : instant::never();
+    if (step_.now < lower_->due) return false;
+    stored_ = std::move(lower_->set);
+    restored_ms_ = lower_->restored_ms;
+    lower_.reset();
+    is_stale_ = true;
+    return true;
 }
 
 std::optional<rules> rule_keeper::choose() {
@@ -84,6 +120,8 @@ void rule_keeper::report(const rules& chosen) {
 }
 
 result<rules> rule_keeper::as_next(const rules& fresh) const {
+    if (options_.is_device())
+        return fail(errc::forbidden, "a device cannot set conflict rules: do that at a member");
     rule_functions known = functions_;
     known.add(fresh);
     auto out = decode_rules(encode_rules(fresh), known);
@@ -94,11 +132,9 @@ result<rules> rule_keeper::as_next(const rules& fresh) const {
 }
 
 result<void> rule_keeper::store_next(const rules& fresh) {
-    if (options_.is_device())
-        return fail(errc::forbidden, "a device cannot set conflict rules: do that at a member");
-    if (auto joined = registration_.check_joined(); !joined) return joined;
     auto next = as_next(fresh);
     if (!next) return fail(next.error());
+    if (auto joined = registration_.check_joined(); !joined) return joined;
     if (auto written = write(to_stored(*next)); !written) return written;
     functions_.add(fresh);
     return {};
@@ -124,7 +160,8 @@ void rule_keeper::store_given() {
 }
 
 instant rule_keeper::due() const {
-    if (given_.revision() <= stored_.revision || options_.read_only) return instant::never();
+    if (lower_) return lower_->due;
+    if (given_.revision() <= stored_.revision) return instant::never();
     return std::max(next_try_, registration_.writes_from());
 }
 
@@ -132,7 +169,7 @@ bool rule_keeper::overrides_given() const {
     return !given_.empty() && given_.version() != in_force().version();
 }
 
-std::vector<std::string> rule_keeper::warnings() const {
+std::vector<std::string> rule_keeper::warnings(const std::set<std::string>& older) const {
     std::vector<std::string> out;
     const std::string revision = "revision " + std::to_string(stored_.revision);
     if (unreadable_) {
@@ -146,6 +183,18 @@ std::vector<std::string> rule_keeper::warnings() const {
                       " sets of rules were stored at the same time as " + revision +
                       ", and only one holds. Check it with 'weft rules', and set the "
                       "right rules again");
+    }
+    if (given_.revision() > stored_.revision) {
+        out.push_back(
+            "revision " + std::to_string(given_.revision()) +
+            " of this member's options is in force here, but is not stored in the cluster yet");
+    }
+    if (!older.empty() && in_force().revision() > 0 &&
+        std::ranges::any_of(in_force().all(), has_priority) &&
+        count_devices(history_.state()) > 0) {
+        out.push_back("'" + *older.begin() +
+                      "' runs an earlier release, where the region of a device counts in a "
+                      "priority. It may read other values until it is upgraded");
     }
     std::string names;
     for (const std::string& name : in_force().missing_functions())

@@ -1,9 +1,11 @@
 #pragma once
 #include "replica/cluster/member_registration.hpp"
+#include "replica/links/sessions.hpp"
 #include "replica/state/stored_rules.hpp"
 #include "resolve/rule_codec.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,12 +19,14 @@ namespace weft {
 class rule_keeper {
 public:
     rule_keeper(const replica_options& options, step_context& step, history& history,
-                local_changes& changes, const member_registration& registration);
+                local_changes& changes, const member_registration& registration,
+                const sessions& sessions);
 
     void give(rules given);          // at the start
     void replace_given(rules given); // later
-    // On a device. A member's set counts if that member's cluster was restored later, or else if the set
-    // ranks higher. So two members cannot make a device alternate.
+    // On a device. A member's set counts at once if that member's cluster was restored later, or else if the
+    // set ranks higher. A lower one counts when all linked members have stated it for a while, as after a
+    // disk went back. So two members that are linked at once cannot make a device alternate.
     void hear(stored_rules told, std::uint64_t restored_ms);
     [[nodiscard]] std::uint64_t restored_ms() const { return restored_ms_; }
 
@@ -33,15 +37,17 @@ public:
     // In the open change: stores them under the next revision.
     [[nodiscard]] result<void> store_next(const rules& fresh);
 
-    // Stores the given rules once this member may write.
-    void tick() {
+    // Stores the given rules once this member may write. True if `choose` has news.
+    [[nodiscard]] bool tick() {
         if (given_.revision() > stored_.revision) store_given();
+        return lower_ && follow_lower();
     }
     [[nodiscard]] instant due() const;
 
     // Whether the application has given rules that differ from those in force.
     [[nodiscard]] bool overrides_given() const;
-    [[nodiscard]] std::vector<std::string> warnings() const;
+    // `older` has the members of 0.5.0 and before.
+    [[nodiscard]] std::vector<std::string> warnings(const std::set<std::string>& older) const;
     // Grows whenever `choose` gives rules.
     [[nodiscard]] std::uint64_t news() const { return news_; }
     void check_invariants() const;
@@ -50,6 +56,7 @@ private:
     [[nodiscard]] const rules& in_force() const { return options_.conflict_rules; }
     [[nodiscard]] result<void> write(const stored_rules& fresh);
     void store_given();
+    [[nodiscard]] bool follow_lower();
     void report(const rules& chosen);
 
     const replica_options& options_;
@@ -57,6 +64,7 @@ private:
     history& history_;
     local_changes& changes_;
     const member_registration& registration_;
+    const sessions& sessions_;
 
     rules given_;
     rule_functions functions_;
@@ -68,6 +76,12 @@ private:
     bool has_new_functions_ = false;
     instant next_try_; // to store the given rules
     std::uint64_t news_ = 0;
+    struct lower_set {
+        stored_rules set;
+        std::uint64_t restored_ms = 0;
+        instant due = instant::never(); // while all linked members state it
+    };
+    std::optional<lower_set> lower_; // that a member has told this device
 };
 
 } // namespace weft

@@ -9,6 +9,7 @@
 #include "replica/state/moved_documents.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/storage/block_store.hpp"
+#include "resolve/decision_pass.hpp"
 
 #include <algorithm>
 
@@ -393,6 +394,7 @@ void history::note_for_followers(const operation& op, const contested& where) {
 
 void history::apply_changes(decoded_run& run, const known_origin& from, bool replaying) {
     read_gate::change meanwhile(readers_);
+    const decision_pass pass;
     bool notifies = !replaying && subscribers_.of_changes();
     version_vector& seen = dependencies_.open(run.header.origin);
     formats_.hold(run.operations);

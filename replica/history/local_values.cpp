@@ -76,7 +76,7 @@ result<void> local_changes::remove_ruled_out(const operation& op) {
 // A remove and a resolution say what they mean, whatever this replica reads.
 result<void> local_changes::check_decidable(const operation& op) {
     const conflict_index& conflicts = arbiter_.conflicts();
-    if (conflicts.rules().missing_functions().empty() ||
+    if (!conflicts.rules().may_lack_function() ||
         (op.what != action::write && op.what != action::increment) || !is_register(op.type.kind) ||
         !conflicts.all().contains({owned_path(op.path), op.type}))
         return {};

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "base/shell_word.hpp"
+#include "resolve/decision_pass.hpp"
 
 namespace weft {
 namespace {
@@ -25,6 +26,7 @@ receiver::receiver(const replica_options& options, step_context& step, const own
       acks_(acks), forks_(forks) {}
 
 void receiver::on_runs(session& s, const runs_message& runs) {
+    const decision_pass pass;
     peer_entry* entry = sessions_.entry_of(s);
     for (const shared_bytes& run : runs.runs) {
         s.flow.taken_bytes += run.view.size();

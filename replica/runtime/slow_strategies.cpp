@@ -56,20 +56,27 @@ auto timed(watch& by, const std::string& name, const std::function<std::string()
     }
 }
 
+strategy timed_strategy(const std::shared_ptr<watch>& by, const strategy& inner) {
+    strategy out = inner;
+    out.resolve = [by, inner](const conflict& what) {
+        auto of = [&what] {
+            return std::to_string(what.siblings.size()) + " siblings of '" + what.path.front() +
+                   "'";
+        };
+        return timed(*by, inner.name, of, [&] { return inner.resolve(what); });
+    };
+    return out;
+}
+
 } // namespace
+
+strategy watched(const strategy& one, env& environment) {
+    return timed_strategy(std::make_shared<watch>(environment), one);
+}
 
 rules watched(const rules& all, env& environment) {
     auto by = std::make_shared<watch>(environment);
-    auto strategy_of = [&](const strategy& inner) {
-        auto resolve = [by, inner](const conflict& what) {
-            auto of = [&what] {
-                return std::to_string(what.siblings.size()) + " siblings of '" + what.path.front() +
-                       "'";
-            };
-            return timed(*by, inner.name, of, [&] { return inner.resolve(what); });
-        };
-        return strategy{inner.name, resolve, inner.prefers, inner.is_missing};
-    };
+    auto strategy_of = [&by](const strategy& inner) { return timed_strategy(by, inner); };
     auto check_of = [&](const rule& one) {
         auto violated = [by, inner = *one.check, key = one.key](const value& read) {
             auto of = [&key] { return "a value of '" + (key.empty() ? "*" : key) + "'"; };

@@ -12,5 +12,6 @@ namespace weft {
 //   threads  any; reports are posted to the loop
 //   lifetime the environment outlives the result, and its copies
 [[nodiscard]] rules watched(const rules& all, env& environment);
+[[nodiscard]] strategy watched(const strategy& one, env& environment);
 
 } // namespace weft

@@ -3,6 +3,7 @@
 #include "base/check.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/types/devices.hpp"
+#include "resolve/decision_pass.hpp"
 
 #include <algorithm>
 #include <set>
@@ -203,7 +204,7 @@ conflict_index conflict_index::of_other_rules(weft::rules all) const {
 
 result<void> conflict_index::check_decidable(path_view path, type_id type,
                                              const register_store<value>& writes) const {
-    if (rules_.missing_functions().empty() || writes.size() < 2) return {};
+    if (!rules_.may_lack_function() || writes.size() < 2) return {};
     const auto found = conflict_at(path, type, writes);
     if (!found || !found->made.lacks_function) return {};
     const std::vector<sibling>& all = found->what.siblings;
@@ -212,12 +213,12 @@ result<void> conflict_index::check_decidable(path_view path, type_id type,
     const auto why = std::ranges::find(found->made.failed.rbegin(), found->made.failed.rend(),
                                        errc::incompatible, &error::code);
     return fail(errc::incompatible,
-                weft::shown(path) + " has concurrent values, and " + why->detail +
-                    " that decides among them. Use a replica that has it, or settle the conflict");
+                weft::shown(path) + " has concurrent values that cannot be decided here (" +
+                    why->detail + "). Use a replica that can decide them, or settle the conflict");
 }
 
 result<void> conflict_index::check_decidable(const keyspace& state, std::string_view key) const {
-    if (rules_.missing_functions().empty()) return {};
+    if (!rules_.may_lack_function()) return {};
     for (const place& where : contested_in(state, key)) {
         const std::vector<std::string_view> path = path_views(where.path);
         const object* there = is_register(where.type.kind) ? state.find(path, where.type) : nullptr;
@@ -444,6 +445,7 @@ std::uint64_t conflict_index::hash_of_readings(const keyspace& state, std::strin
 
 void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out,
                              const std::optional<std::vector<std::string>>& keys) {
+    const decision_pass pass;
     std::vector<place> before;
     for (const auto& [where, one] : open_) before.push_back(where);
     for (place& where : before) {
@@ -465,6 +467,7 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
 }
 
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
+    const decision_pass pass;
     std::vector<std::string_view> path;
     walk_all(state, path, [&](type_id type) {
         auto found = conflict_at(state, path, type);

@@ -162,7 +162,7 @@ public:
     [[nodiscard]] bool may_hide() const { return rules_.any_keeps_removes() || hiding_ > 0; }
     // Whether a local write has to look at the conflicts on its path first.
     [[nodiscard]] bool guards_writes() const {
-        return !open_.empty() && (may_hide() || !rules_.missing_functions().empty());
+        return !open_.empty() && (may_hide() || rules_.may_lack_function());
     }
     // The memory that open conflicts take, about. It is part of what a state takes.
     [[nodiscard]] std::uint64_t state_bytes() const { return bytes_; }

@@ -396,9 +396,11 @@ concept takes_copy = requires(Change change) {
     struct_codec::by_value<Struct>(&Change::template operator()<Struct>);
 };
 
-// Reads the struct at `path`, and calls `write` with it, in one transaction.
-template <class Struct, class Write>
-[[nodiscard]] result<void> with_struct(store_access& in, const object_path& path, Write write) {
+// Reads the struct at `path`, and calls `write` with it, in one transaction. If it is not there, the result
+// is that of `if_absent`.
+template <class Struct, class Write, class Absent>
+[[nodiscard]] result<void> with_struct(store_access& in, const object_path& path, Write write,
+                                       Absent if_absent) {
     return in.together([&](store_access& all) -> result<void> {
         result<std::optional<Struct>> found;
         std::optional<element_fragment> left_out;
@@ -409,9 +411,57 @@ template <class Struct, class Write>
         if (!done || !found) return fail(done ? found.error() : done.error());
         if (*found) return write(all, **found);
         if (auto known = all.check_known(path); !known) return known;
+        return if_absent(all);
+    });
+}
+// The same; not_found if it is not there.
+template <class Struct, class Write>
+[[nodiscard]] result<void> with_struct(store_access& in, const object_path& path, Write write) {
+    return struct_codec::with_struct<Struct>(in, path, write, [&](store_access&) -> result<void> {
         return fail(errc::not_found, shown(object_path::parts(path)) +
                                          " is not there, or was deleted; `put` makes it");
     });
+}
+
+// Calls the function of an update, which may return a result.
+template <class Struct, class Change>
+[[nodiscard]] result<void> call_change(Change& change, Struct& content) {
+    if constexpr (std::is_void_v<std::invoke_result_t<Change, Struct&>>) {
+        change(content);
+        return {};
+    } else {
+        return change(content);
+    }
+}
+
+// Lets `change` edit the struct that is stored at `path`, and writes the members that changed.
+template <class Struct, class Change>
+[[nodiscard]] result<void> change_struct(store_access& all, const object_path& path, Change& change,
+                                         Struct& content) {
+    const member_tree before = struct_codec::tree_of(content);
+    if (auto changed = struct_codec::call_change(change, content); !changed) return changed;
+    return write_members(all, path, &before, struct_codec::tree_of(content), true);
+}
+
+// As map_handle::upsert. `create` is called before the first write of a new struct.
+template <class Struct, class Change, class Create>
+[[nodiscard]] result<void> upsert(store_access& in, const object_path& path, Change& change,
+                                  Create create) {
+    static_assert(!takes_copy<Change, Struct>, "the function takes a copy of the record: add an &");
+    auto if_there = [&](store_access& all, Struct& content) {
+        return struct_codec::change_struct(all, path, change, content);
+    };
+    auto if_absent = [&](store_access& all) -> result<void> {
+        const object_path::parts parts(path);
+        std::optional<unreadable_object> failure;
+        Struct content{};
+        struct_codec::read_map({nullptr, parts, nullptr, failure}, content);
+        const member_tree defaults = struct_codec::tree_of(content);
+        if (auto changed = struct_codec::call_change(change, content); !changed) return changed;
+        if (auto made = create(all); !made) return made;
+        return write_new_members(all, path, defaults, struct_codec::tree_of(content));
+    };
+    return struct_codec::with_struct<Struct>(in, path, if_there, if_absent);
 }
 
 } // namespace weft::struct_codec

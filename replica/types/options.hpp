@@ -204,8 +204,11 @@ struct replica_options {
     // limits::further_addresses_max. Others try the first address, and then these in their order.
     std::vector<std::string> advertise_also = {};
     // Above 0, a member stores `conflict_rules` in the cluster under this revision, unless the cluster has
-    // this revision or a higher one. All members and devices then read by them. A device ignores this.
+    // this revision or a higher one. All members and devices then read by them. A device or a read-only
+    // member ignores this.
     std::uint64_t rules_revision = 0;
+    // Functions that stored rules may name, beside those in `conflict_rules`.
+    std::vector<strategy> resolvers = {};
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

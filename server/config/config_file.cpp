@@ -25,7 +25,18 @@ class config_reader : public toml_reader {
 public:
     using toml_reader::toml_reader;
 
-    bool names_functions = false; // as in parse_rules_file
+    bool names_functions = false;        // as in parse_rules_file
+    std::span<const strategy> resolvers; // that this process has
+
+    result<resolver> read_resolver(std::string_view text) const {
+        auto parsed = parse_with_customs(text, resolvers);
+        if (!parsed || names_functions) return parsed;
+        const auto lacked = std::ranges::find_if(parsed->chain(), &strategy::is_missing);
+        if (lacked == parsed->chain().end()) return parsed;
+        return fail(errc::invalid_argument, "this process has no resolver '" + lacked->name +
+                                                "'. A program gives it when it opens the replica; "
+                                                "for a node, store the rule with 'weft rules set'");
+    }
 
     setters add_store_options(store_options& into) const {
         return {
@@ -69,7 +80,7 @@ public:
              [&](const toml::node& there) -> result<void> {
                  auto how = there.value_exact<std::string>();
                  if (!how) return fail(at(there, "expected strategies in quotes"));
-                 auto parsed = names_functions ? parse_with_customs(*how) : parse_resolver(*how);
+                 auto parsed = read_resolver(*how);
                  if (!parsed) return fail(at(there, parsed.error().detail));
                  out.how = std::move(*parsed);
                  return {};
@@ -242,6 +253,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
     if (!parsed) return fail(parsed.error());
     config_reader reader(file_name);
     replica_options& o = into.options;
+    reader.resolvers = o.resolvers;
     return reader.read(
         *parsed, "option",
         {{"name", reader.text(o.name)},

@@ -45,10 +45,9 @@ result<void> take_rule_setting(std::string_view name, const json::value& content
         if (!content.is_bool()) return expected("true or false");
         into.keeps_removes = content.get_bool();
     } else if (name == "min" || name == "max") {
-        if (!content.is_number()) return expected("a number");
-        (name == "min" ? into.min : into.max) = content.is_int64()    ? value(content.get_int64())
-                                                : content.is_uint64() ? value(content.get_uint64())
-                                                                      : value(content.get_double());
+        const auto bound = whole_value_of(content); // also {"real":"inf"}
+        if (!bound) return expected("a number");
+        (name == "min" ? into.min : into.max) = *bound;
     } else {
         if (!content.is_string()) return expected("a text");
         return take_rule_text(name, std::string(content.get_string()), into);
@@ -58,7 +57,7 @@ result<void> take_rule_setting(std::string_view name, const json::value& content
 
 } // namespace
 
-result<resolver> parse_with_customs(std::string_view text) {
+result<resolver> parse_with_customs(std::string_view text, std::span<const strategy> known) {
     constexpr std::string_view opening = "custom(";
     std::vector<strategy> named;
     for (std::size_t at = text.find(opening); at != text.npos; at = text.find(opening, at + 1)) {
@@ -72,8 +71,10 @@ result<resolver> parse_with_customs(std::string_view text) {
     if (!parsed) return parsed;
     std::vector<strategy> chain = parsed->chain();
     for (strategy& one : chain) {
-        if (one.is_missing)
-            one.name = one.name.substr(opening.size(), one.name.size() - opening.size() - 1);
+        if (!one.is_missing) continue;
+        one.name = one.name.substr(opening.size(), one.name.size() - opening.size() - 1);
+        const auto own = std::ranges::find(known, one.name, &strategy::name);
+        if (own != known.end()) one = *own;
     }
     return resolver(std::move(chain));
 }

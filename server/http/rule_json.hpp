@@ -9,8 +9,9 @@
 namespace weft {
 
 // As parse_resolver. A function of an application is written as custom(NAME), so that a misspelled strategy
-// is not taken for one. It is marked as missing.
-[[nodiscard]] result<resolver> parse_with_customs(std::string_view text);
+// is not taken for one. It is marked as missing unless `known` has it.
+[[nodiscard]] result<resolver> parse_with_customs(std::string_view text,
+                                                  std::span<const strategy> known = {});
 
 // An array with an object for each rule.
 [[nodiscard]] boost::json::value settings_of(const rules& all);

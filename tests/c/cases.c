@@ -528,6 +528,47 @@ static void rules_are_stored_for_the_whole_replica(void) {
     weft_free(answer);
 }
 
+static weft_code lowest(const weft_sibling* all, size_t count, weft_decision* out, void* context) {
+    (void)context;
+    size_t best = 0;
+    for (size_t i = 0; i < count; ++i) {
+        if (all[i].value.kind != WEFT_INT) return WEFT_INCOMPATIBLE;
+        if (all[i].value.integer < all[best].value.integer) best = i;
+    }
+    return weft_decide(out, &all[best].value);
+}
+
+static weft_code meddles(const weft_sibling* all, size_t count, weft_decision* out, void* kept) {
+    const weft_value* read = NULL;
+    FAILS(weft_get(r, N("k"), &read), NESTED_TRANSACTION, "a resolver cannot call a replica");
+    *(weft_decision**)kept = out;
+    return count == 2 ? weft_decide(out, &all[0].value) : weft_fail(out, "too many");
+}
+
+static void a_resolver_is_named_in_options_and_checked(void) {
+    weft_decision* kept = NULL;
+    weft_resolver both[] = {{.name = "lowest", .function = lowest},
+                            {.name = "meddles", .function = meddles, .context = &kept}};
+    const char* options = "[[rule]]\nresolve = 'custom(lowest) > custom(meddles)'";
+    weft_replica* own = NULL;
+    FAILS(weft_open_with_resolvers("b", options, NULL, 0, both, 1, &own), INVALID_ARGUMENT,
+          "has no resolver 'meddles'");
+    OK(weft_open_with_resolvers("b", options, NULL, 0, both, 2, &own));
+    OK(weft_close(own));
+
+    weft_sibling all[] = {
+        {.value = weft_int(80)}, {.value = weft_int(5)}, {.value = weft_text("x")}};
+    OK(weft_check_resolver(&both[0], all, 2));
+    FAILS(weft_check_resolver(&both[0], all, 3), INCOMPATIBLE, "lowest: it returned incompatible");
+    FAILS(weft_check_resolver(&both[1], all, 2), INVALID_ARGUMENT, "gives 80 for siblings 1, 2");
+    FAILS(weft_check_resolver(&both[1], all, 3), ABORTED, "meddles: too many");
+    FAILS(weft_decide(kept, &all[0].value), INVALID_ARGUMENT, "only in the call");
+    both[0].member = "claim";
+    FAILS(weft_check_resolver(&both[0], all, 2), INVALID_ARGUMENT, "needs a shape");
+    both[1].function = NULL;
+    FAILS(weft_check_resolver(&both[1], all, 2), INVALID_ARGUMENT, "function is null");
+}
+
 static void a_key_is_given_as_bytes(void) {
     const unsigned char key[32] = {0, 1, 2};
     weft_replica* secret;
@@ -586,6 +627,7 @@ static const struct {
     CASE(the_log_comes_through_a_queue),
     CASE(a_device_is_invited_and_hears_of_its_revocation),
     CASE(rules_are_stored_for_the_whole_replica),
+    CASE(a_resolver_is_named_in_options_and_checked),
     CASE(a_key_is_given_as_bytes),
     CASE(a_file_is_attached_and_read),
     CASE(misuse_is_an_error_and_sets_no_output),

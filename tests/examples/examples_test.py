@@ -87,6 +87,24 @@ class Examples(unittest.TestCase):
         self.assertGreater(len(blocks), 20)
         self.assertEqual([block for block in blocks if " ".join(block.split()) not in sources], [])
 
+    def test_a_fleet_goes_round_a_dead_relay_and_is_restored(self):
+        lines = self.output("fleet")
+        relay = re.search(r"the relay (r\d) dies", "\n".join(lines))[1]
+        after = lines[lines.index(f"the depot has the report; the fleet has gone round {relay}") + 1:]
+        self.assertCountEqual(map(str.strip, after[:5]), {"depot", "r1", "r2", "r3", "r4", "r5"} - {relay})
+        self.assertEqual(after[5:], ["the restored depot reads: r4 has the task, and the speed limit is 5"])
+
+    def test_the_fleet_passes_its_own_tests(self):
+        self.assertEqual(self.output("fleet_tests"), ["the fleet's tests have passed"])
+
+    def test_the_pages_on_fleets_and_resolvers_quote_tested_code(self):
+        files = [*ROOT.glob("examples/robots/fleet*"), ROOT / "tests/c/cases.c"]
+        sources = "".join(word for file in files for word in file.read_text("utf-8").split())
+        pages = "".join((ROOT / "docs" / name).read_text("utf-8") for name in ("fleet-tutorial.md", "resolvers.md"))
+        blocks = re.findall(r"```(?:cpp|c)\n(.*?)```", pages, re.S)
+        self.assertGreater(len(blocks), 15)
+        self.assertEqual([block for block in blocks if "".join(block.split()) not in sources], [])
+
     def test_three_plans_are_compared(self):
         lines = self.output("compare")
         self.assertEqual([line.split()[:2] for line in lines[1:]], [["mesh", "1225"], ["star", "49"], ["tree", "49"]])

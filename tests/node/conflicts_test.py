@@ -591,6 +591,35 @@ class Stored(Pair):
         self.a.do("conflicts resolve", "limit", "--value", "6")
         self.a.do("set", "limit", "7")
 
+    def test_a_node_without_the_function_converts_no_conflict(self):
+        self.apart(lambda a: a.ops({"op": "set", "key": "j", "value": {"a": 5}}),
+                   lambda b: b.ops({"op": "set", "key": "j", "value": {"a": 80}}))
+        self.apart(lambda a: a.do("set", "words", "ours"), lambda b: b.do("set", "words", "theirs"))
+        self.a.do("rules set", self.file('[[rule]]\nresolve = "custom(nearest)"\n[[rule]]\nkey = "n"\nmax = inf'))
+        for key, to in (("j", "map"), ("words", "text")):
+            outcome = self.a.weft("convert", key, "--type", to)
+            self.assertIn("lacks the resolver", outcome.err, outcome.out)
+
+    def test_an_area_is_restored_with_its_rules_from_any_backup(self):
+        def limit_in(name, backups, *words):
+            run("restore", self.place / backups, "--dir", self.place / name, "--name", name, *words)
+            return Node(self, name).value("limit", "--area", "x")
+        self.a.do("set", "first", "1", "--area", "x")
+        eventually("oslo has the area", lambda: self.b.weft("get", "first", "--area", "x").returncode == DONE)
+        self.apart(lambda a: a.do("set", "limit", "5", "--area", "x"),
+                   lambda b: b.do("set", "limit", "80", "--area", "x"))
+        eventually("both values are here", lambda: self.a.value("limit", "--area", "x") == 80)
+        self.a.do("rules set", self.file(self.MIN))
+        self.a.do("backup", self.place / "alone", "--area", "x")
+        self.assertEqual(limit_in("one", "alone"), 5)
+        for name in ("whole", "unnoted"):
+            self.a.do("backup", self.place / name)
+        shutil.rmtree(self.place / "unnoted/rules")  # as 0.5.0 writes it
+        self.assertEqual(limit_in("two", "unnoted", "--area", "x"), 5)
+        self.a.do("rules set", self.file(self.MIN.replace("min", "sum")))
+        self.a.do("backup", self.place / "whole", "--area", "x")
+        self.assertEqual(limit_in("three", "whole"), 85)
+
     def test_a_disk_that_went_back_learns_the_newer_rules(self):
         self.a.do("rules set", self.file(self.MIN.replace("min", "sum")))
         eventually("oslo follows", lambda: self.b.value("limit") == 85)

@@ -246,6 +246,19 @@ class Upgrade(Case):
         self.assertEqual(older.value("limit"), 5)
         eventually("nobody differs", lambda: "warning" not in left.do("rules") + right.do("rules"))
 
+    def test_an_older_member_is_reported_where_a_device_may_have_a_priority(self):
+        rules = self.place / "rules.toml"
+        rules.write_text('[[rule]]\nresolve = "priority(hq) > min"\n')
+        run("secret", "new", self.place / "devices.key")
+        hub = Member(self, "hub", "--listen-devices", f"tls://127.0.0.1:{reserve_port()}",
+                     "--device-key", self.place / "devices.key", program=WEFT)
+        older = Member(self, "older", "--peer", hub.url, "--config", rules)
+        self.converged(hub, older)
+        hub.do("rules set", rules)
+        self.assertNotIn("warning", hub.do("rules"))
+        hub.do("device add", "tab", "--write", "jobs", "--file", self.place / "tab.invite")
+        eventually("it is reported", lambda: "'older' runs an earlier release" in hub.weft("health").out)
+
     def devices_at(self, program):
         """An old and a new device share an area. Each side is killed and upgraded while work is unsent."""
         if not HAS_DEVICES:

@@ -169,7 +169,8 @@ def test_all_that_is_public_has_a_docstring():
 
 
 @pytest.mark.filterwarnings("ignore:pandas only supports")
-@pytest.mark.parametrize("page", ["README.md", "docs/python.md", "docs/devices.md", "docs/pending.md"])
+@pytest.mark.parametrize("page", ["README.md", "docs/python.md", "docs/devices.md", "docs/pending.md",
+                                  "docs/resolvers.md"])
 def test_the_pages_print_what_they_say(page, capsys):
     code = "".join(re.findall(r"```python\n(.*?)```", (ROOT / page).read_text("utf-8"), re.S))
     if os.name == "nt":

@@ -266,6 +266,56 @@ BOOST_AUTO_TEST_CASE(a_device_follows_a_restore_to_older_rules) {
     s.wait_until([&] { return limit_at(tab, "site") == 5; }, 600'000);
 }
 
+BOOST_AUTO_TEST_CASE(a_device_follows_a_member_whose_disk_went_back) {
+    contested_office s;
+    host& tab = s.device("tab");
+    must_be(set_rules(*s.hub, for_all("min")));
+    s.run_ms(10'000);
+    for (host* one : {&s.hub, &s.shop}) must_be(one->stop());
+    auto earlier = s.hub.directory().copy(fresh_facts(77));
+    s.hub.options().archive = {};
+    story::start(s.hub);
+    s.run_ms(10'000);
+    for (const char* how : {"max", "sum"}) must_be(set_rules(*s.hub, for_all(how)));
+    s.wait_until([&] { return limit_at(tab, "site") == 85; }, 120'000);
+    must_be(s.hub.stop());
+    s.hub.replace_directory(std::move(earlier));
+    story::start(s.hub);
+    s.wait_until([&] { return limit_at(tab, "site") == 5; }, 180'000);
+    s.run_ms(5'000);
+    s.isolate(tab);
+    s.restart(tab);
+    BOOST_TEST(must_be(tab->status()).rules_revision == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(a_revision_that_is_not_stored_is_reported_or_ignored) {
+    contested_office s;
+    must_be(set_rules(*s.hub, for_all("min")));
+    for (const bool is_read_only : {true, false}) {
+        host& fresh = s.add(is_read_only ? "reader" : "lonely", {});
+        fresh.options().join = {is_read_only ? "sim:hub" : "sim:nobody"};
+        fresh.options().read_only = is_read_only;
+        fresh.options().conflict_rules = for_all("sum");
+        fresh.options().rules_revision = 7;
+        story::start(fresh);
+        s.run_ms(20'000);
+        if (is_read_only) BOOST_TEST(limit_at(fresh) == 5);
+        BOOST_TEST(rule_checks_at(fresh).ends_with("not stored in the cluster yet") !=
+                   is_read_only);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_closed_area_is_counted_again_when_a_function_comes) {
+    contested_office s;
+    must_be(set_rules(*s.hub, by_lowest()));
+    s.run_ms(5'000);
+    s.wait_until([&] { return archiving_office::open_areas(s.shop) == 0; }, 600'000);
+    BOOST_TEST(must_be(s.shop->status()).areas.conflicts_waiting == 1U);
+    s.shop.options().resolvers = {{"lowest", fold_min().resolve}};
+    s.restart(s.shop);
+    s.wait_until([&] { return must_be(s.shop->status()).areas.conflicts_waiting == 0; });
+}
+
 BOOST_AUTO_TEST_CASE(a_full_disk_delays_only_the_file) {
     contested_office s;
     host& tab = s.device("tab");

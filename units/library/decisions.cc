@@ -6,6 +6,8 @@
 #include "election/voters.cpp"
 #include "resolve/audit_trail.cpp"
 #include "resolve/conflict.cpp"
+#include "resolve/decision_cache.cpp"
+#include "resolve/order_check.cpp"
 #include "resolve/resolver.cpp"
 #include "resolve/rule_codec.cpp"
 #include "resolve/rules.cpp"

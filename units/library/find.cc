@@ -9,3 +9,4 @@
 #include "find/shape_member_path.cpp"
 #include "find/shape_query.cpp"
 #include "find/shown_rows.cpp"
+#include "find/typed_rules.cpp"

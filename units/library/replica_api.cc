@@ -43,3 +43,4 @@
 #include "replica/structs/record_shape.cpp"
 #include "replica/structs/stored_content.cpp"
 #include "replica/structs/stored_fields.cpp"
+#include "replica/structs/typed_siblings.cpp"

@@ -8,5 +8,6 @@
 #include "c_api/records.cpp"
 #include "c_api/replicas.cpp"
 #include "c_api/requests.cpp"
+#include "c_api/resolvers.cpp"
 #include "c_api/transactions.cpp"
 #include "c_api/values.cpp"

@@ -1,0 +1,106 @@
+"""Functions that decide conflicts (docs/resolvers.md)."""
+import dataclasses
+import json
+from collections.abc import Callable, Iterable
+from typing import Any, Generic, TypeVar, overload
+
+from . import _native
+from ._errors import WrongType
+from ._fields import Entries, Field, Maybe, Packed, Record, Records, field_for
+
+T = TypeVar("T")
+DEFERS, TAKES, GIVES, FAILS, UNREADABLE = range(5)  # as in resolvers.c
+PATH = ("value",)
+
+
+@dataclasses.dataclass(frozen=True)
+class Written(Generic[T]):
+    """One of several concurrent writes. A later `stamp` is greater, and `stamp >> 16` is in Unix milliseconds."""
+    value: T
+    member: str = ""
+    region: str = ""
+    stamp: int = 0
+
+
+Function = Callable[[list[Written[T]]], T | Written[T] | None]
+
+
+def _as_whole(field: Field) -> Field:
+    if isinstance(field, Maybe):
+        return Maybe(_as_whole(field.inner))
+    return Packed(field) if isinstance(field, (Record, Entries)) else field
+
+
+def _text_of(why: BaseException) -> str:
+    return f"{type(why).__name__}: {why}".encode(errors="backslashreplace").decode().replace("\0", " ")
+
+
+class Resolver(Generic[T]):
+    """What `weft.resolver` makes of a function. Calling it calls that function."""
+
+    def __init__(self, name: str, kind: Any, function: Function[T]) -> None:
+        """Raises TypeError if weft cannot store `kind`."""
+        self.name, self._function = name, function
+        self._field = _as_whole(field_for(kind, f"resolver {name!r}"))
+        records: Records = {}
+        holder = {"resolver": [{"name": "value", "type": self._field.shape(records)}]}
+        self._native = name, _native.shape(json.dumps(holder | dict(records.values()))), self._answer
+
+    def __call__(self, siblings: list[Written[T]]) -> T | Written[T] | None:
+        """Calls the function."""
+        return self._function(siblings)
+
+    def _answer(self, stored: list[tuple[Any, str, str, int]]) -> tuple[int, Any]:
+        """What weft calls."""
+        try:
+            siblings = [Written(self._field.read(PATH, value), *writer) for value, *writer in stored]
+        except Exception as why:
+            return UNREADABLE, f"it cannot read a sibling: {why if isinstance(why, WrongType) else _text_of(why)}"
+        try:
+            made = self._function(list(siblings))
+            if made is None:
+                return DEFERS, None
+            value = made.value if isinstance(made, Written) else made
+            flat = self._field.flat(PATH, value)
+            # Only Python knows some defaults, so only it can tell that the result is an unchanged sibling.
+            for at, one in enumerate(siblings):
+                if one.value is value and flat == self._field.flat(PATH, self._field.read(PATH, stored[at][0])):
+                    return TAKES, at
+            return GIVES, flat
+        except (MemoryError, RecursionError) as why:  # other processes may well have a result
+            return UNREADABLE, f"it raised {_text_of(why)}"
+        except Exception as why:
+            return FAILS, f"it raised {_text_of(why)}"
+
+
+@overload
+def resolver(name: str, kind: type[T]) -> Callable[[Function[T]], Resolver[T]]: ...
+@overload
+def resolver(name: str, kind: Any) -> Callable[[Function[Any]], Resolver[Any]]: ...
+
+
+def resolver(name: str, kind: Any) -> Callable[[Function[Any]], Resolver[Any]]:
+    """Makes a resolver of a function, for `weft.open(…, resolvers=[…])`. Rules name it as "custom(NAME)".
+
+    `kind` is the type of a field: a single value, or a dataclass or dict that is stored with `weft.Whole`. The function
+    gets a list of `Written`, and returns the result or one of them; None defers. It gets removes only if `kind` allows
+    None. It must be pure, runs on any thread, and cannot call a replica."""
+    return lambda function: Resolver(name, kind, function)
+
+
+def check_resolver(checked: Resolver[T], siblings: Iterable[Written[T]]) -> None:
+    """For tests: tries a resolver with up to 7 siblings in every order.
+
+    Raises InvalidArgument if two orders give different results, and Error if the resolver fails."""
+    given = [[checked._field.flat(PATH, one.value), str(one.member), str(one.region), int(one.stamp)]
+             for one in siblings]
+    _native.check_resolver(for_native([checked]), given)
+
+
+def for_native(resolvers: Iterable[Resolver[Any]]) -> tuple[tuple[str, object, object], ...]:
+    out = []
+    for one in resolvers:
+        if not isinstance(one, Resolver):
+            raise TypeError(f"{one!r:.80} is no resolver: decorate the function with @weft.resolver(name, type)")
+        out.append(one._native)
+    return tuple(out)
