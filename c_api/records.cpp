@@ -109,9 +109,9 @@ weft_value value_of_member(value_tree& into, const member_tree& member) {
 record_write::record_write(std::string_view key, weft_shape* of, const weft_value* as_read,
                            const weft_value* edited, weft_names named, std::uint32_t flags)
     : shape(find<shape_handle>(of)->shape), is_document((flags & WEFT_DOCUMENT) != 0),
-      is_current((flags & WEFT_FOR_UPDATE) != 0),
-      is_checked_first((flags & WEFT_CHECK_FIRST) != 0) {
-    checked_flags(flags, WEFT_DOCUMENT | WEFT_FOR_UPDATE | WEFT_CHECK_FIRST);
+      is_current((flags & WEFT_FOR_UPDATE) != 0), is_checked_first((flags & WEFT_CHECK_FIRST) != 0),
+      may_create((flags & WEFT_CREATE) != 0) {
+    checked_flags(flags, WEFT_DOCUMENT | WEFT_FOR_UPDATE | WEFT_CHECK_FIRST | WEFT_CREATE);
     if (is_current && !is_in_transaction())
         misuse("WEFT_FOR_UPDATE is for a record that was read in the same weft_transact");
     const std::string place = shown({&key, 1});
@@ -127,12 +127,14 @@ record_write::record_write(std::string_view key, weft_shape* of, const weft_valu
 }
 
 result<void> record_write::check(const untyped_handle& at) const {
-    return at.check_record(before ? &*before : nullptr, after, {.is_document = is_document});
+    return at.check_record(before ? &*before : nullptr, after,
+                           {.is_document = is_document, .may_create = may_create});
 }
 
 void record_write::apply(const untyped_handle& at) const {
-    must(at.write_record(before ? &*before : nullptr, after,
-                         {.is_current = is_current, .is_document = is_document}));
+    must(at.write_record(
+        before ? &*before : nullptr, after,
+        {.is_current = is_current, .is_document = is_document, .may_create = may_create}));
 }
 
 extern "C" weft_code weft_shape_new(const char* json, weft_shape** out) {

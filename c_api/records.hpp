@@ -33,6 +33,7 @@ struct record_write {
     bool is_document;
     bool is_current;
     bool is_checked_first;
+    bool may_create;
 };
 
 } // namespace weft::c

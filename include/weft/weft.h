@@ -262,6 +262,7 @@ enum {
     // Inside weft_transact, a commit first checks the records with this flag that begin its batch. If one is
     // gone, is empty or would replace another type, the commit writes nothing, and the transaction can go on.
     WEFT_CHECK_FIRST = 4,
+    WEFT_CREATE = 8, // if the record is not there, `as_read` has its defaults, and it is created
 };
 
 // A shape serves any replica, also after fork.

@@ -15,7 +15,7 @@ from ._query import Condition, Gaps, Order, Page, WriteStamp, field_named, query
 from ._store import DELETE, RECORD, Store, Write
 
 T = TypeVar("T")
-FOR_UPDATE, DOCUMENT, CHECK_FIRST = 1, 2, 4  # as in weft.h
+FOR_UPDATE, DOCUMENT, CHECK_FIRST, CREATE = 1, 2, 4, 8  # as in weft.h
 
 
 @functools.lru_cache
@@ -41,8 +41,22 @@ class Collection(LiveMapping[T]):
 
         `fields` get new values, which also settles their conflicts; `function` changes the object in place, or returns
         a new one. Only what changes is written."""
+        return self._edit(key, function, fields, FOR_UPDATE)
+
+    def upsert(self, key: str, function: Callable[[T], object] | None = None, /, **fields: Any) -> T:
+        """As `edit`, but an object that is not there begins with its defaults. `fields` must give those that have none.
+
+        Unchanged defaults are not stored, so they cannot replace what another member writes into the same new object."""
+        return self._edit(key, function, fields, FOR_UPDATE | CREATE)
+
+    def _edit(self, key: str, function: Callable[[T], object] | None, fields: dict[str, Any], flags: int) -> T:
         def change() -> T:
-            stored = self._stored(key, FOR_UPDATE)
+            try:
+                stored = self._stored(key, FOR_UPDATE)
+            except KeyError:
+                if not flags & CREATE:
+                    raise
+                stored = {}
             for name in fields:
                 if all(name != known.name for known in self._record.members):
                     raise TypeError(f"{self._record.kind.__name__} has no field {name!r}")
@@ -55,6 +69,8 @@ class Collection(LiveMapping[T]):
                 make = known.declared.default_factory
                 if make is not dataclasses.MISSING and known.name not in stored and make() != getattr(one, known.name):
                     del as_read[known.name]
+                elif flags & CREATE and known.name in fields and known.name not in stored:  # it is no default
+                    del as_read[known.name]
             for name, value in fields.items():
                 object.__setattr__(one, name, value)
             returned: Any = function and function(one)
@@ -63,7 +79,7 @@ class Collection(LiveMapping[T]):
                 raise TypeError("edit takes a plain function: this one would run after its end")
             if isinstance(returned, self._record.kind):
                 one = returned
-            self._store.write(self._write(key, as_read, one, tuple(fields), FOR_UPDATE))
+            self._store.write(self._write(key, as_read, one, tuple(fields), flags))
             return one
 
         return self._store.atomically(change)

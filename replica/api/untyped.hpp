@@ -31,6 +31,7 @@ struct untyped_field {
 struct record_writing {
     bool is_current = false;  // the record was read in this transaction
     bool is_document = false; // a new record is a remove_wins_map
+    bool may_create = false;  // if the record is not there, `before` has its defaults
 };
 
 // A handle on a name whose type is known only at run time. The program's commands, its HTTP interface and

@@ -55,8 +55,9 @@ enum class record_step : std::uint8_t { nothing, create, update };
 
 result<record_step> plan_record(const store_access& all, const object_path& where,
                                 const member_tree* before, const member_tree& after,
-                                bool is_document) {
+                                record_writing how) {
     object_path::parts path(where);
+    bool is_document = how.is_document;
     result<bool> is_there = false;
     bool is_value = false;
     bool is_same = false;
@@ -73,7 +74,7 @@ result<record_step> plan_record(const store_access& all, const object_path& wher
     if (!was_read || !is_there) return fail(was_read ? is_there.error() : was_read.error());
     if (is_same) return record_step::nothing;
     if (is_value) return fail(json_value_refusal(path));
-    if (!*is_there && before != nullptr) {
+    if (!*is_there && before != nullptr && !how.may_create) {
         if (awaits_state) return fail(not_known_yet(shown(path)));
         return fail(errc::not_found, shown(path) + " is not there, or was deleted");
     }
@@ -128,19 +129,21 @@ untyped_handle::read_record(const std::function<void(const stored_fields&)>& vis
 result<void> untyped_handle::write_record(const member_tree* before, const member_tree& after,
                                           record_writing how) const {
     return access_->together([&](store_access& all) -> result<void> {
-        auto step = plan_record(all, path_, before, after, how.is_document);
+        auto step = plan_record(all, path_, before, after, how);
         if (!step) return fail(step.error());
         if (*step == record_step::nothing) return {};
         if (*step == record_step::create && how.is_document) {
             if (auto made = create_document(all, path_); !made) return made;
         }
+        if (*step == record_step::create && before != nullptr)
+            return write_new_members(all, path_, *before, after);
         return write_members(all, path_, before, after, how.is_current);
     });
 }
 
 result<void> untyped_handle::check_record(const member_tree* before, const member_tree& after,
                                           record_writing how) const {
-    auto step = plan_record(*access_, path_, before, after, how.is_document);
+    auto step = plan_record(*access_, path_, before, after, how);
     return step ? result<void>() : fail(step.error());
 }
 

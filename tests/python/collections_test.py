@@ -151,3 +151,42 @@ def test_what_does_not_fit_is_named(r):
         with pytest.raises((TypeError, ValueError, KeyError), match=text):
             misuse()
     assert list(r) == ["else", "order:1", "order:2", "order:4"]
+
+
+@dataclass
+class Tile:
+    area: str
+    depth: int = 7
+    note: str = ""
+    visits: Annotated[int, weft.Counter] = 0
+
+
+def visit(tile):
+    tile.visits += 1
+
+
+@pytest.mark.parametrize("kind", ["collection", "documents"])
+def test_two_upserts_that_create_one_object_keep_both_changes(r, other, kind):
+    def tiles(member):
+        return getattr(member, kind)(Tile, "tile:")
+
+    other.meet()
+    assert tiles(r).upsert("tile:1", visit, area="dock", depth=5) == Tile("dock", 5, "", 1)
+    tiles(other.r).upsert("tile:1", visit, area="dock", note="oil")
+    other.meet()
+    assert tiles(r)["tile:1"] == tiles(other.r)["tile:1"] == Tile("dock", 5, "oil", 2)
+    assert tiles(r).upsert("tile:1", visit, depth=7) == tiles(r)["tile:1"] == Tile("dock", 7, "oil", 3)
+
+
+def test_an_upsert_that_cannot_make_its_object_writes_nothing(r):
+    tiles = r.collection(Tile, "tile:")
+    with pytest.raises(weft.WrongType, match="area"):
+        tiles.upsert("tile:1", visit)
+    with pytest.raises(weft.InvalidArgument, match="prefix"):
+        tiles.upsert("task:1", area="dock")
+    with pytest.raises(ZeroDivisionError):
+        tiles.upsert("tile:1", lambda _: 1 / 0, area="dock")
+    with pytest.raises(KeyError):
+        tiles.edit("tile:1", area="dock")
+    assert "tile:1" not in r
+    assert "task:1" not in r

@@ -136,8 +136,10 @@ def test_a_sibling_of_another_type_is_not_overwritten(contested, odd):
         for member, bid in zip(members, ({"robot": "r1", "metres": 1}, odd), strict=True):
             member.ask("POST", "ops", body=json.dumps([{"op": "put", "key": "task:1", "field": "claim", "value": bid}]))
     a, _ = contested(nearest, write)
-    with pytest.raises(weft.Error, match="cannot be decided here"):
+    # The second message comes if the sibling that is shown meanwhile is no record at all.
+    with pytest.raises(weft.Error, match="cannot be decided here|cannot be read as the requested type"):
         a.collection(Task, "task:").edit("task:1", claim=Bid("r3", 2))
+    assert len(a.ask("GET", "conflicts", all="true")["conflicts"][0]["siblings"]) == 2
 
 
 def test_a_resolver_may_drop_the_last_reference_to_a_watch(contested):
