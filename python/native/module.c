@@ -60,6 +60,16 @@ static void free_handle(PyObject* capsule) {
     if (!keeps_handles) LONG(weft_free(handle));
 }
 
+static void free_in_thread(void* handle) { weft_free(handle); }
+
+// The collector may run while this thread has a lock that a resolver waits for, such as that of `logging`.
+static void free_queue(PyObject* capsule) {
+    if (keeps_handles || !has_resolvers ||
+        PyThread_start_new_thread(free_in_thread, PyCapsule_GetPointer(capsule, NULL)) ==
+            (unsigned long)-1)
+        free_handle(capsule);
+}
+
 static void free_at_once(PyObject* capsule) { weft_free(PyCapsule_GetPointer(capsule, NULL)); }
 
 static PyObject* new_handle(weft_code code, void* handle, PyCapsule_Destructor end) {
@@ -147,6 +157,16 @@ FUNCTION(begin_exit, "") {
 }
 
 FUNCTION(end_resolvers, "") { return PyLong_FromLong(end_resolvers()); }
+
+FUNCTION(before_fork, "") {
+    hold_thread_states();
+    return Py_NewRef(Py_None);
+}
+
+FUNCTION(after_fork, "") {
+    release_thread_states();
+    return Py_NewRef(Py_None);
+}
 
 FUNCTION(open, "vtoo") {
     char* key = NULL;
@@ -406,19 +426,19 @@ FUNCTION(read_attachment, "htti") {
 FUNCTION(watch, "hn") {
     weft_queue* out = NULL;
     weft_code code = LONG(weft_watch(a->handle, a->names[0], &out));
-    return new_handle(code, out, free_handle);
+    return new_handle(code, out, free_queue);
 }
 
 FUNCTION(log, "") {
     weft_queue* out = NULL;
     weft_code code = weft_log(&out);
-    return new_handle(code, out, free_handle);
+    return new_handle(code, out, free_queue);
 }
 
 FUNCTION(when, "hti") {
     weft_queue* out = NULL;
     weft_code code = SHORT(weft_when(a->handle, a->texts[0], a->numbers[0], &out));
-    return new_handle(code, out, free_handle);
+    return new_handle(code, out, free_queue);
 }
 
 FUNCTION(next, "hi") {
@@ -437,15 +457,15 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),        LISTED(begin_exit),    LISTED(open),           LISTED(area),
-    LISTED(close),         LISTED(free),          LISTED(serve),          LISTED(link),
-    LISTED(commit),        LISTED(transact),      LISTED(in_transaction), LISTED(wait),
-    LISTED(get),           LISTED(peek),          LISTED(keys),           LISTED(count),
-    LISTED(contains),      LISTED(sql),           LISTED(attach),         LISTED(read_attachment),
-    LISTED(ask),           LISTED(watch),         LISTED(when),           LISTED(next),
-    LISTED(descriptor),    LISTED(shape),         LISTED(read),           LISTED(find),
-    LISTED(last_write),    LISTED(log),           LISTED(accept_tls),     LISTED(check_resolver),
-    LISTED(end_resolvers), {NULL, NULL, 0, NULL},
+    LISTED(set_up),        LISTED(begin_exit),  LISTED(open),           LISTED(area),
+    LISTED(close),         LISTED(free),        LISTED(serve),          LISTED(link),
+    LISTED(commit),        LISTED(transact),    LISTED(in_transaction), LISTED(wait),
+    LISTED(get),           LISTED(peek),        LISTED(keys),           LISTED(count),
+    LISTED(contains),      LISTED(sql),         LISTED(attach),         LISTED(read_attachment),
+    LISTED(ask),           LISTED(watch),       LISTED(when),           LISTED(next),
+    LISTED(descriptor),    LISTED(shape),       LISTED(read),           LISTED(find),
+    LISTED(last_write),    LISTED(log),         LISTED(accept_tls),     LISTED(check_resolver),
+    LISTED(end_resolvers), LISTED(before_fork), LISTED(after_fork),     {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

@@ -22,17 +22,25 @@ static __thread PyObject* interruption[3]; // as of PyErr_Fetch
 #ifdef _WIN32
 static void lock_states(void) {}
 static void unlock_states(void) {}
+void hold_thread_states(void) {}
 #else
 // Python locks its list of thread states without the GIL. A child that was forked meanwhile would hang.
 static pthread_mutex_t states_mutex = PTHREAD_MUTEX_INITIALIZER;
 static void lock_states(void) { pthread_mutex_lock(&states_mutex); }
 static void unlock_states(void) { pthread_mutex_unlock(&states_mutex); }
 
-static void after_fork_in_child(void) {
-    unlock_states();
-    threads_inside = holder == NULL ? 0 : 1;
+// Whoever has the mutex may wait for the GIL, as under tracemalloc.
+void hold_thread_states(void) {
+    if (pthread_mutex_trylock(&states_mutex) == 0) return;
+    PyThreadState* own = PyEval_SaveThread();
+    lock_states();
+    PyEval_RestoreThread(own);
 }
+
+static void after_fork_in_child(void) { threads_inside = holder == NULL ? 0 : 1; }
 #endif
+
+void release_thread_states(void) { unlock_states(); }
 
 static bool take_gil(void) {
     if (holder != NULL) return true;
@@ -81,8 +89,10 @@ typedef struct {
     weft_code code;
 } resolver_call;
 
+enum { answer_defers, answer_takes, answer_gives, answer_fails, answer_unreadable };
+
 // Gives what `Resolver._answer` of _resolvers.py does.
-static PyObject* ask(const resolver_call* call) {
+static PyObject* ask(const resolver_call* call, bool may_raise) {
     PyObject* all = PyList_New(0);
     for (size_t at = 0; all != NULL && at < call->count; ++at) {
         const weft_sibling* one = &call->siblings[at];
@@ -91,7 +101,9 @@ static PyObject* ask(const resolver_call* call) {
         if (item == NULL || PyList_Append(all, item) != 0) Py_CLEAR(all);
         Py_XDECREF(item);
     }
-    PyObject* out = all == NULL ? NULL : PyObject_CallFunctionObjArgs(call->function, all, NULL);
+    PyObject* out = all == NULL ? NULL
+                                : PyObject_CallFunctionObjArgs(
+                                      call->function, all, may_raise ? Py_True : Py_False, NULL);
     Py_XDECREF(all);
     return out;
 }
@@ -102,15 +114,18 @@ static void forget_interruption(void) {
 
 // A signal's handler may raise in the main thread. That must neither change what is read, nor get lost.
 static PyObject* ask_despite_signals(const resolver_call* call) {
-    PyObject* out = ask(call);
+    PyObject* out = ask(call, !is_holder_new);
     if (out != NULL || is_holder_new) return out;
     PyObject* raised[3];
     PyErr_Fetch(&raised[0], &raised[1], &raised[2]);
-    out = ask(call);
-    if (out != NULL) forget_interruption();
+    out = ask(call, false);
+    const bool is_of_resolver =
+        out == NULL || (PyLong_AsLong(PyTuple_GetItem(out, 0)) >= answer_fails &&
+                        PyErr_GivenExceptionMatches(raised[0], PyExc_Exception));
+    if (!is_of_resolver) forget_interruption();
     for (int at = 0; at < 3; ++at) {
-        if (out != NULL) interruption[at] = raised[at];
-        if (out == NULL) Py_XDECREF(raised[at]); // it came from the resolver itself
+        if (!is_of_resolver) interruption[at] = raised[at];
+        if (is_of_resolver) Py_XDECREF(raised[at]);
     }
     return out;
 }
@@ -122,8 +137,6 @@ PyObject* unless_interrupted(PyObject* out) {
     interruption[0] = interruption[1] = interruption[2] = NULL;
     return NULL;
 }
-
-enum { answer_defers, answer_takes, answer_gives, answer_fails, answer_unreadable };
 
 static weft_code take_answer(const resolver_call* call, PyObject* answer) {
     int what = answer_defers;
@@ -195,7 +208,7 @@ static bool begin_resolvers(void) {
     if (kept_functions == NULL) return false;
     interpreter = PyInterpreterState_Get();
 #ifndef _WIN32
-    pthread_atfork(lock_states, unlock_states, after_fork_in_child);
+    pthread_atfork(NULL, NULL, after_fork_in_child);
 #endif
     has_resolvers = true;
     return true;
@@ -203,6 +216,12 @@ static bool begin_resolvers(void) {
 
 weft_resolver* resolvers_from(PyObject* all) {
     Py_ssize_t count = PyTuple_Size(all);
+    if (count > 0 && has_ended) {
+        PyErr_SetString(PyExc_RuntimeError,
+                        "resolvers have ended, because Python is exiting; register this atexit "
+                        "handler after `import weft`");
+        return NULL;
+    }
     if (count < 0 || (count > 0 && !begin_resolvers())) return NULL;
     weft_resolver* out = PyMem_Calloc((size_t)count + 1, sizeof *out);
     if (out == NULL) return (weft_resolver*)PyErr_NoMemory();

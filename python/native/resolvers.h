@@ -12,6 +12,9 @@ extern bool has_resolvers;
 weft_resolver* resolvers_from(PyObject* all);
 // Resolvers answer "missing" from now on. Gives the number of threads that are still inside one.
 int end_resolvers(void);
+// Before and after a fork: meanwhile no resolver makes or deletes a thread state.
+void hold_thread_states(void);
+void release_thread_states(void);
 // Gives `out`, or raises what has interrupted a resolver in this thread's call, such as Ctrl-C.
 PyObject* unless_interrupted(PyObject* out);
 

@@ -26,6 +26,15 @@ def _shape_of(record: Record, for_query: bool = False) -> object:
     return _native.shape(json.dumps(first | dict(records.values())))
 
 
+def _is_generated(declared: "dataclasses.Field[Any]", value: object) -> bool:
+    """Whether a new object may have another value in that field the next time, as with an id or a time."""
+    if declared.default is not dataclasses.MISSING:
+        return bool(value != declared.default)
+    if isinstance(value, (list, dict, set, frozenset, tuple)) or dataclasses.is_dataclass(value):
+        return False
+    return declared.default_factory is not dataclasses.MISSING or not declared.init
+
+
 class Collection(LiveMapping[T]):
     """A mapping from whole keys to dataclasses. A read gives a copy; a write stores the fields that differ."""
 
@@ -52,11 +61,11 @@ class Collection(LiveMapping[T]):
     def _edit(self, key: str, function: Callable[[T], object] | None, fields: dict[str, Any], flags: int) -> T:
         def change() -> T:
             try:
-                stored = self._stored(key, FOR_UPDATE)
+                stored, is_new = self._stored(key, FOR_UPDATE), False
             except KeyError:
                 if not flags & CREATE:
                     raise
-                stored = {}
+                stored, is_new = {}, True
             for name in fields:
                 if all(name != known.name for known in self._record.members):
                     raise TypeError(f"{self._record.kind.__name__} has no field {name!r}")
@@ -69,7 +78,7 @@ class Collection(LiveMapping[T]):
                 make = known.declared.default_factory
                 if make is not dataclasses.MISSING and known.name not in stored and make() != getattr(one, known.name):
                     del as_read[known.name]
-                elif flags & CREATE and known.name in fields and known.name not in stored:  # it is no default
+                elif is_new and (known.name in fields or _is_generated(known.declared, getattr(one, known.name))):
                     del as_read[known.name]
             for name, value in fields.items():
                 object.__setattr__(one, name, value)

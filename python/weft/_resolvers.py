@@ -1,6 +1,7 @@
 """Functions that decide conflicts (docs/resolvers.md)."""
 import dataclasses
 import json
+import os
 from collections.abc import Callable, Iterable
 from typing import Any, Generic, TypeVar, overload
 
@@ -11,6 +12,10 @@ from ._fields import Entries, Field, Maybe, Packed, Record, Records, field_for
 T = TypeVar("T")
 DEFERS, TAKES, GIVES, FAILS, UNREADABLE = range(5)  # as in resolvers.c
 PATH = ("value",)
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_native.before_fork, after_in_parent=_native.after_fork,
+                        after_in_child=_native.after_fork)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -35,6 +40,17 @@ def _text_of(why: BaseException) -> str:
     return f"{type(why).__name__}: {why}".encode(errors="backslashreplace").decode().replace("\0", " ")
 
 
+def _is_same(one: Any, other: Any) -> bool:
+    """As stored values compare: True, 1 and 1.0 differ."""
+    if type(one) is not type(other):
+        return False
+    if isinstance(one, dict):
+        return one.keys() == other.keys() and all(_is_same(one[name], other[name]) for name in one)
+    if isinstance(one, (list, tuple)):
+        return len(one) == len(other) and all(map(_is_same, one, other))
+    return bool(one.hex() == other.hex() if isinstance(one, float) else one == other)
+
+
 class Resolver(Generic[T]):
     """What `weft.resolver` makes of a function. Calling it calls that function."""
 
@@ -50,27 +66,27 @@ class Resolver(Generic[T]):
         """Calls the function."""
         return self._function(siblings)
 
-    def _answer(self, stored: list[tuple[Any, str, str, int]]) -> tuple[int, Any]:
-        """What weft calls."""
+    def _answer(self, stored: list[tuple[Any, str, str, int]], may_raise: bool) -> tuple[int, Any]:
+        """What weft calls. With `may_raise`, it asks again after an exception, which a signal may have caused."""
+        siblings = None
         try:
             siblings = [Written(self._field.read(PATH, value), *writer) for value, *writer in stored]
-        except Exception as why:
-            return UNREADABLE, f"it cannot read a sibling: {why if isinstance(why, WrongType) else _text_of(why)}"
-        try:
-            made = self._function(list(siblings))
+            made = self._function(siblings)
             if made is None:
                 return DEFERS, None
-            value = made.value if isinstance(made, Written) else made
-            flat = self._field.flat(PATH, value)
-            # Only Python knows some defaults, so only it can tell that the result is an unchanged sibling.
-            for at, one in enumerate(siblings):
-                if one.value is value and flat == self._field.flat(PATH, self._field.read(PATH, stored[at][0])):
+            flat = self._field.flat(PATH, made.value if isinstance(made, Written) else made)
+            # Only Python knows some defaults, so only it can tell that the result equals a sibling.
+            for at, (value, *_) in enumerate(stored):
+                if _is_same(flat, self._field.flat(PATH, self._field.read(PATH, value))):
                     return TAKES, at
             return GIVES, flat
-        except (MemoryError, RecursionError) as why:  # other processes may well have a result
-            return UNREADABLE, f"it raised {_text_of(why)}"
         except Exception as why:
-            return FAILS, f"it raised {_text_of(why)}"
+            if may_raise:
+                raise
+            if siblings is None:
+                return UNREADABLE, f"it cannot read a sibling: {why if isinstance(why, WrongType) else _text_of(why)}"
+            is_local = isinstance(why, (MemoryError, RecursionError))  # other processes may well have a result
+            return UNREADABLE if is_local else FAILS, f"it raised {_text_of(why)}"
 
 
 @overload

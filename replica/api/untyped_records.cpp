@@ -74,9 +74,10 @@ result<record_step> plan_record(const store_access& all, const object_path& wher
     if (!was_read || !is_there) return fail(was_read ? is_there.error() : was_read.error());
     if (is_same) return record_step::nothing;
     if (is_value) return fail(json_value_refusal(path));
-    if (!*is_there && before != nullptr && !how.may_create) {
+    if (!*is_there && before != nullptr) {
         if (awaits_state) return fail(not_known_yet(shown(path)));
-        return fail(errc::not_found, shown(path) + " is not there, or was deleted");
+        if (!how.may_create)
+            return fail(errc::not_found, shown(path) + " is not there, or was deleted");
     }
     if (std::span<const std::string_view>(path).size() == 1 && !is_document && holds_nothing(after))
         return fail(errc::invalid_argument,
@@ -135,9 +136,8 @@ result<void> untyped_handle::write_record(const member_tree* before, const membe
         if (*step == record_step::create && how.is_document) {
             if (auto made = create_document(all, path_); !made) return made;
         }
-        if (*step == record_step::create && before != nullptr)
-            return write_new_members(all, path_, *before, after);
-        return write_members(all, path_, before, after, how.is_current);
+        return write_members(all, path_, before, after,
+                             how.is_current || (*step == record_step::create && before != nullptr));
     });
 }
 

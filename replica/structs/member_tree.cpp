@@ -653,12 +653,6 @@ result<void> write_members(store_access& all, const object_path& path, const mem
     return outcome;
 }
 
-result<void> write_new_members(store_access& all, const object_path& path,
-                               const member_tree& defaults, const member_tree& after) {
-    return write_members(all, path, is_same_content(defaults, after) ? nullptr : &defaults, after,
-                         true);
-}
-
 error json_value_refusal(std::span<const std::string_view> path) {
     return {errc::wrong_type,
             shown(path) + " holds JSON as one value, so a part of it cannot be changed or moved; "

@@ -58,11 +58,6 @@ struct member_tree {
                                          const member_tree* before, const member_tree& after,
                                          bool is_current = false);
 
-// Writes a struct that is not there: the members that differ from `defaults`, or all if none does. A default
-// that was written would compete with what another member wrote when it made the same struct.
-[[nodiscard]] result<void> write_new_members(store_access& all, const object_path& path,
-                                             const member_tree& defaults, const member_tree& after);
-
 // The error for a change of a part of the JSON value at `path`.
 [[nodiscard]] error json_value_refusal(std::span<const std::string_view> path);
 

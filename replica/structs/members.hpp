@@ -454,12 +454,16 @@ template <class Struct, class Change, class Create>
     auto if_absent = [&](store_access& all) -> result<void> {
         const object_path::parts parts(path);
         std::optional<unreadable_object> failure;
+        // A default that was written would compete with what another member wrote into the same new struct.
+        // But one that differs each time, such as an id, must be written.
         Struct content{};
-        struct_codec::read_map({nullptr, parts, nullptr, failure}, content);
-        const member_tree defaults = struct_codec::tree_of(content);
+        Struct second{};
+        for (Struct* one : {&content, &second})
+            struct_codec::read_map({nullptr, parts, nullptr, failure}, *one);
+        const member_tree defaults = struct_codec::tree_of(second);
         if (auto changed = struct_codec::call_change(change, content); !changed) return changed;
         if (auto made = create(all); !made) return made;
-        return write_new_members(all, path, defaults, struct_codec::tree_of(content));
+        return write_members(all, path, &defaults, struct_codec::tree_of(content), true);
     };
     return struct_codec::with_struct<Struct>(in, path, if_there, if_absent);
 }

@@ -190,3 +190,28 @@ def test_an_upsert_that_cannot_make_its_object_writes_nothing(r):
         tiles.edit("tile:1", area="dock")
     assert "tile:1" not in r
     assert "task:1" not in r
+
+
+def test_an_upsert_that_gives_a_default_writes_no_other_field(r, other):
+    other.meet()
+    r.collection(Tile, "tile:").upsert("tile:1", area="dock", note="oil")
+    r.wait()
+    other.r.collection(make_dataclass("Depth", [("depth", int, 7), ("note", str, "")]), "tile:").upsert("tile:1", depth=7)
+    other.meet()
+    assert r["tile:1"] == {"area": "dock", "depth": 7, "note": "oil"}
+
+
+def test_an_upsert_stores_generated_defaults(r):
+    now = [1]
+
+    @dataclass
+    class Visit:
+        seen: int = field(default_factory=lambda: now[0])
+        notes: list[str] = field(default_factory=list)
+        number: int = 0
+
+        def __post_init__(self):
+            self.number = self.number or now[0] + 10
+
+    r.collection(Visit, "visit:").upsert("visit:1")
+    assert r["visit:1"] == {"seen": 1, "number": 11}

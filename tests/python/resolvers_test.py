@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import signal
+import socket
 import subprocess
 import sys
 import threading
@@ -157,7 +158,12 @@ def test_a_resolver_may_drop_the_last_reference_to_a_watch(contested):
     assert contested(tidy, write)[0]["task:1"] == 5
 
 
-def test_ctrl_c_in_a_resolver_reaches_the_caller_and_changes_no_result(contested):
+@pytest.mark.parametrize("raised", [KeyboardInterrupt, TimeoutError])
+def test_a_signal_in_a_resolver_reaches_the_caller_and_changes_no_result(contested, request, raised):
+    def handle(*_):
+        raise raised
+    before = signal.signal(signal.SIGINT, handle)
+    request.addfinalizer(lambda: signal.signal(signal.SIGINT, before))
     interrupts = [signal.SIGINT]
 
     @weft.resolver("own", int)
@@ -168,9 +174,47 @@ def test_ctrl_c_in_a_resolver_reaches_the_caller_and_changes_no_result(contested
             signal.raise_signal(interrupts.pop())
         return 42
     a, _ = contested(own, five_and_eighty)
-    with pytest.raises(KeyboardInterrupt):
+    with pytest.raises(raised):
         a["task:1"]
     assert a["task:1"] == 42
+
+
+def test_a_new_value_that_equals_a_sibling_keeps_its_other_fields(contested):
+    def write(*members):
+        for member, metres in zip(members, (1, 2), strict=True):
+            bid = {"robot": "r", "metres": metres, "battery": 9}
+            member.ask("POST", "ops", body=json.dumps([{"op": "put", "key": "task:1", "field": "claim", "value": bid}]))
+    a, _ = contested(weft.resolver("own", Bid)(lambda _: Bid("r", 1.0)), write)
+    assert a["task:1"]["claim"] == {"robot": "r", "metres": 1, "battery": 9}
+
+
+def test_a_watch_is_dropped_without_waiting_for_a_resolver(r):
+    entered, dropped, waits = threading.Event(), threading.Event(), []
+
+    @weft.resolver("slow", int)
+    def slow(_):
+        entered.set()
+        waits.append(dropped.wait(PATIENCE_S))
+        return 5
+    rule = [{"key": "task:*", "resolve": "custom(slow)"}]
+    with weft.open("c", name="c", peer="own:a", stop_wait_s=0, resolvers=[slow], rule=rule) as c:
+        watch = c.watch("other:")
+        five_and_eighty(c, r)
+        near, far = socket.socketpair()
+        with near, far:
+            r.link(near)
+            c.link(far, "a")
+        assert entered.wait(PATIENCE_S)
+        del watch
+        dropped.set()
+    assert all(waits)
+
+
+def test_a_late_exit_handler_cannot_open_with_resolvers():
+    code = ("import atexit; atexit.register(lambda: weft.open('d', resolvers=[weft.resolver('own', int)(max)]));"
+            "import weft")
+    assert "Python is exiting" in subprocess.run([sys.executable, "-c", code], capture_output=True, text=True,
+                                                 check=False).stderr
 
 
 def test_what_cannot_work_is_refused():

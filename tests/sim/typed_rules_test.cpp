@@ -180,7 +180,11 @@ BOOST_AUTO_TEST_CASE(two_upserts_that_create_one_record_keep_both_changes) {
             key + "2", [](errand&) -> result<void> { return fail(errc::aborted, "no"); }));
         BOOST_TEST(!must_be(in(s.a).get(key + "2")));
         must_be(in(s.a).upsert(key + "2", [](errand&) {}));
-        BOOST_TEST(must_be(in(s.a).get(key + "2")).has_value());
+        BOOST_TEST(must_be(in(s.a).get(key + "2")).has_value() == is_document);
+
+        s.apart([&] { return in(s.a).upsert(key + "3", [](errand& one) { one.note = "oil"; }); },
+                [&] { return in(s.b).upsert(key + "3", [](errand& one) { one.note = ""; }); });
+        BOOST_TEST(must_be(in(s.b).get(key + "3")).value_or(errand()).note == "oil");
     }
 }
 
