@@ -1,6 +1,7 @@
 #pragma once
 #include "base/bytes.hpp"
 #include "base/result.hpp" // IWYU pragma: export (whoever decodes answers a result)
+#include "base/reused.hpp"
 
 #include <bit>
 #include <concepts>
@@ -64,6 +65,8 @@ public:
     [[nodiscard]] bytes take() { return std::move(out_); }
     void shrink_to(std::size_t size) { out_.resize(size); } // rolls back to an earlier size
     void clear() { out_.clear(); }
+    // As `clear`, but a large buffer is freed.
+    void clear_for_reuse() { empty_for_reuse(out_); }
     // Makes room for `size` bytes in all.
     void reserve(std::size_t size) { out_.reserve(size); }
 

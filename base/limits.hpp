@@ -120,7 +120,7 @@ inline constexpr std::int64_t area_idle_ms_min = 2'000;
 // With more open areas than this, area_idle_ms_min applies.
 inline constexpr std::size_t areas_open_many = 256;
 inline constexpr std::size_t areas_open_max = 2'048; // beyond these, areas leave the memory at once
-// A larger area stays in memory, because reading it again would hold up the loop.
+// An area that takes more memory stays open, because reading it again would hold up the loop.
 inline constexpr std::uint64_t area_stays_bytes = 4U << 20U;
 // An area's snapshot is due when its log has grown by this much, and also by the size of its state.
 inline constexpr std::uint64_t area_snapshot_log_bytes = 128U << 10U;

@@ -28,7 +28,10 @@ result<std::vector<std::shared_ptr<replica>>> open_areas(const replica& member, 
                                          "'; 'weft areas' lists those that it holds");
     }
     std::uint64_t closed_bytes = 0;
-    for (const area_status& one : *held) closed_bytes += one.open ? 0 : one.state_bytes;
+    for (const area_status& one : *held) { // a larger area has closed only if it is packed
+        if (!one.open && one.state_bytes <= limits::area_stays_bytes)
+            closed_bytes += one.state_bytes;
+    }
     if (held->size() > limits::sql_areas_max || closed_bytes >= how.memory_bytes_max) {
         return fail(errc::over_limit, "'" + how.areas + "' names " + std::to_string(held->size()) +
                                           " areas, and " + std::to_string(closed_bytes >> 20U) +
@@ -125,10 +128,13 @@ result<sql_answer> replica::sql(std::string_view query, const sql_options& how) 
         return ask_now(*this, query, bounded);
     };
     sql_limiter& all = *how.turns;
-    auto out = ask_in(all.take(how.stop), all.slot_bytes());
-    if (out || out.error().code != errc::over_limit || all.slot_bytes() >= how.memory_bytes_max)
+    std::shared_ptr<void> slots = all.take(how.stop);
+    const std::size_t slot_bytes = all.slot_bytes();
+    auto out = ask_in(std::exchange(slots, nullptr), slot_bytes);
+    if (out || out.error().code != errc::over_limit || slot_bytes >= how.memory_bytes_max)
         return out;
-    return ask_in(all.take_all(how.stop), all.memory_bytes());
+    slots = all.take_all(how.stop);
+    return ask_in(slots, all.memory_bytes());
 }
 
 result<sql_answer> replica::sql(std::string_view query) const { return sql(query, {}); }

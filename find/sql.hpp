@@ -2,6 +2,7 @@
 #include "base/limits.hpp"
 #include "replica/api/replica.hpp"
 
+#include <algorithm>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -27,23 +28,27 @@ namespace weft {
 class sql_limiter {
 public:
     // The queries share `memory_bytes` in equal parts. A query that needs more than its part runs again
-    // alone.
-    explicit sql_limiter(std::size_t at_once, std::size_t memory_bytes = SIZE_MAX)
-        : at_once_(at_once), memory_bytes_(memory_bytes), free_(at_once) {}
+    // alone. `spare`, if given, says how much memory is left now, which bounds them further.
+    explicit sql_limiter(std::size_t at_once, std::size_t memory_bytes = SIZE_MAX,
+                         std::size_t (*spare)() = nullptr)
+        : at_once_(at_once), memory_bytes_(memory_bytes), spare_(spare), free_(at_once) {}
     // Waits for a free slot, and holds it as long as the result lives. Null if `stop` came first.
     [[nodiscard]] std::shared_ptr<void> take(const std::stop_token& stop);
     // The same for all slots. Later callers of `take` wait for it.
     [[nodiscard]] std::shared_ptr<void> take_all(const std::stop_token& stop);
     // The memory that all queries share.
-    [[nodiscard]] std::size_t memory_bytes() const { return memory_bytes_; }
+    [[nodiscard]] std::size_t memory_bytes() const {
+        return spare_ == nullptr ? memory_bytes_ : std::min(memory_bytes_, spare_());
+    }
     // The memory of one query that runs beside others.
-    [[nodiscard]] std::size_t slot_bytes() const { return memory_bytes_ / at_once_; }
+    [[nodiscard]] std::size_t slot_bytes() const { return memory_bytes() / at_once_; }
 
 private:
     [[nodiscard]] std::shared_ptr<void> holding(std::size_t slots);
 
     std::size_t at_once_;
     std::size_t memory_bytes_;
+    std::size_t (*spare_)();
     std::size_t waiting_for_all_ = 0;
     std::mutex mutex_;
     std::condition_variable_any freed_;
@@ -64,6 +69,8 @@ struct sql_options {
     // begin with "shop:", and each table has the column `area`.
     std::string areas = {};
     std::shared_ptr<sql_limiter> turns = {}; // for both, too; null: it starts at once
+    // The query ends when the texts and binaries of its answer exceed this.
+    std::size_t answer_bytes_max = SIZE_MAX;
 };
 
 // The whole result of a query. Each row has one value for each column.

@@ -68,7 +68,7 @@ result<image_header> newest_snapshot_header(env& environment, std::span<const sn
 result<replayed_state> replay_from_checkpoint(env& environment, std::span<const snapshot_info> kept,
                                               const replica_options& options,
                                               const std::optional<identity>& known) try {
-    auto saved = read_checkpoint(options.blocks, options.cache, options.conflict_rules);
+    auto saved = read_checkpoint(options.blocks, options.cache, options.conflict_rules, true);
     if (!saved) return fail(saved.error());
     const image_header header = saved->image.header;
     if (!known || !fits_identity(*saved, options, known)) {

@@ -291,7 +291,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     out.awaits_state = data.initial_sync.awaits();
     out.dir_key_name = basics.options.dir_key_name;
     out.disk_full = data.durability.disk_full();
-    out.conflicts = data.arbiter.conflicts().all().size();
+    out.conflicts = data.arbiter.conflicts().size();
     out.conflicts_waiting = data.arbiter.conflicts().waiting();
     out.conflicts_failing = data.arbiter.conflicts().failing();
     out.conflicts_out_of_bounds = data.arbiter.conflicts().out_of_bounds();

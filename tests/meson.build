@@ -91,7 +91,7 @@ endif
 foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands', 'http', 'drill', 'import',
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
-    'tool_edits', 'starts', 'blocks', 'large_store',
+    'tool_edits', 'starts', 'blocks', 'large_store', 'budget',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
     'encryption', 'lan', 'devices', 'attachments', 'editors']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),

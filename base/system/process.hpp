@@ -26,6 +26,8 @@ inline constexpr int standard_error = 2;
 [[nodiscard]] std::optional<std::string> environment_variable(const char* name);
 // Nothing removes it. Only while no other thread reads the environment.
 void set_environment_variable(const char* name, const std::optional<std::string>& content);
+// Whether the process is far from descriptors_max(): it can still open a quarter of them, or 256.
+[[nodiscard]] bool has_spare_descriptors();
 // Raises descriptors_max() to `wanted`, as far as the process may.
 void allow_descriptors(std::uint64_t wanted);
 

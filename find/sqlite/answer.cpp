@@ -52,7 +52,8 @@ value column_value(sqlite3_stmt* code, int column) {
                                                          : value::of_bytes(data);
 }
 
-result<sql_answer> gather_rows(sqlite3_stmt* code, query_bounds& bounds) {
+result<sql_answer> gather_rows(sqlite3_stmt* code, query_bounds& bounds,
+                               std::size_t answer_bytes_max) {
     constexpr std::size_t row_bytes = 64; // beside its values
     sql_answer out;
     int status = sqlite3_step(code); // it may prepare the statement again
@@ -61,13 +62,20 @@ result<sql_answer> gather_rows(sqlite3_stmt* code, query_bounds& bounds) {
         const char* name = sqlite3_column_name(code, at);
         out.columns.emplace_back(name == nullptr ? "" : name);
     }
-    for (; status == SQLITE_ROW; status = sqlite3_step(code)) {
+    for (std::size_t content_bytes = 0; status == SQLITE_ROW; status = sqlite3_step(code)) {
         std::vector<value>& row = out.rows.emplace_back();
         row.reserve(out.columns.size());
         std::size_t size = row_bytes;
         for (int at = 0; at < columns; ++at)
             size += sizeof(value) + row.emplace_back(column_value(code, at)).allocated_bytes();
         if (!bounds.take(static_cast<std::int64_t>(size))) break;
+        for (const value& one : row) content_bytes += one.content_bytes();
+        if (content_bytes > answer_bytes_max)
+            return fail(errc::over_limit,
+                        "the answer is too large: its first " + std::to_string(out.rows.size()) +
+                            " rows have over " + std::to_string(answer_bytes_max >> 20U) +
+                            " MiB; name fewer columns, or ask page by page: where key > 'LAST' "
+                            "order by key limit N");
     }
     if (status == SQLITE_DONE) return out;
     return fail(status == SQLITE_TOOBIG ? errc::over_limit : errc::invalid_argument,
@@ -121,7 +129,7 @@ result<sql_answer> answer_query(const std::string& text, const sql_options& how,
     std::unique_ptr<sqlite3_stmt, decltype(let_go)> code((*asked)->code.get(), let_go);
     if (auto bound = bind_parameters(code.get(), how.parameters, how.plan); !bound)
         return fail(bound.error());
-    auto out = gather_rows(code.get(), context.bounds);
+    auto out = gather_rows(code.get(), context.bounds, how.answer_bytes_max);
     if (!out) return out;
     if (how.plan) format_plan(*out);
     add_notes(*out, **asked, context, how.parameters);

@@ -268,6 +268,25 @@ void add_areas(const json::object& status, std::vector<std::pair<std::string, st
         to.emplace_back("WARNING", "expired objects wait in " + plain(areas->at("expiry_waits")));
 }
 
+void add_unpackable(const json::value& all, std::vector<std::pair<std::string, std::string>>& to) {
+    auto words = [](std::string reason) {
+        std::ranges::replace(reason, '_', ' ');
+        return reason;
+    };
+    std::string reasons;
+    for (const auto& [why, size] : all.at("by_reason").as_object())
+        reasons += (reasons.empty() ? ": " : ", ") + words(std::string(why)) + " " + bytes_of(size);
+    if (!reasons.empty()) to.emplace_back("unpackable", bytes_of(all.at("bytes")) + reasons);
+    std::string keys;
+    for (const json::value& one : all.at("largest").as_array()) {
+        const std::string area = plain(one.at("area"));
+        keys += (keys.empty() ? "'" : ", '") + plain(one.at("key")) +
+                (area.empty() ? "'" : "' in " + area) + " (" + bytes_of(one.at("bytes")) + ", " +
+                words(plain(one.at("reason"))) + ")";
+    }
+    if (!keys.empty()) to.emplace_back("its largest", keys);
+}
+
 void add_cache(const json::object& cache, std::vector<std::pair<std::string, std::string>>& to) {
     if (cache.at("hot_bytes") == 0 && cache.at("disk_bytes") == 0) return; // a small state
     to.emplace_back("cache", bytes_of(cache.at("hot_bytes")) + " hot, with a budget of " +
@@ -277,6 +296,8 @@ void add_cache(const json::object& cache, std::vector<std::pair<std::string, std
                     fmt::format("{:.1f} % of reads hit; writers have waited {:.1f} s for packing",
                                 100 * cache.at("hit_share").to_number<double>(),
                                 cache.at("writers_waited_us").to_number<double>() / 1e6));
+    if (const json::value* unpackable = cache.if_contains("unpackable"))
+        add_unpackable(*unpackable, to);
 }
 
 void add_memory(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {

@@ -291,9 +291,10 @@ private:
         look(from, [&](const state_view& state) {
             std::string_view path[] = {key};
             for (const auto& place : state.conflicts.at_and_below(path)) {
+                const auto open = state.conflicts.in_memory().find(place);
                 // A clash of types moves along, because each of its objects does.
                 if (place.type != conflict_index::whole_name &&
-                    state.conflicts.all().at(place).waits())
+                    open != state.conflicts.in_memory().end() && open->second.waits())
                     out = {errc::outdated, "a conflict waits for a person: settle it first"};
             }
             if (what_.if_synced && unheard_.of_old.hinder()) {

@@ -319,13 +319,13 @@ result<std::vector<open_conflict>> replica::conflicts(std::string_view prefix, b
     }
     std::vector<open_conflict> out;
     auto done = read([&](const state_view& now) {
-        const auto& open = now.conflicts.all();
-        conflict_index::place from{{std::string(prefix)}, before_all_types};
-        for (auto at = open.lower_bound(from);
-             at != open.end() && at->first.path.front().starts_with(prefix); ++at) {
-            if (all || at->second.waits())
-                out.push_back(conflict_index::shown(now.objects, at->second));
-        }
+        now.conflicts.for_each({{std::string(prefix)}, before_all_types}, !all,
+                               [&](const conflict_index::place& where, const open_conflict& one) {
+                                   if (!where.path.front().starts_with(prefix)) return false;
+                                   if (all || one.waits())
+                                       out.push_back(conflict_index::shown(now.objects, one));
+                                   return true;
+                               });
     });
     if (!done) return fail(done.error());
     return out;

@@ -54,8 +54,10 @@ bool is_removed_area(const keyspace& state) {
     const std::array<std::string_view, 2> path{removed_area_key, "counters"};
     const object* left = state.find(path, {type_kind::lww_register});
     if (left == nullptr) return false;
-    for (key_cursor at(state); at; ++at) {
-        if (can_be_deleted(*at)) return false;
+    // Each live object that is packed can be deleted.
+    if (state.objects() != state.resident().live_children()) return false;
+    for (const child_entry& one : state.resident().children()) {
+        if (can_be_deleted(one)) return false;
     }
     value now = counters_of(state);
     return std::ranges::any_of(left->as<register_store<value>>(),

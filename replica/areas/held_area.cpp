@@ -104,7 +104,7 @@ area_summary summary_of(core& decisions, const version_vector& confirmed, std::u
     elsewhere.join(confirmed);
     out.only_here = seen.operations_beyond(elsewhere);
     out.rules_version = decisions.conflicts().rules().effect_version();
-    out.conflicts = decisions.conflicts().all().size();
+    out.conflicts = decisions.conflicts().size();
     out.conflicts_waiting = decisions.conflicts().waiting();
     out.conflicts_failing = decisions.conflicts().failing();
     out.conflicts_out_of_bounds = decisions.conflicts().out_of_bounds();

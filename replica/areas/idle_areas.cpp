@@ -4,7 +4,7 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 #include <algorithm>
 
@@ -18,6 +18,14 @@ bool is_kept_by_caller(const held_area::in_memory& open) {
 bool has_any_channel(area_links& links, const std::string& area) {
     return std::ranges::any_of(links.peers(),
                                [&](const auto& e) { return links.has_channel(e.first, area); });
+}
+
+// Opening a large area reads its checkpoint, and the keys in which rules have to look for conflicts.
+bool opens_quickly(const core& of) {
+    const keyspace& state = of.data.history.objects();
+    return state.is_paged() && !of.conflicts().rules().has_bounds() &&
+           state.cold()->table().is_on_disk() &&
+           state.memory_bytes() + of.conflicts().state_bytes() <= limits::area_stays_bytes;
 }
 
 // Of the small areas that cannot close. If they counted, each other area would be loaded for each use.
@@ -49,7 +57,9 @@ bool area_set::begin_closing(held_area& area, bool must) {
         }))
         return false;
     area_summary summary = summary_now(*this, area);
-    if (summary.state_bytes > limits::area_stays_bytes) return false;
+    if (summary.state_bytes > limits::area_stays_bytes &&
+        !open.engine->with_core([](core& c) { return opens_quickly(c); }))
+        return false;
     bool owes = (summary.only_here > 0 && has_any_channel(links_, area.name)) ||
                 summary.archived_at != archive_.hash;
     if (!must && (owes || open.last.stopped)) return false;
@@ -96,6 +106,10 @@ void area_set::close_idle(instant when, bool is_starting) {
         // An exchange with a peer takes round trips. If it were cut off, it would begin again and again.
         if (is_early && idle_ms < limits::area_idle_ms_min &&
             (area->open->last.wants_links || has_any_channel(links_, name)))
+            continue;
+        // Packed areas are no part of the excess.
+        if (is_early && area->open->engine->with_core(
+                            [](core& c) { return c.data.history.objects().is_paged(); }))
             continue;
         if (!begin_closing(*area, must)) continue;
         const std::shared_ptr<driver> engine = area->open->engine;

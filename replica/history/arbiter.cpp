@@ -5,6 +5,7 @@
 #include "base/reused.hpp"
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 #include <fmt/format.h>
 
@@ -99,7 +100,7 @@ void arbiter::examine(const keyspace& state, const operation& op, dot at, hlc st
     const bool removes = op.what == action::remove;
     if (!removes && !conflicts_.rules().empty()) unmatched_.note(op.path, op.type);
     if (where || conflicts_.rules().may_bound(op.path, op.type) ||
-        (removes && (op.path.size() > 1 || !conflicts_.all().empty())))
+        (removes && (op.path.size() > 1 || !conflicts_.in_memory().empty())))
         touch(state, op, at, stamp, where);
 }
 
@@ -124,13 +125,13 @@ void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stam
     if (where.flipped) touch_key(state, op.path[0], false);
     if (op.what != action::remove) return;
     if (op.path.size() > 1 && op.type.kind == type_kind::map) losses_.note_removal(op.path, at);
-    if (conflicts_.all().empty()) return;
+    if (conflicts_.in_memory().empty()) return;
     for (conflict_index::place& gone : conflicts_.at_and_below(op.path))
         touched_.push_back({std::move(gone)});
 }
 
 void arbiter::touch_key(const keyspace& state, std::string_view key, bool hidden) {
-    if (!conflicts_.all().empty()) {
+    if (!conflicts_.in_memory().empty()) {
         for (conflict_index::place& open : conflicts_.at_and_below({&key, 1}))
             touched_.push_back({std::move(open)});
     }
@@ -172,10 +173,13 @@ void arbiter::rebuild(const keyspace& state, log_index run, std::uint64_t at_ms,
     end_decisions(before, run, hlc::at_ms(at_ms));
     unmatched_.sample(state);
     if (!has_fork_notes(state)) return;
-    for (const auto& child : state.resident().children()) { // it has all concurrent writes
-        std::vector<std::string_view> path{child.key.name()};
-        report_overtaken(state, child.value, path);
-    }
+    for_each_key_with_siblings(
+        state, mark_siblings, [&](const map_store& root, std::string_view key) {
+            std::vector<std::string_view> path{key};
+            for (auto at = root.children().lower_bound(child_ref{key, before_all_types});
+                 at != root.children().end() && at->key.name() == key; ++at)
+                report_overtaken(state, at->value, path);
+        });
 }
 
 void arbiter::note_dropped(std::span<const dropped_write> all, const std::optional<sibling>& remove,

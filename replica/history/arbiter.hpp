@@ -95,6 +95,12 @@ public:
     // gives the entries to `date`.
     [[nodiscard]] std::vector<audit_entry> open_audits(log_index run) const;
     void date(std::span<const audit_entry> open) { conflicts_.date(open); }
+    // For packed keys, as in conflict_index. Places that a change has touched are parked once they are settled.
+    [[nodiscard]] sibling_listener& listener() { return conflicts_; }
+    void park(const keyspace& state) {
+        if (touched_.empty()) conflicts_.park_packed(state);
+    }
+    void before_replacement(const keyspace& state) { conflicts_.before_replacement(state); }
     [[nodiscard]] result<subscription_id> subscribe(const keyspace& state,
                                                     conflict_callback callback);
 

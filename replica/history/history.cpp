@@ -35,10 +35,11 @@ history::history(const replica_options& options, random_generator& random, step_
 result<void> history::load(state_image image, std::uint64_t wall_ms) {
     WEFT_CHECK(applied_.empty());
     image_header& header = image.header;
-    if (image.objects.digest() != header.digest || image.objects.objects() != header.objects) {
+    const std::size_t objects = image.objects.stored_objects();
+    if (image.objects.digest() != header.digest || objects != header.objects) {
         return fail(errc::log_damaged, "the snapshot's objects do not match its digest: digest " +
                                            to_string(image.objects.digest()) + " of " +
-                                           std::to_string(image.objects.objects()) + ", stated " +
+                                           std::to_string(objects) + ", stated " +
                                            to_string(header.digest) + " of " +
                                            std::to_string(header.objects));
     }
@@ -58,6 +59,7 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
     dependencies_ = std::move(header.dependencies);
     tail_ = log_tail(header.at, applied_);
     state_ = std::move(image.objects);
+    state_.follow_siblings(&arbiter_.listener());
     arbiter_.load(state_, header.at, header.newest);
     return {};
 }
@@ -537,7 +539,9 @@ state_image history::image() const {
 void history::replace(state_image&& joined, const version_vector& durable) {
     read_gate::change meanwhile(readers_);
     reserved_.note_other_state(state_, joined.objects);
+    arbiter_.before_replacement(state_);
     step_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
+    state_.follow_siblings(&arbiter_.listener());
     rights_came_ = taken_sums_.anywhere = true;
     formats_.hold_other_state();
     subscribers_.following().note_all();

@@ -200,9 +200,12 @@ public:
     // By how much packed keys make the state's memory smaller than that.
     [[nodiscard]] std::uint64_t saved_bytes() const {
         return state_.is_paged()
-                   ? state_.state_bytes() - std::min(state_.state_bytes(), state_.memory_bytes())
+                   ? state_.state_bytes() - std::min(state_.state_bytes(), state_.memory_bytes()) +
+                         arbiter_.conflicts().saved_bytes()
                    : 0;
     }
+    [[nodiscard]] unpackable_memory unpackable() const; // of a paged state
+    [[nodiscard]] const std::string& area() const { return options_.area; }
     // As in keyspace; `pager` decides when.
     void unpin() { state_.unpin(); }
     void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);

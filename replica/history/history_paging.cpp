@@ -1,6 +1,6 @@
 // How a history packs and unpacks the keys of its state.
 #include "replica/history/history.hpp"
-#include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 #include "replica/storage/block_store.hpp"
 
 namespace weft {
@@ -9,7 +9,16 @@ void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int6
     WEFT_CHECK(!own_.is_open());
     (void)state();
     const read_gate::change meanwhile(readers_);
-    state_.evict(options_.cache, bytes_max, work_bytes, now_ms, options_.blocks);
+    state_.evict(options_.cache, bytes_max, work_bytes, now_ms, options_.blocks,
+                 &arbiter_.listener());
+    arbiter_.park(state_);
+}
+
+unpackable_memory history::unpackable() const {
+    unpackable_memory out = state_.cold()->staying();
+    out[stay_reason::conflicts] = arbiter_.conflicts().unpackable_bytes();
+    out[stay_reason::block_list] = state_.cold()->table().memory_bytes();
+    return out;
 }
 
 paging history::pages() const { return paging_of(options_); }
@@ -32,8 +41,10 @@ bool history::evict_within_run(std::uint64_t& hot_bytes, hlc stamp, bool replayi
         return false;
     cache.time_packing([&] {
         state_.evict(options_.cache, goal_bytes, 2 * state_.memory_bytes(),
-                     replaying ? eviction_time_ms(stamp) : step_.now.ms_since({}), options_.blocks);
+                     replaying ? eviction_time_ms(stamp) : step_.now.ms_since({}), options_.blocks,
+                     &arbiter_.listener());
     });
+    arbiter_.park(state_);
     hot_bytes = std::max(hot_bytes, state_.evictable_bytes());
     return true;
 }

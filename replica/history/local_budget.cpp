@@ -45,6 +45,41 @@ bool local_changes::make_room() {
     return true;
 }
 
+result<void> local_changes::check_further(const operation& op) {
+    if (device_.is_one) {
+        if (auto good = check_on_device(op); !good) return good;
+    }
+    return history_.objects().is_paged() ? check_unpacking(op.path.front()) : result<void>();
+}
+
+// A change may be rolled back, so none of its keys can be packed before it ends. A few bytes of operations
+// can thus unpack the whole state.
+result<void> local_changes::check_unpacking(std::string_view key) {
+    constexpr std::uint64_t checked_every_bytes = 1U << 20U;
+    constexpr std::uint64_t refused_bytes_min = 8U << 20U;
+    unpacked_blocks& unpacked = further_checks_.unpacked;
+    if (key == unpacked.last_key || !options_.memory || allowed_bytes_ == UINT64_MAX) return {};
+    unpacked.last_key = key;
+    if (unpacked.keys++ == 0) { // one key cannot be split
+        unpacked.begun_bytes = history_.objects().memory_bytes();
+        return {};
+    }
+    unpacked.unchecked_bytes += history_.objects().cold()->block_bytes_of(key);
+    if (unpacked.unchecked_bytes < checked_every_bytes) return {};
+    unpacked.unchecked_bytes = 0;
+    history_.apply_pending();
+    const std::uint64_t now_bytes = history_.objects().memory_bytes();
+    if (now_bytes < unpacked.begun_bytes + refused_bytes_min) return {};
+    count_memory();
+    const memory_budget& all = *options_.memory;
+    if (!all.is_of_system() || all.used_bytes() < all.limit_bytes()) return {};
+    return fail(errc::over_limit,
+                "the first " + std::to_string(unpacked.keys - 1) + " keys of this change take " +
+                    std::to_string((now_bytes - unpacked.begun_bytes) >> 20U) +
+                    " MiB when they are unpacked, and the system has no more memory for this "
+                    "process. Nothing was changed: write fewer keys in one change");
+}
+
 result<void> local_changes::check_on_device(const operation& op) const {
     if (op.type.kind == type_kind::bounded_counter)
         return fail(errc::forbidden,
@@ -77,10 +112,10 @@ error local_changes::note_refusal(std::uint64_t held_bytes) {
     memory_budget& all = *options_.memory;
     all.note_refusal();
     const std::string despite_packing =
-        !options_.cache
-            ? ""
-            : ". Keys that expire, have concurrent writes, or take over " +
-                  std::to_string(limits::packed_key_bytes_max >> 20U) + " MiB must fit in memory";
+        !options_.cache ? ""
+                        : ". Keys that expire or take over " +
+                              std::to_string(limits::packed_key_bytes_max >> 20U) +
+                              " MiB must fit in memory; 'weft status' shows what cannot be packed";
     return {errc::over_budget,
             "the states of all areas hold " + std::to_string(all.shown_bytes()) + " bytes, " +
                 (all.is_of_system()

@@ -123,7 +123,7 @@ local_changes::local_changes(const replica_options& options, member_formats& for
                              std::function<std::string()> unmet_peer)
     : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
       history_(history), initial_sync_(initial_sync), unmet_peer_(std::move(unmet_peer)),
-      device_{options.is_device()} {}
+      further_checks_{options.is_device()}, device_{options.is_device()} {}
 
 local_changes::~local_changes() {
     if (options_.memory) counted_.count(*options_.memory, 0, 0);
@@ -157,12 +157,15 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         std::uint64_t limit = all->limit_bytes();
         std::uint64_t room = limit - std::min(limit, of_others);
         if (history_.objects().is_paged() || (begun_bytes_ > room / 2 && options_.cache))
-            [[unlikely]]
+            [[unlikely]] {
             room = state_bytes_in(room);
+            further_checks_.unpacked = {};
+            further_checks_.are_due = device_.is_one || history_.objects().is_paged();
+        }
         allowed_bytes_ = std::min(allowed_bytes_, room);
     }
-    if (marking_id_ != replica_id{}) [[unlikely]]
-        unmarked_id_ = std::exchange(marking_id_, {});
+    if (start_mark_.marking_id != replica_id{}) [[unlikely]]
+        start_mark_.unmarked_id = std::exchange(start_mark_.marking_id, {});
     if (device_.quota) [[unlikely]] {
         history_.see_time(wall_ms);
         device_.usage = history_.usage();
@@ -210,8 +213,8 @@ result<void> local_changes::apply(operation&& op) {
     if (is_reserved(op.path.front()) && !writes_reserved_)
         return fail(errc::invalid_argument,
                     "keys with this prefix are weft's own: choose another key");
-    if (device_.is_one) [[unlikely]] {
-        if (auto good = check_on_device(op); !good)
+    if (further_checks_.are_due) [[unlikely]] {
+        if (auto good = check_further(op); !good)
             return fail(good.error().code, where() + good.error().detail);
     }
     if (auto good = check_value(op); !good)
@@ -531,13 +534,14 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
 // a change that is rolled back leaves nothing.
 result<void> local_changes::write_start_mark() {
     if (is_start_marked()) return {};
-    replica_id id = std::exchange(unmarked_id_, {});
+    replica_id id = std::exchange(start_mark_.unmarked_id, {});
     if (id != ids_.id() || !formats_.all_read(types_level) ||
-        has_start_mark(history_.state(), id, start_))
+        has_start_mark(history_.state(), id, start_mark_.start))
         return {};
-    marking_id_ = id;
-    auto marked = write_reserved(
-        starts_key, {fields_of_start_mark({id, history_.own().next_counter()}), value(start_)});
+    start_mark_.marking_id = id;
+    auto marked =
+        write_reserved(starts_key, {fields_of_start_mark({id, history_.own().next_counter()}),
+                                    value(start_mark_.start)});
     if (!marked) return marked;
     std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), id);
     if (!oldest.empty()) marked = write_reserved(starts_key, {std::move(oldest), {}});

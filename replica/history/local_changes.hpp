@@ -62,8 +62,8 @@ public:
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
     // The replica id comes from the disk, so it may have another history. The first change under it begins
     // with a start mark (state/start_marks.hpp), which holds the number `start`.
-    void continue_id() { unmarked_id_ = ids_.id(); }
-    void mark_start(std::int64_t start) { start_ = start; }
+    void continue_id() { start_mark_.unmarked_id = ids_.id(); }
+    void mark_start(std::int64_t start) { start_mark_.start = start; }
     // Whether all members are known to read moments that come with a write. The core says so after each step.
     void write_moments(bool allowed) { writes_moments_ = allowed; }
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
@@ -83,7 +83,7 @@ private:
     [[nodiscard]] bool follows_field_write(const operation& op) const;
     [[nodiscard]] bool is_in_last_map(const operation& op) const;
     // Each call that can add the first operation of a change sees to the start mark first.
-    [[nodiscard]] bool is_start_marked() const { return unmarked_id_ == replica_id{}; }
+    [[nodiscard]] bool is_start_marked() const { return start_mark_.unmarked_id == replica_id{}; }
     [[nodiscard]] result<void> write_start_mark();
     void note_unlisted(const operation& op);
     [[nodiscard]] result<void> check_listed();
@@ -94,6 +94,8 @@ private:
     [[nodiscard]] std::uint64_t state_bytes_in(std::uint64_t memory_bytes) const;
     [[nodiscard]] bool make_room();
     [[nodiscard]] result<void> write_without_growth(operation&& op, const std::string& where);
+    [[nodiscard]] result<void> check_further(const operation& op);
+    [[nodiscard]] result<void> check_unpacking(std::string_view key);
     [[nodiscard]] result<void> check_on_device(const operation& op) const;
     [[nodiscard]] result<void> check_attaching_on_device(const operation& op);
     [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
@@ -147,9 +149,11 @@ private:
     bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;
-    replica_id unmarked_id_{}; // 0 once it has its start mark
-    replica_id marking_id_{};  // the last change wrote its mark, and may have been rolled back
-    std::int64_t start_ = 0;
+    struct {
+        replica_id unmarked_id{}; // 0 once it has its start mark
+        replica_id marking_id{};  // the last change wrote its mark, and may have been rolled back
+        std::int64_t start = 0;
+    } start_mark_;
     bool writes_reserved_ = false;
     bool writes_moments_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
@@ -165,6 +169,18 @@ private:
         std::int64_t moment = 0;
     };
     field_write last_field_;
+    // The blocks that the open change may have unpacked.
+    struct unpacked_blocks {
+        std::string last_key;
+        std::uint64_t keys = 0;
+        std::uint64_t begun_bytes = 0; // the state's memory before them
+        std::uint64_t unchecked_bytes = 0;
+    };
+    // Only a device and a state with packed keys have them. One test saves time in each other write.
+    struct {
+        bool are_due = false;
+        unpacked_blocks unpacked = {};
+    } further_checks_;
     struct {
         bool is_one = false;
         std::optional<device_quota> quota = {};

@@ -48,9 +48,9 @@ result<void> local_changes::prepare(operation& op) {
 // would add to the hidden value, another type would clash with it, and a new map would inherit its expiry.
 result<void> local_changes::remove_ruled_out(const operation& op) {
     const conflict_index& conflicts = arbiter_.conflicts();
-    auto first =
-        conflicts.all().lower_bound({{std::string(op.path.front())}, conflict_index::whole_name});
-    if (!conflicts.may_hide() || first == conflicts.all().end() ||
+    auto first = conflicts.in_memory().lower_bound(
+        {{std::string(op.path.front())}, conflict_index::whole_name});
+    if (!conflicts.may_hide() || first == conflicts.in_memory().end() ||
         first->first.path.front() != op.path.front())
         return {};
     history_.apply_pending();
@@ -78,7 +78,7 @@ result<void> local_changes::check_decidable(const operation& op) {
     const conflict_index& conflicts = arbiter_.conflicts();
     if (!conflicts.rules().may_lack_function() ||
         (op.what != action::write && op.what != action::increment) || !is_register(op.type.kind) ||
-        !conflicts.all().contains({owned_path(op.path), op.type}))
+        !conflicts.in_memory().contains({owned_path(op.path), op.type}))
         return {};
     history_.apply_pending();
     const object* there = history_.objects().find(op.path, op.type);

@@ -15,7 +15,9 @@ std::uint64_t eviction_goal(std::uint64_t allowed_bytes) {
 } // namespace
 
 pager::~pager() {
-    if (cache_) cache_->count(counted_, {});
+    if (!cache_) return;
+    cache_->count(counted_, {});
+    if (reported_area_) cache_->report_unpackable(*reported_area_, std::nullopt);
 }
 
 void pager::count() {
@@ -51,6 +53,10 @@ void pager::keep_budget() {
     if (step_.now >= next_poll_) {
         next_poll_ = step_.now.after_ms(pager_poll_ms);
         cache_->tick(now_ms);
+        // Before the upkeep, which lets some keys be judged again.
+        if (history_.objects().is_paged())
+            cache_->report_unpackable(reported_area_.emplace(history_.area()),
+                                      history_.unpackable());
         if (history_.objects().is_paged()) history_.evict(UINT64_MAX, 0, now_ms); // only its upkeep
     }
     if (std::ranges::any_of(history_.objects().indexes(),

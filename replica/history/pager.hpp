@@ -45,6 +45,7 @@ private:
     const snapshots& snapshots_;
     cache_usage counted_;
     std::uint64_t tick_at_bytes_;
+    std::optional<std::string> reported_area_;
     hlc replayed_;
     instant next_poll_;
     instant due_ = instant::never();

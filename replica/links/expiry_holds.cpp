@@ -85,14 +85,17 @@ bool expiry_holds::update(instant now) {
     return std::exchange(has_released_, false) || ended > 0;
 }
 
-bool expiry_holds::keeps_as_moved(std::string_view key) {
-    if (!may_have_devices_ || !keeps_moved_ || !is_emptied_by_move(state_, key)) return false;
+bool expiry_holds::keeps_as_moved(const expiry_index::due_key& hidden) {
+    if (!may_have_devices_ || !keeps_moved_) return false;
+    // No other hidden key is packed.
+    if (!state_.expiries().is_packed(hidden) && !is_emptied_by_move(state_, hidden.key.name()))
+        return false;
     has_moved_ = true;
     return true;
 }
 
 bool expiry_holds::holds(const expiry_index::due_key& hidden) {
-    if (keeps_as_moved(hidden.key.name())) return true;
+    if (keeps_as_moved(hidden)) return true;
     if (backlogs_.empty()) return false;
     const expiry_store moments = state_.moments_of(hidden.key.name());
     return std::ranges::any_of(backlogs_, [&](const auto& e) {
@@ -112,7 +115,7 @@ void expiry_holds::narrow(holder_report& report) const {
 const std::optional<expiry_index::due_key>& expiry_holds::kept_upto() {
     for (;; ++kept_keys_) {
         auto next = state_.expiries().first_hidden(kept_upto_);
-        if (!next || !keeps_as_moved(next->key.name())) return kept_upto_;
+        if (!next || !keeps_as_moved(*next)) return kept_upto_;
         kept_upto_ = std::move(next);
     }
 }

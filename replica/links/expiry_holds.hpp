@@ -53,7 +53,7 @@ private:
         std::int64_t since_ms = 0;
         version_vector before;
     };
-    [[nodiscard]] bool keeps_as_moved(std::string_view key);
+    [[nodiscard]] bool keeps_as_moved(const expiry_index::due_key& hidden);
 
     const keyspace& state_;
     const version_vector& applied_;

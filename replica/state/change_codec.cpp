@@ -469,7 +469,7 @@ bytes run_encoder::seal(replica_id origin, std::uint64_t first, run_hash previou
         out.varint(part->parts);
     }
     out.raw(pays ? byte_view(packed) : body_.view());
-    body_.clear();
+    body_.clear_for_reuse();
     path_.clear();
     change_at_ = 0;
     operations_ = 0;

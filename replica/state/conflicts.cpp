@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "replica/state/object_path.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 #include "replica/types/devices.hpp"
 #include "resolve/decision_pass.hpp"
 
@@ -193,6 +194,7 @@ conflict_index conflict_index::of_same_rules() const {
     conflict_index out(rules_);
     out.known_ = known_;
     out.hiding_ = hiding_;
+    out.hiding_values_ = hiding_values_;
     return out;
 }
 
@@ -238,8 +240,17 @@ std::optional<reading> conflict_index::read(path_view path, type_id type,
 void conflict_index::count(const open_conflict& one, bool comes) {
     std::size_t step = comes ? 1 : std::size_t{0} - 1;
     bytes_ += step * bytes_of(one); // wraps around
-    if (one.waits()) waiting_ += step;
-    if (one.made.read && one.made.read->values.empty()) hiding_ += step;
+    parked_.whole.reset();
+    if (one.waits()) {
+        waiting_ += step;
+        waiting_bytes_ += step * bytes_of(one);
+        for (const sibling& s : one.what.siblings)
+            waiting_bytes_ += step * (s.content ? s.content->content_bytes() : 0);
+    }
+    if (one.made.read && one.made.read->values.empty()) {
+        hiding_ += step;
+        if (one.what.kind == conflict_kind::write_write) hiding_values_ += step;
+    }
     bool bound = one.what.kind == conflict_kind::bound; // which is the last reason
     if (bound) out_of_bounds_ += step;
     if (one.made.failed.size() > (bound ? 1U : 0U)) failing_ += step;
@@ -357,8 +368,13 @@ void conflict_index::update(const keyspace& state, std::span<touched> where, std
                             outcome& out) {
     for (touched& each : where) {
         auto now = conflict_at(state, path_views(each.where.path), each.where.type);
+        // A large change packs its own keys again.
+        if (state.is_paged() && now && !now->waits() &&
+            state.cold()->block_bytes_of(each.where.path.front()) > 0)
+            on_packed(each.where.path.front());
         note(std::move(each), std::move(now), state, settled_by_write, stamp_ms, out);
     }
+    if (!parked_.candidates.empty()) park_packed(state);
 }
 
 void conflict_index::show(const keyspace& state) {
@@ -370,20 +386,25 @@ void conflict_index::show(const keyspace& state) {
 
 std::vector<audit_entry> conflict_index::decisions() const {
     std::vector<audit_entry> out;
-    out.reserve(open_.size());
-    for (const auto& [where, one] : open_) {
+    out.reserve(size());
+    for_each({}, false, [&](const place&, const open_conflict& one) {
         out.push_back(audit_of(one.what, one.made, rules_.version()));
         out.back().at = hlc::at_ms(one.since_ms);
-    }
+        return true;
+    });
     return out;
 }
 
 void conflict_index::date(std::span<const audit_entry> all) {
-    WEFT_CHECK(all.size() == open_.size());
-    for (auto& [where, one] : open_) {
-        one.since_ms = all.front().at.ms();
-        all = all.subspan(1);
+    WEFT_CHECK(all.size() == size());
+    auto next_ms = [&all] { return std::exchange(all, all.subspan(1)).front().at.ms(); };
+    auto open = open_.begin();
+    for (auto& [key, parked] : parked_.all) {
+        for (; open != open_.end() && open->first.path.front() < key; ++open)
+            open->second.since_ms = next_ms();
+        for (std::uint64_t& since_ms : parked.since_ms) since_ms = next_ms();
     }
+    for (; open != open_.end(); ++open) open->second.since_ms = next_ms();
 }
 
 void conflict_index::walk(const map_store& parent, std::vector<std::string_view>& path,
@@ -410,13 +431,22 @@ void conflict_index::walk(const map_store& parent, std::vector<std::string_view>
     }
 }
 
-// Only a bound can make a conflict in a key that is not resident.
+// Only a bound can make a conflict in a packed key without concurrent writes. Parked keys are left out.
 void conflict_index::walk_all(const keyspace& state, std::vector<std::string_view>& path,
-                              const std::function<void(type_id)>& visit) const {
-    if (!state.is_paged() || !rules_.has_bounds()) return walk(state.resident(), path, visit);
+                              const std::function<void(type_id)>& visit,
+                              const std::function<void(std::string_view)>& after_key) const {
+    if (!state.is_paged()) return walk(state.resident(), path, visit);
+    auto walk_key = [&](const map_store& root, std::string_view key) {
+        if (parked_.all.contains(key)) return;
+        walk(root, path, visit, key);
+        if (&root != &state.resident()) after_key(key);
+    };
+    if (!rules_.has_bounds())
+        return for_each_key_with_siblings(state, rules_.empty() ? mark_mv_siblings : mark_siblings,
+                                          walk_key);
     for (key_cursor at(state); at; at.next_key()) {
         const read_scope pins(state);
-        walk(at.around(), path, visit, at->key.name());
+        walk_key(at.around(), at->key.name());
     }
 }
 
@@ -446,9 +476,11 @@ std::uint64_t conflict_index::hash_of_readings(const keyspace& state, std::strin
 void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outcome& out,
                              const std::optional<std::vector<std::string>>& keys) {
     const decision_pass pass;
+    unpark_changed(state, keys);
     std::vector<place> before;
     for (const auto& [where, one] : open_) before.push_back(where);
     for (place& where : before) {
+        const read_scope pins(state);
         auto now = conflict_at(state, path_views(where.path), where.type);
         note({std::move(where)}, std::move(now), state, settled_within_state, stamp_ms, out);
     }
@@ -459,36 +491,47 @@ void conflict_index::rebuild(const keyspace& state, std::uint64_t stamp_ms, outc
         note({{owned_path(path), type}}, std::move(now), state, settled_within_state, stamp_ms,
              out);
     };
-    if (!keys) return walk_all(state, path, look);
+    if (!keys) return walk_all(state, path, look, [&](std::string_view key) { park(state, key); });
     for (const std::string& key : *keys) {
+        if (parked_.all.contains(key)) continue;
         const read_scope pins(state);
         walk(state.root_of(key), path, look, key);
+        park(state, key);
     }
 }
 
 void conflict_index::load(const keyspace& state, std::uint64_t newest_ms) {
+    load(state, newest_ms, true);
+}
+
+void conflict_index::load(const keyspace& state, std::uint64_t newest_ms, bool parks) {
     const decision_pass pass;
     std::vector<std::string_view> path;
-    walk_all(state, path, [&](type_id type) {
-        auto found = conflict_at(state, path, type);
-        if (!found) return;
-        for (const sibling& s : found->what.siblings)
-            found->since_ms = std::max(found->since_ms, s.stamp.ms());
-        if (found->since_ms == 0) found->since_ms = newest_ms;
-        count(*found, true);
-        open_.emplace(place{owned_path(path), type}, std::move(*found));
-    });
+    walk_all(
+        state, path,
+        [&](type_id type) {
+            auto found = conflict_at(state, path, type);
+            if (!found) return;
+            for (const sibling& s : found->what.siblings)
+                found->since_ms = std::max(found->since_ms, s.stamp.ms());
+            if (found->since_ms == 0) found->since_ms = newest_ms;
+            count(*found, true);
+            open_.emplace(place{owned_path(path), type}, std::move(*found));
+        },
+        [&](std::string_view key) { parks ? park(state, key) : on_packed(key); });
 }
 
 // Other rules give each conflict another id, so each is recorded and reported, also if it reads as before.
 std::vector<std::string> conflict_index::adopt(const keyspace& state, weft::rules fresh,
                                                std::uint64_t stamp_ms, outcome& out) {
     const bool is_same_version = fresh.version() == rules_.version();
+    const decision_pass pass;
+    while (!parked_.all.empty()) unpark(parked_.all.begin(), state);
     std::map<place, open_conflict> before = std::exchange(open_, {});
-    waiting_ = failing_ = out_of_bounds_ = hiding_ = 0;
-    bytes_ = 0;
+    waiting_ = failing_ = out_of_bounds_ = hiding_ = hiding_values_ = 0;
+    bytes_ = waiting_bytes_ = 0;
     rules_ = std::move(fresh);
-    load(state, stamp_ms);
+    load(state, stamp_ms, false);
 
     std::set<std::string> keys;
     for (auto& [where, now] : open_) {
@@ -511,6 +554,7 @@ std::vector<std::string> conflict_index::adopt(const keyspace& state, weft::rule
             audit_of_settled(was.what, read(state, where), settled_by_new_rules, rules_.version()));
         if (out.tells) out.events.push_back({conflict_event::kind::closed, std::move(was), {}});
     }
+    park_packed(state);
     return {keys.begin(), keys.end()};
 }
 
@@ -518,12 +562,19 @@ std::vector<conflict_index::place>
 conflict_index::at_and_below(std::span<const std::string_view> path) const {
     std::vector<place> out;
     std::vector<std::string> prefix = owned_path(path);
-    for (auto at = open_.lower_bound(place{prefix, whole_name}); at != open_.end(); ++at) {
-        const auto& there = at->first.path;
-        bool below = there.size() >= prefix.size() &&
-                     std::equal(prefix.begin(), prefix.end(), there.begin());
-        if (!below) break;
-        out.push_back(at->first);
+    auto add_if_below = [&](const place& where) {
+        const bool is_below = where.path.size() >= prefix.size() &&
+                              std::equal(prefix.begin(), prefix.end(), where.path.begin());
+        if (is_below) out.push_back(where);
+        return is_below;
+    };
+    const place first{prefix, whole_name};
+    if (path.empty() || parked_.all.contains(path.front())) {
+        for_each(first, false,
+                 [&](const place& where, const open_conflict&) { return add_if_below(where); });
+    } else {
+        for (auto at = open_.lower_bound(first); at != open_.end() && add_if_below(at->first);)
+            ++at;
     }
     return out;
 }

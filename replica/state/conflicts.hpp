@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/state/keyspace.hpp"
 #include "replica/state/rights.hpp"
+#include "replica/state/sibling_listener.hpp"
 #include "resolve/audit_trail.hpp"
 #include "resolve/rules.hpp"
 
@@ -51,7 +52,10 @@ struct resolution {
 //
 //   cost    read: the cost of the strategies if several writes stand, else one look-up. update: O(log n +
 //           siblings). rebuild: one pass over the state
-class conflict_index {
+//   parked  If rules have decided all conflicts of a packed key, only their ages stay in memory, because an
+//           entry would keep the values alive. The rest is derived from the key again when somebody asks, or
+//           before the key changes
+class conflict_index final : public sibling_listener {
 public:
     // Stands for all types under one name: the place of a type clash.
     static constexpr type_id whole_name = before_all_types;
@@ -131,8 +135,24 @@ public:
     // Call when a subscriber comes: remembers how the open type clashes look, for their later events.
     void show(const keyspace& state);
 
-    // All open conflicts, also those that a rule resolves.
-    [[nodiscard]] const std::map<place, open_conflict>& all() const { return open_; }
+    // All open conflicts, also those that a rule resolves. With parked ones it makes a whole copy, which is
+    // valid until the next write. So weft itself uses the next three.
+    [[nodiscard]] const std::map<place, open_conflict>& all() const;
+    // Those that are not parked: at least all that wait, fail or read as absent, and those of hot keys.
+    [[nodiscard]] const std::map<place, open_conflict>& in_memory() const { return open_; }
+    // How many conflicts are open.
+    [[nodiscard]] std::size_t size() const { return open_.size() + parked_.conflicts; }
+    // Visits the conflicts from that place on, in order, until `visit` returns false.
+    using visitor = std::function<bool(const place&, const open_conflict&)>;
+    // See `visitor`. With `skips_parked` it reads no key, and gives those of `in_memory`.
+    void for_each(const place& first, bool skips_parked, const visitor& visit) const;
+
+    // Parks what can be parked of the keys that were packed since the last call. No place may be unsettled.
+    void park_packed(const keyspace& state);
+    // Another state is going to take the place of this one, and `rebuild` follows.
+    void before_replacement(const keyspace& state);
+    void on_packed(std::string_view key) override;
+    void on_thaw(std::string_view key, const keyspace& decoded) override;
     // The conflict at a place of a state, whether this index knows it or not.
     [[nodiscard]] std::optional<open_conflict>
     conflict_at(const keyspace& state, std::span<const std::string_view> path, type_id type) const;
@@ -160,12 +180,20 @@ public:
     [[nodiscard]] std::size_t out_of_bounds() const { return out_of_bounds_; }
     // Whether a rule may make a register read as absent. Removes that earlier rules have kept count, too.
     [[nodiscard]] bool may_hide() const { return rules_.any_keeps_removes() || hiding_ > 0; }
+    // Whether a strategy has read a register as absent although all its siblings have values.
+    [[nodiscard]] bool hides_values() const { return hiding_values_ > 0; }
     // Whether a local write has to look at the conflicts on its path first.
     [[nodiscard]] bool guards_writes() const {
         return !open_.empty() && (may_hide() || rules_.may_lack_function());
     }
     // The memory that open conflicts take, about. It is part of what a state takes.
     [[nodiscard]] std::uint64_t state_bytes() const { return bytes_; }
+    // By how much parking makes the memory smaller than that.
+    [[nodiscard]] std::uint64_t saved_bytes() const { return parked_.saved_bytes; }
+    // What the index takes however many keys are packed.
+    [[nodiscard]] std::uint64_t unpackable_bytes() const {
+        return waiting_bytes_ + parked_.own_bytes;
+    }
 
 private:
     struct member_name {
@@ -184,8 +212,35 @@ private:
     void walk(const map_store& parent, std::vector<std::string_view>& path,
               const std::function<void(type_id)>& visit, std::string_view only = {}) const;
     void walk_all(const keyspace& state, std::vector<std::string_view>& path,
-                  const std::function<void(type_id)>& visit) const;
+                  const std::function<void(type_id)>& visit,
+                  const std::function<void(std::string_view)>& after_key) const;
     void count(const open_conflict& one, bool comes);
+    void load(const keyspace& state, std::uint64_t newest_ms, bool parks);
+
+    // conflicts_parked.cpp
+    using found_conflicts = std::vector<std::pair<place, open_conflict>>;
+    struct parked_key {
+        std::vector<std::uint64_t> since_ms; // of each conflict, in order
+        std::uint64_t counted_bytes = 0;     // their part of `bytes_`
+    };
+    using parked_map = std::map<std::string, parked_key, std::less<>>;
+    struct parked_keys {
+        parked_map all;
+        std::size_t conflicts = 0;
+        std::uint64_t own_bytes = 0;
+        std::uint64_t saved_bytes = 0;
+        const keyspace* state = nullptr;          // has them, and outlives this index
+        std::shared_ptr<const keyspace> replaced; // had them, until `rebuild`
+        std::vector<std::string> candidates;
+        mutable std::shared_ptr<const std::map<place, open_conflict>> whole; // for `all`
+    };
+    [[nodiscard]] found_conflicts conflicts_in(const keyspace& state, std::string_view key) const;
+    [[nodiscard]] found_conflicts conflicts_of(const parked_map::value_type& parked,
+                                               const keyspace& in) const;
+    void count_parked(const parked_map::value_type& parked, bool comes);
+    void park(const keyspace& state, std::string_view key);
+    void unpark(parked_map::iterator parked, const keyspace& in);
+    void unpark_changed(const keyspace& state, const std::optional<std::vector<std::string>>& keys);
 
     weft::rules rules_;
     std::map<replica_id, member_name> known_;
@@ -195,7 +250,10 @@ private:
     std::size_t failing_ = 0;
     std::size_t out_of_bounds_ = 0;
     std::size_t hiding_ = 0; // open conflicts that read as absent
+    std::size_t hiding_values_ = 0;
     std::uint64_t bytes_ = 0;
+    std::uint64_t waiting_bytes_ = 0; // of those that wait, with their values
+    parked_keys parked_;
 };
 
 // All that a read of a replica looks at.

@@ -204,7 +204,7 @@ bool expiry_index::change(map_store& root, object_weight& weight, std::string_vi
 
 void expiry_index::hide(map_store& root, std::string_view key, bool hidden) {
     hidden_keys_ = hidden ? hidden_keys_ + 1 : hidden_keys_ - 1;
-    if (hidden_keys_ == 0) hidden_dots_ = {};
+    if (!hides_any()) hidden_dots_ = {};
     std::vector<type_id> types;
     for (auto at = first_of_key(root, key); is_of_key(at, key); ++at) {
         type_id type = at->key.type();
@@ -253,19 +253,51 @@ void expiry_index::hide_upto(map_store& root, object_weight& weight, std::int64_
 
 std::optional<expiry_index::due_key>
 expiry_index::first_hidden(const std::optional<due_key>& after) const {
-    auto at = after ? order_.lower_bound(*after) : order_.begin();
-    if (after && at != order_.end() && !(*after < at->key)) ++at;
-    if (at == order_.end() || at->key.moment_ms > hidden_upto_ms_) return std::nullopt;
-    return at->key;
+    auto first_of = [&after](const due_keys& all) -> const due_key* {
+        auto at = after ? all.lower_bound(*after) : all.begin();
+        if (after && at != all.end() && !(*after < at->key)) ++at;
+        return at == all.end() ? nullptr : &at->key;
+    };
+    const due_key* out = first_of(order_);
+    if (out != nullptr && out->moment_ms > hidden_upto_ms_) out = nullptr;
+    const due_key* packed = first_of(packed_.keys);
+    if (packed != nullptr && (out == nullptr || *packed < *out)) out = packed;
+    return out == nullptr ? std::nullopt : std::optional(*out);
 }
 
 std::int64_t expiry_index::last_hidden_ms() const {
     const auto* last = order_.last_below(due_at(hidden_upto_ms_ + 1));
-    return last == nullptr ? 0 : last->key.moment_ms;
+    const auto* packed = packed_.keys.last();
+    return std::max<std::int64_t>(last == nullptr ? 0 : last->key.moment_ms,
+                                  packed == nullptr ? 0 : packed->key.moment_ms);
+}
+
+void expiry_index::add_packed(const due_key& key, std::size_t objects, std::uint64_t state_bytes,
+                              const version_vector& dots) {
+    (void)packed_.keys.find_or_insert(key, [] { return no_payload{}; });
+    packed_.objects += objects;
+    packed_.state_bytes += state_bytes;
+    hidden_dots_.join(dots);
+}
+
+void expiry_index::remove_packed(const due_key& key, std::size_t objects,
+                                 std::uint64_t state_bytes) {
+    packed_.keys.erase(key);
+    packed_.objects -= objects;
+    packed_.state_bytes -= state_bytes;
+}
+
+std::vector<std::string> expiry_index::packed_after(std::int64_t now_ms) const {
+    std::vector<std::string> out;
+    if (now_ms == never_ms) return out;
+    for (auto at = packed_.keys.lower_bound(due_at(now_ms + 1)); at != packed_.keys.end(); ++at)
+        out.emplace_back(at->key.key.name());
+    return out;
 }
 
 bool expiry_index::release(std::size_t& left) {
-    return order_.release(left, [](no_payload&, std::size_t&) { return true; });
+    auto nothing = [](no_payload&, std::size_t&) { return true; };
+    return order_.release(left, nothing) && packed_.keys.release(left, nothing);
 }
 
 void expiry_index::check_invariants(const map_store& root) const {
@@ -290,6 +322,7 @@ void expiry_index::check_invariants(const map_store& root) const {
         WEFT_CHECK(moments.is_outlived == outlives(root, key, moments));
     }
     WEFT_CHECK(hidden_bytes == hidden_bytes_);
+    WEFT_CHECK(has_packed() || (packed_.objects == 0 && packed_.state_bytes == 0));
     WEFT_CHECK(timers == timers_ && ordered == order_.size() && only_carried == only_carried_);
 }
 

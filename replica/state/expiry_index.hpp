@@ -80,11 +80,11 @@ public:
     // Whether some key is hidden, or has only carried moments. Each write to such a key needs `change`.
     [[nodiscard]] bool watches_any() const { return hidden_keys_ > 0 || only_carried_ > 0; }
     // Whether some key has expired, and is not removed yet.
-    [[nodiscard]] bool hides_any() const { return hidden_keys_ > 0; }
+    [[nodiscard]] bool hides_any() const { return hidden_keys_ + packed_.keys.size() > 0; }
     // The hidden objects that would otherwise be live.
-    [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_; }
+    [[nodiscard]] std::size_t hidden_objects() const { return hidden_objects_ + packed_.objects; }
     // What the hidden keys add to the memory of the state.
-    [[nodiscard]] std::uint64_t hidden_bytes() const { return hidden_bytes_; }
+    [[nodiscard]] std::uint64_t hidden_bytes() const { return hidden_bytes_ + packed_.state_bytes; }
     // Keys whose moment is at or before this are hidden. Unix milliseconds.
     [[nodiscard]] std::int64_t hidden_upto_ms() const { return hidden_upto_ms_; }
     // Covers the dots of the moments of all hidden keys.
@@ -92,7 +92,7 @@ public:
     // No key that is shown expires before this.
     [[nodiscard]] std::int64_t next_ms() const { return next_ms_; }
     [[nodiscard]] std::size_t size() const {
-        return order_.size() + timers_ + cold_;
+        return order_.size() + timers_ + cold_ + packed_.keys.size();
     } // keys that expire
     // So many packed keys expire, and none of them before that moment. The keyspace thaws them in time.
     void count_cold(std::size_t keys, std::int64_t next_ms) {
@@ -100,6 +100,18 @@ public:
         cold_next_ms_ = keys == 0 ? never_ms : next_ms;
         next_ms_ = std::min(next_ms_, cold_next_ms_);
     }
+    // A hidden key is packed, or unpacked. While it is packed, it counts as hidden whatever the time is.
+    // `dots` covers those of its moments.
+    void add_packed(const due_key& key, std::size_t objects, std::uint64_t state_bytes,
+                    const version_vector& dots);
+    void remove_packed(const due_key& key, std::size_t objects, std::uint64_t state_bytes);
+    // Whether any hidden key is packed, and whether that one is.
+    [[nodiscard]] bool has_packed() const { return packed_.keys.size() > 0; }
+    [[nodiscard]] bool is_packed(const due_key& key) const {
+        return packed_.keys.find(key) != nullptr;
+    }
+    // The packed hidden keys whose moment is after that time, as when the clock was set back.
+    [[nodiscard]] std::vector<std::string> packed_after(std::int64_t now_ms) const;
     // The hidden key with the earliest moment, or the first one behind `after`.
     [[nodiscard]] std::optional<due_key>
     first_hidden(const std::optional<due_key>& after = {}) const;
@@ -127,7 +139,15 @@ private:
     void hide(map_store& root, std::string_view key, bool hidden);
     void find_next(const map_store& root);
 
-    ordered_map<due_key, no_payload, due_less> order_;
+    using due_keys = ordered_map<due_key, no_payload, due_less>;
+    struct packed_hidden {
+        due_keys keys;
+        std::size_t objects = 0;
+        std::uint64_t state_bytes = 0;
+    };
+
+    due_keys order_;
+    packed_hidden packed_;
     std::vector<replica_id> writers_; // a timer names its replica by a place in here
     version_vector hidden_dots_;
     std::int64_t hidden_upto_ms_ = 0;

@@ -58,6 +58,7 @@ struct undo_log;
 class cold_keys; // replica/state/paging/cold_keys.hpp
 class key_cache;
 class block_sink;
+class sibling_listener;
 class keyspace;
 
 // The top-level entries of some keys that follow one another. It is empty only behind the last key.
@@ -129,9 +130,9 @@ public:
     [[nodiscard]] const map_store& root_of(std::string_view key) const {
         return holder_of(key).root_;
     }
-    // A map with at least the keys that are never packed: reserved and hidden ones, and those with a bounded
-    // counter, concurrent writes, two types under one name, or ended increments. Its `may_hold` covers all
-    // keys.
+    // A map with at least the keys that are never packed: reserved ones, hidden ones other than moved
+    // documents, and those with a bounded counter, a kept remove, two types under one name, or ended
+    // increments. Its `may_hold` covers all keys.
     [[nodiscard]] const map_store& resident() const { return root_; }
     // How many top-level objects readers see. O(1).
     [[nodiscard]] std::size_t objects() const { return root_.live_children() + cold_objects_; }
@@ -146,8 +147,7 @@ public:
     }
     // Whether the key has expired, and its objects are not removed yet.
     [[nodiscard]] bool is_hidden(std::string_view key) const {
-        const expiry_store* moments = expiries_.hides_any() ? expiry_entry(key) : nullptr;
-        return moments != nullptr && moments->moment_ms() <= expiries_.hidden_upto_ms();
+        return expiries_.hides_any() && has_come(key);
     }
     // All that is stored of the key's expiry. `put_moments` replaces it, and comes behind the key's objects.
     [[nodiscard]] expiry_store moments_of(std::string_view key) const {
@@ -222,10 +222,12 @@ public:
     // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited. A `sink`
     // gets the new blocks from now on.
     void evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
-               std::uint64_t work_bytes, std::int64_t now_ms,
-               std::shared_ptr<block_sink> sink = {});
+               std::uint64_t work_bytes, std::int64_t now_ms, std::shared_ptr<block_sink> sink = {},
+               sibling_listener* listener = nullptr);
     // Null unless the state is paged.
     [[nodiscard]] const cold_keys* cold() const { return cold_.get(); }
+    // Tells `listener` of packed keys with concurrent writes, until the state is copied or replaced.
+    void follow_siblings(sibling_listener* listener);
     // About the memory of the keys that could be packed.
     [[nodiscard]] std::uint64_t evictable_bytes() const;
 
@@ -280,6 +282,7 @@ private:
                     const version_vector& dependencies, undo_log* undo, const glimpse* found);
     // keyspace_expiry.cpp
     [[nodiscard]] const expiry_store* expiry_entry(std::string_view key) const;
+    [[nodiscard]] bool has_come(std::string_view key) const; // its moment
     // Whether every write to the key may change if it is hidden.
     [[nodiscard]] bool is_watched(std::string_view key) const;
     [[nodiscard]] bool touches_expiry(const operation& op) const;

@@ -31,6 +31,12 @@ const expiry_store* keyspace::expiry_entry(std::string_view key) const {
     return there == nullptr ? nullptr : &there->as<expiry_store>();
 }
 
+bool keyspace::has_come(std::string_view key) const {
+    if (const expiry_store* moments = expiry_entry(key))
+        return moments->moment_ms() <= expiries_.hidden_upto_ms();
+    return expiries_.has_packed() && cold_->is_hidden(key);
+}
+
 bool keyspace::is_watched(std::string_view key) const {
     const expiry_store* moments = expiries_.watches_any() ? expiry_entry(key) : nullptr;
     return moments != nullptr &&

@@ -60,10 +60,15 @@ void keyspace::unpin() {
 
 void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t bytes_max,
                      std::uint64_t work_bytes, std::int64_t now_ms,
-                     std::shared_ptr<block_sink> sink) {
+                     std::shared_ptr<block_sink> sink, sibling_listener* listener) {
     if (!cold_) cold_.reset(new cold_keys(cache, nullptr));
+    if (listener != nullptr) cold_->set_listener(listener);
     if (sink) cold_->set_sink(std::move(sink));
     cold_->evict(*this, bytes_max, work_bytes, now_ms);
+}
+
+void keyspace::follow_siblings(sibling_listener* listener) {
+    if (cold_) cold_->set_listener(listener);
 }
 
 std::uint64_t keyspace::evictable_bytes() const {

@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "replica/state/object_content.hpp"
+#include "replica/state/paging/cold_keys.hpp"
 
 #include <algorithm>
 
@@ -84,10 +85,16 @@ std::size_t count_shown(const map_store& in, std::span<const std::string_view> a
     return out;
 }
 
-// Rules hide only objects with concurrent writes, and those are resident.
+// The rules of weft hide only objects with a kept remove, and those are resident.
 std::size_t count_users_objects(const keyspace& state, const conflict_index* rules) {
     const map_store& resident = state.resident();
     std::size_t out = state.objects() - resident.live_children() + count_shown(resident, {}, rules);
+    if (rules != nullptr && rules->hides_values() && state.is_paged()) {
+        state.cold()->for_each_marked(mark_siblings, [&](std::string_view key) {
+            const auto one = state.decoded(key);
+            out -= one->objects() - count_shown(one->resident(), {}, rules);
+        });
+    }
     for (auto at = resident.children().lower_bound(child_ref{reserved_prefix, before_all_types});
          at != resident.children().end() && is_reserved(at->key.name()); ++at)
         out -= is_shown(*at, {}, rules) ? 1 : 0;

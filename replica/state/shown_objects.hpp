@@ -28,7 +28,7 @@ namespace weft {
            (rules == nullptr || rules->rules().empty() ||
             !is_ruled_out(child.value, child.key.type(), above, child.key.name(), *rules));
 }
-// The same for a top-level object. No rule hides a packed record, because it has no concurrent writes.
+// The same for a top-level object. No rule hides a packed record: a map that one may hide is none.
 [[nodiscard]] inline bool is_shown(const scanned_object& one, const conflict_index* rules) {
     return one.is_record() || is_shown(one.entry(), {}, rules);
 }

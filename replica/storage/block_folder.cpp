@@ -1,6 +1,7 @@
 #include "replica/storage/block_folder.hpp"
 
 #include "base/limits.hpp"
+#include "base/system/process.hpp"
 
 namespace weft {
 namespace {
@@ -58,7 +59,10 @@ bool block_folder::make(bool is_starting) {
     return false;
 }
 
-result<std::shared_ptr<void>> block_folder::permit_open_file() const {
+result<std::shared_ptr<void>> block_folder::permit_open_file(bool is_new) const {
+    if (is_new && !has_spare_descriptors())
+        return fail(errc::over_limit,
+                    place_ + ": the process has nearly as many files open as 'ulimit -n' allows");
     static std::atomic<std::uint64_t> open_files{0};
     const std::uint64_t before = open_files++;
     std::shared_ptr<void> permit(nullptr, [](void*) { --open_files; });

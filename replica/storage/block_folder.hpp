@@ -43,7 +43,7 @@ public:
     [[nodiscard]] result<std::unique_ptr<file>> open(const std::string& name);
     // A file of blocks stays open for long, and keeps this permit meanwhile. over_limit if those of the
     // process have taken half of its descriptors.
-    [[nodiscard]] result<std::shared_ptr<void>> permit_open_file() const;
+    [[nodiscard]] result<std::shared_ptr<void>> permit_open_file(bool is_new) const;
     void note_appended(const std::string& name, std::uint64_t size);
     [[nodiscard]] std::uint64_t disk_bytes() const { return disk_bytes_; }
     // Refused after a failed read, so that no checkpoint names the bad block.

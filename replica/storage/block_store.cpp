@@ -166,7 +166,7 @@ result<block_place> block_store::append(byte_view block, bool frees_space,
 
 result<void> block_store::add_file(std::uint64_t number, bool is_new) {
     const std::string name = area_->name_of(number);
-    auto permit = folder()->permit_open_file();
+    auto permit = folder()->permit_open_file(is_new);
     if (!permit) return fail(permit.error());
     auto handle = is_new ? folder()->create(name) : folder()->open(name);
     const auto size = handle ? (*handle)->size() : fail(handle.error());
@@ -308,5 +308,11 @@ void block_store::distrust(const file_list& which, bool has_failed) {
 }
 
 paging paging_of(const replica_options& options) { return {options.cache, options.blocks}; }
+
+bool has_checkpoint(const replica_options& member, const std::string& area) {
+    if (!member.blocks) return false;
+    block_folder& folder = *member.blocks->folder();
+    return folder.open(block_folder::checkpoint_name(folder.prefix_of(area))).has_value();
+}
 
 } // namespace weft

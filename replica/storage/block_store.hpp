@@ -90,5 +90,7 @@ private:
 
 // The cache and the block files of the open area that has these options.
 [[nodiscard]] paging paging_of(const replica_options& options);
+// Whether that area of the member has a checkpoint, which may or may not fit.
+[[nodiscard]] bool has_checkpoint(const replica_options& member, const std::string& area);
 
 } // namespace weft

@@ -12,7 +12,8 @@ namespace weft {
 namespace {
 
 // Raise it with each change to the records, to blocks, or to which keys are resident.
-constexpr std::uint32_t checkpoint_layout = 3;
+constexpr std::uint32_t checkpoint_layout = 4;
+constexpr std::uint32_t checkpoint_layout_min = 3; // of 0.5.0, whose keys have no marks
 constexpr std::uint32_t checkpoint_level_min =
     6; // later levels have not changed what a state holds
 
@@ -34,7 +35,8 @@ result<block_store::file_list> read_first_record(byte_view record, block_store& 
     byte_reader in(record);
     const std::uint32_t layout = in.u32();
     const std::uint32_t level = in.u32();
-    if (layout != checkpoint_layout || level < checkpoint_level_min || level > format_level)
+    if (layout < checkpoint_layout_min || layout > checkpoint_layout ||
+        level < checkpoint_level_min || level > format_level)
         return fail(errc::outdated, "the checkpoint is of another release");
     if (const std::uint64_t base = in.varint()) into.base = log_index{base - 1};
     into.oldest_change = hlc{in.u64()};
@@ -80,7 +82,8 @@ struct checkpoint_records {
 } // namespace
 
 result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
-                                   std::shared_ptr<key_cache> cache, const rules& ruled_by) try {
+                                   std::shared_ptr<key_cache> cache, const rules& ruled_by,
+                                   bool may_pack) try {
     const std::string name = block_folder::checkpoint_name(store->prefix());
     auto opened = store->folder()->open(name);
     if (!opened) return fail(opened.error());
@@ -89,16 +92,34 @@ result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
     const auto first = in.next();
     auto files = first ? read_first_record(*first, *store, out) : fail(first.error());
     if (!files) return fail(files.error());
-    checkpoint_codec::decoder state(cold_keys(std::move(cache), store), *files, ruled_by);
+    checkpoint_codec::decoder state(cold_keys(cache, store), *files, ruled_by);
+    // A larger budget may have left more hot keys than this one allows. They come last, when the table is
+    // there to take them. This has the `offset` and `crc` of their first record.
+    std::optional<std::pair<std::uint64_t, std::uint32_t>> late;
     while (!state.done()) {
+        const std::pair place(in.offset, in.crc);
         const auto record = in.next();
+        if (record && may_pack && checkpoint_codec::decoder::has_hot_keys(*record) &&
+            state.state().state_bytes() > cache->budget_bytes()) {
+            late = late.value_or(place);
+            continue;
+        }
         if (auto added = record ? state.add(*record) : fail(record.error()); !added)
             return fail(added.error());
     }
     // This finds a file that is older, or that went on otherwise in a copy of the directory.
     for (const block_place& last : state.last_blocks()) (void)last.source->read(last);
-    out.image.objects = state.take();
     store->note_checkpoint(std::move(*files));
+    if (late) {
+        std::tie(in.offset, in.crc) = *late;
+        const auto load = part_loader(state.state(), {cache, store});
+        auto record = in.next();
+        for (; record && checkpoint_codec::decoder::has_hot_keys(*record); record = in.next()) {
+            if (auto added = state.add_late(*record, load); !added) return fail(added.error());
+        }
+        if (!record) return fail(record.error());
+    }
+    out.image.objects = state.take();
     return out;
 } catch (const unreadable_block& why) {
     return fail(why.error());

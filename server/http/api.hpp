@@ -7,6 +7,7 @@
 #include "server/http/change_feed.hpp"
 #include "server/http/job_processes.hpp"
 #include "server/http/presence_expiries.hpp"
+#include "server/http/query_memory.hpp"
 #include "server/http/request.hpp"
 #include "server/http/write_history.hpp"
 #include "server/serve_options.hpp"
@@ -237,7 +238,7 @@ private:
     std::stop_source queries_;
     presence_expiries presence_expiries_;
     std::shared_ptr<sql_limiter> sql_turns_ = std::make_shared<sql_limiter>(
-        limits::http_readers, addresses_for_requests().value_or(SIZE_MAX));
+        limits::http_readers, addresses_for_requests().value_or(SIZE_MAX), memory_for_queries);
     // Each SQL watch holds a copy, so the use count gives their number.
     std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
     std::shared_ptr<job_processes> job_processes_ = std::make_shared<job_processes>();

@@ -63,21 +63,26 @@ api::page_of_conflicts(const http_request& request, const conflict_index::place&
     json::array out;
     json::value next;
     auto read = area_of(request).read([&](const state_view& now) {
-        const auto& open = now.conflicts.all();
         std::size_t page_bytes = 0;
         std::string last;
-        auto at = after && first < *after ? open.upper_bound(*after) : open.lower_bound(first);
-        for (; at != open.end() && within(at->first); ++at) {
-            if (is_reserved(at->first.path.front()) || (!all && !at->second.waits())) continue;
-            if (out.size() == *most || page_bytes >= limits::http_keys_bytes_max) {
-                next = last;
-                return;
-            }
-            out.push_back(json_of(conflict_index::shown(now.objects, at->second),
-                                  now.conflicts.rules().version(), now_ms));
-            page_bytes += text_bytes(at->second);
-            last = to_text(at->first);
-        }
+        const bool resumes = after && first < *after;
+        now.conflicts.for_each(resumes ? *after : first, !all,
+                               [&](const conflict_index::place& where, const open_conflict& one) {
+                                   if (!within(where)) return false;
+                                   if ((resumes && where == *after) ||
+                                       is_reserved(where.path.front()) || (!all && !one.waits()))
+                                       return true;
+                                   if (out.size() == *most ||
+                                       page_bytes >= limits::http_keys_bytes_max) {
+                                       next = last;
+                                       return false;
+                                   }
+                                   out.push_back(json_of(conflict_index::shown(now.objects, one),
+                                                         now.conflicts.rules().version(), now_ms));
+                                   page_bytes += text_bytes(one);
+                                   last = to_text(where);
+                                   return true;
+                               });
     });
     if (!read) return refusal(read.error());
     if (out.empty() && request.area) {
@@ -121,11 +126,14 @@ void api::resolve(const http_request& request, const reply_function& reply) {
     const std::string& key = request.path[2];
     std::optional<open_conflict> seen;
     auto read = area_of(request).read([&](const state_view& now) {
-        std::string_view path[] = {key};
-        for (const auto& where : now.conflicts.at_and_below(path)) {
-            open_conflict one = conflict_index::shown(now.objects, now.conflicts.all().at(where));
-            if (id_of(one, now.conflicts.rules().version()) == *id) seen = std::move(one);
-        }
+        now.conflicts.for_each({{key}, conflict_index::whole_name}, false,
+                               [&](const conflict_index::place& where, const open_conflict& open) {
+                                   if (where.path.front() != key) return false;
+                                   open_conflict one = conflict_index::shown(now.objects, open);
+                                   if (id_of(one, now.conflicts.rules().version()) == *id)
+                                       seen = std::move(one);
+                                   return true;
+                               });
     });
     if (!read) return reply(refusal(read.error()));
     if (!seen) {

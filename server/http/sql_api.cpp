@@ -12,6 +12,9 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
+// No such answer can be sent. A smaller one is finished, so that its refusal can say how many rows fit.
+constexpr std::size_t hopeless_answer_bytes = 2 * limits::http_answer_bytes_max;
+
 result<void> read_parameters(const json::value& input, std::vector<value>& into) {
     if (!input.is_array()) return fail(wrong_field("parameters", "an array of values"));
     for (const json::value& one : input.get_array()) {
@@ -83,7 +86,8 @@ http_response answer_sql(const replica& area, const http_request& request,
     sql_options how{.prefix = request.by.prefix,
                     .stop = ends.get_token(),
                     .areas = std::string(area_pattern_of(request)),
-                    .turns = std::move(turns)};
+                    .turns = std::move(turns),
+                    .answer_bytes_max = hopeless_answer_bytes};
     std::string_view body = request.body;
     if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
     std::string query(body);
@@ -139,7 +143,8 @@ result<std::function<void()>> watch_sql(replica& area, const http_request& reque
     }
     sql_options how{.prefix = std::string(request.parameter("prefix")),
                     .areas = std::string(area_pattern_of(request)),
-                    .turns = std::move(turns)};
+                    .turns = std::move(turns),
+                    .answer_bytes_max = hopeless_answer_bytes};
     if (auto input = request.find_parameter("parameters")) {
         auto parsed = parse_json(*input);
         if (!parsed) return fail(parsed.error());

@@ -167,6 +167,23 @@ json::object json_of(const peer_verification& one) {
     return out;
 }
 
+json::object json_of(const unpackable_memory& all) {
+    json::object by_reason;
+    std::uint64_t sum = 0;
+    for (std::size_t why = 0; why < all.bytes_by_reason.size(); ++why) {
+        const std::uint64_t size = all.bytes_by_reason.at(why);
+        if (size > 0) by_reason[to_string(static_cast<stay_reason>(why))] = size;
+        sum += size;
+    }
+    json::array largest;
+    for (const unpackable_memory::key& one : all.largest)
+        largest.push_back(json::object{{"area", one.area},
+                                       {"key", one.name},
+                                       {"bytes", one.size_bytes},
+                                       {"reason", to_string(one.why)}});
+    return {{"bytes", sum}, {"by_reason", std::move(by_reason)}, {"largest", std::move(largest)}};
+}
+
 json::object json_of(const cache_status& cache) {
     return {{"budget_bytes", cache.budget_bytes},
             {"hot_bytes", cache.hot_bytes},
@@ -174,7 +191,8 @@ json::object json_of(const cache_status& cache) {
             {"hits", cache.hits},
             {"misses", cache.misses},
             {"hit_share", cache.hit_share()},
-            {"writers_waited_us", cache.writers_waited_us}};
+            {"writers_waited_us", cache.writers_waited_us},
+            {"unpackable", json_of(cache.unpackable)}};
 }
 
 json::object json_of(const transfer_status& transfer) {

@@ -121,7 +121,7 @@ function figuresOf(status, members, primary, health) {
         disk: diskFigure(status, health),
         changes: ["Changes per second", ...rates.words()],
         keys: ["Objects", count(status.objects + status.areas.objects), status.areas.held > 0 ?
-            `in ${count(status.areas.held + 1, "area")}` : `${bytes(status.state_bytes)} of memory`],
+            `in ${count(status.areas.held + 1, "area")}` : `${bytes(status.memory_bytes)} of memory`],
     };
 }
 

@@ -36,6 +36,19 @@ function backupWords(backup) {
     return make("span", {}, `${name(backup.name)}, ${backup.kind}, `, timeOf(backup.ended));
 }
 
+function cacheTerms(cache) {
+    const words = reason => reason.replaceAll("_", " ");
+    const {bytes: all = 0, by_reason = {}, largest = []} = cache?.unpackable ?? {};
+    return [
+        ["Cache", cache?.disk_bytes > 0 && `${bytes(cache.hot_bytes)} hot, with a budget of ` +
+            `${bytes(cache.budget_bytes)}; ${bytes(cache.disk_bytes)} on disk`],
+        ["Cannot be packed", all > 0 && `${bytes(all)}: ` +
+            Object.entries(by_reason).map(([why, size]) => `${words(why)} ${bytes(size)}`).join(", ")],
+        ["Largest of these", largest.map(one => name(one.key) + (one.area ? ` in ${name(one.area)}` : "") +
+            ` (${bytes(one.bytes)}, ${words(one.reason)})`).join(", ")],
+    ];
+}
+
 export function showDisk(status, health) {
     const free = health?.checks.disk?.[0].observedValue;
     const snapshot = status.snapshots.at(-1);
@@ -46,7 +59,10 @@ export function showDisk(status, health) {
         ["Snapshot", status.snapshot_under_way ? `is being written: ${bytes(status.snapshot_bytes_written)}` :
             snapshot ? `${bytes(snapshot.bytes)}, and ${bytes(status.log_bytes_since_snapshot)} of log since` :
                 "none yet"],
-        ["Memory", `${bytes(status.state_bytes)} of ${bytes(status.state_bytes_max)}`],
+        ["Memory", bytes(status.memory_bytes) +
+            (status.memory_bytes_max > 0 ? ` of ${bytes(status.memory_bytes_max)}` : "") + " for all areas"],
+        ["State", `${bytes(status.state_bytes)} with no key packed, of at most ${bytes(status.state_bytes_max)}`],
+        ...cacheTerms(status.cache),
     ]);
 }
 

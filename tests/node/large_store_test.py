@@ -170,6 +170,19 @@ class LargeStore(Case):
         self.assertGreater(b.status()["state_bytes"], 120 * 10**6)
         self.done("one change", b)
 
+    def test_a_start_with_a_smaller_budget_does_not_load_all_that_was_hot(self):
+        node = Node(self, "a", "--cache-bytes", "240MB")
+        for number in range(1_600):
+            node.ops({"op": "set", "key": f"k{number}", "value": f"{number:04}" * 25_000}, query="?ack=memory")
+        node.do("snapshot")
+        eventually("a checkpoint", lambda: any(one.stat().st_size > 10**5
+                                               for one in node.dir.glob("blocks/*checkpoint.weft")))
+        node.kill()
+        node = self.node("a")
+        self.assertEqual((node.status()["objects"], node.value("k1599")), (1_600, "1599" * 25_000))
+        self.assertNotIn("blocks.rebuilding", node.events())
+        self.done("a smaller budget", node)
+
     def backup_of_an_area(self):
         """It has 60 MB that do not compress."""
         node = self.node("a")

@@ -84,6 +84,19 @@ class OtherMachine(Case):
         status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
         self.assertLess(int(status.split("VmData:")[1].split()[0]), 190 * 1024)
 
+    def test_a_request_that_cannot_fit_is_refused_and_changes_nothing(self):
+        def mark(count):
+            return node.ops(*({"op": "put", "key": f"page:{key}", "field": "seen", "value": 1} for key in range(count)))
+
+        node = Node(self, "a", "--cache-bytes", "16MB", under=("prlimit", f"--data={256 * MIB}"))
+        for key in range(3_000):
+            node.ops({"op": "put", "key": f"page:{key}", "field": "body", "value": "x" * 100_000}, query="?ack=memory")
+        self.assertRegex(node.weft("sql", "select * from page").err, "over_limit.*page by page")
+        self.assertRegex(str(mark(3_000)), "over_limit.*write fewer keys in one change")
+        self.assertNotIn("seen", node.value("page:0"))
+        self.assertEqual(mark(100)[0], 200)
+        self.assertEqual(node.do("sql", "select count(*) as n from page where seen", "--csv").split(), ["n", "100"])
+
     def test_under_ulimit_writes_are_refused(self):
         noise = random.Random(1).randbytes(100_000)
         for name, limit in (("data", 256), ("as", 600)):

@@ -102,6 +102,7 @@ class Released(Case):
                 found = node.do("sql", "select key from job where state = 3", "--csv", "--area", area)
                 self.assertCountEqual(found.split()[1:], [f"job:{number}" for number in (0, 7, 11, 15, 19)])
             self.assertEqual(node.stop(), 0)
+            self.assertNotIn("blocks.rebuilding", node.events())
 
     def test_the_archive_of_0_5_0(self):
         self.restores(RELEASED / "0.5.0")

@@ -1,4 +1,7 @@
 """cache_bytes through the C library."""
+import contextlib
+import os
+
 import pytest
 import weft
 
@@ -28,3 +31,19 @@ def test_a_damaged_block_raises_and_the_next_open_rebuilds_it(tmp_path):
     replica.close()
     with opened() as replica:
         assert replica.map("k4")["text"].startswith("Qx7-mark")
+
+
+def test_blocks_leave_the_last_descriptors_to_the_program(tmp_path):
+    resource = pytest.importorskip("resource")
+    before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with contextlib.ExitStack() as held:
+        r = held.enter_context(weft.open(tmp_path / "a", cache_bytes=0, log_level="error"))
+        held.callback(resource.setrlimit, resource.RLIMIT_NOFILE, before)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (256, before[1]))
+        while held.enter_context(open(os.devnull)).fileno() < 160:
+            pass
+        areas = [r.area(f"shop:{number}") for number in range(120)]
+        for area in areas:
+            area["k"] = "x" * 1_000
+        r.wait()
+        assert all(held.enter_context(open(os.devnull)) for _ in range(32))

@@ -313,12 +313,92 @@ private:
     std::list<copies> copies_;
 };
 
-void play(std::optional<std::uint64_t> cache_bytes) {
-    // WEFT_RULE_SEEDS asks for a longer sweep.
+// Three readers with different budgets get the same runs from one of two writers, and the same rules.
+class budget_world {
+public:
+    explicit budget_world(std::uint64_t seed)
+        : world_({.seed = seed, .blocking_calls = true}), dice_(seed),
+          relay_(world_.add({.name = "b", .peers = {"sim:c"}})),
+          other_(world_.add({.name = "c", .peers = {"sim:b"}})) {
+        relay_.options().new_cluster = true;
+        for (const std::uint64_t budget : {unlimited_cache, std::uint64_t{0}, std::uint64_t{8'192}})
+            readers_.push_back(&world_.add({.name = fmt::format("r{}", readers_.size()),
+                                            .peers = {"sim:b"},
+                                            .cache_bytes = budget}));
+        for (const auto& one : world_.all()) BOOST_REQUIRE(one->start());
+        world_.run_ms(5'000);
+    }
+
+    void play_round() {
+        if (dice_.chance(0.5)) change_rules();
+        world_.isolate(other_);
+        for (std::size_t left = 10 + dice_.below(60); left > 0; --left) {
+            write_something(*(dice_.chance(0.5) ? relay_ : other_), dice_);
+            if (dice_.chance(0.3)) world_.run_ms(dice_.between(1, 200));
+        }
+        world_.heal();
+        BOOST_REQUIRE(world_.run_until([this] { return world_.equal(); }, 120'000));
+        world_.run_ms(3'000);
+        compare();
+        if (!dice_.chance(0.4)) return;
+        for (sim::host* one : readers_) one->kill(false);
+        for (sim::host* one : readers_) BOOST_REQUIRE(one->start());
+        world_.run_ms(5'000);
+        compare();
+    }
+
+    std::size_t parked = 0;
+
+private:
+    void change_rules() {
+        const rules drawn = drawn_rules(dice_);
+        for (sim::host* one : readers_) {
+            one->options().conflict_rules = drawn;
+            BOOST_REQUIRE(adopt_rules(**one, drawn));
+        }
+    }
+    // The clocks of the readers differ, so their entries are compared without times.
+    static std::string trail_of(replica& area) {
+        std::string out;
+        for (std::optional<std::uint64_t> next = 0; next;) {
+            const audit_page page = area.audit({.from = *next}).value();
+            for (const audit_entry& one : page.entries)
+                out += fmt::format("{} {:x} {}\n", one.path.front(), one.id[0], one.strategy);
+            next = page.next;
+        }
+        return out;
+    }
+    void compare() {
+        replica& model = **readers_.front();
+        for (sim::host* one : readers_) {
+            BOOST_TEST(direct_reads(**one).text() == direct_reads(model).text());
+            BOOST_TEST(trail_of(**one) == trail_of(model));
+            BOOST_TEST((*one)->status().value().state_bytes == model.status().value().state_bytes);
+            engine_port::of(**one).check_invariants();
+            BOOST_REQUIRE((*one)->read([this](const state_view& now) {
+                BOOST_TEST(now.conflicts.all().size() == now.conflicts.size());
+                parked += now.conflicts.size() - now.conflicts.in_memory().size();
+            }));
+        }
+    }
+
+    sim::simulation world_;
+    random_generator dice_;
+    sim::host& relay_;
+    sim::host& other_;
+    std::vector<sim::host*> readers_;
+};
+
+// WEFT_RULE_SEEDS asks for a longer sweep.
+std::uint64_t seeds_to_play() {
     const char* asked = std::getenv("WEFT_RULE_SEEDS");
-    const std::uint64_t seeds = asked != nullptr ? std::stoull(asked) : 6;
-    constexpr std::size_t rounds = 8;
-    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    return asked != nullptr ? std::stoull(asked) : 6;
+}
+
+constexpr std::size_t rounds = 8;
+
+void play(std::optional<std::uint64_t> cache_bytes) {
+    for (std::uint64_t seed = 1; seed <= seeds_to_play(); ++seed) {
         rule_world world(seed, cache_bytes);
         for (std::size_t round = 0; round < rounds; ++round) {
             BOOST_TEST_INFO_SCOPE("seed " << seed << ", round " << round);
@@ -336,6 +416,19 @@ BOOST_AUTO_TEST_SUITE(simulated_rule_changes)
 BOOST_AUTO_TEST_CASE(all_readers_equal_a_fresh_replica) { play(std::nullopt); }
 
 BOOST_AUTO_TEST_CASE(all_readers_equal_a_fresh_replica_with_packed_keys) { play(0); }
+
+BOOST_AUTO_TEST_CASE(conflicts_and_audit_are_equal_under_all_budgets_also_after_a_kill) {
+    std::size_t parked = 0;
+    for (std::uint64_t seed = 1; seed <= seeds_to_play(); ++seed) {
+        budget_world world(seed);
+        for (std::size_t round = 0; round < rounds; ++round) {
+            BOOST_TEST_INFO_SCOPE("seed " << seed << ", round " << round);
+            world.play_round();
+        }
+        parked += world.parked;
+    }
+    BOOST_TEST(parked > 0U);
+}
 
 BOOST_AUTO_TEST_SUITE_END()
 

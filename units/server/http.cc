@@ -26,6 +26,7 @@
 #include "server/http/request.cpp"
 #include "server/http/reset_api.cpp"
 #include "server/http/routes.cpp"
+#include "server/http/query_memory.cpp"
 #include "server/http/rule_json.cpp"
 #include "server/http/rules_api.cpp"
 #include "server/http/sql_api.cpp"

@@ -131,6 +131,15 @@ void allow_descriptors(std::uint64_t wanted) {
     ::setrlimit(RLIMIT_NOFILE, &files);
 }
 
+// The system gives the lowest free number, so it is enough to look at the highest ones.
+bool has_spare_descriptors() {
+    const std::uint64_t most = std::min<std::uint64_t>(descriptors_max(), INT32_MAX);
+    for (std::uint64_t one = most - std::min<std::uint64_t>(most / 4, 256); one < most; ++one) {
+        if (::fcntl(static_cast<int>(one), F_GETFD) != -1) return false;
+    }
+    return true;
+}
+
 bool leaves_free(int descriptor, std::size_t spare) {
     const std::uint64_t most = descriptors_max();
     return static_cast<std::uint64_t>(descriptor) + std::min<std::uint64_t>(spare, most / 2) < most;

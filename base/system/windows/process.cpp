@@ -24,6 +24,7 @@ streams_reserved::~streams_reserved() {
 void close_in_children(int /*descriptor*/) {}
 void keep_in_children(int /*descriptor*/) {}
 std::uint64_t descriptors_max() { return std::uint64_t{1} << 24U; }
+bool has_spare_descriptors() { return true; }
 void allow_descriptors(std::uint64_t /*wanted*/) {}
 bool leaves_free(int /*descriptor*/, std::size_t /*spare*/) { return true; }
 std::atomic<unsigned> home_process::forks{0};

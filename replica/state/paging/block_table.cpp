@@ -10,6 +10,9 @@
 namespace weft {
 namespace {
 
+// A key's marks lie above its size, so the blocks of 0.5.0 read as having none.
+constexpr unsigned marks_shift = 26;
+
 struct last_block {
     static inline thread_local bool has_ended = false;
     std::uint64_t serial = 0;
@@ -81,7 +84,10 @@ block_reader::block_reader(const key_block& of)
     packed_key out;
     if (const std::uint64_t moment = in_.varint())
         out.moment_ms = static_cast<std::int64_t>(moment);
-    out.state_bytes = in_.varint();
+    const std::uint64_t size_and_marks = in_.varint();
+    out.state_bytes = size_and_marks & ((std::uint64_t{1} << marks_shift) - 1);
+    out.marks = static_cast<std::uint8_t>(size_and_marks >> marks_shift);
+    if (out.is_hidden() && (out.moment_ms <= 0 || out.moment_ms == never_ms)) source_->reject();
     out.field_sizes = in_.raw(in_.varint());
     out.parts = in_.raw(in_.varint());
     byte_reader first_part(out.parts); // its type, the lead of its path, and then the key
@@ -109,6 +115,16 @@ void block_table::for_each(std::string_view first, const visitor& visit) const {
     for (auto at = blocks_.lower_bound(child_ref{first, {}}); at != blocks_.end(); ++at) {
         for (block_reader in(at->value); const auto one = in.next();) {
             if (one->key >= first && !visit(*one)) return;
+        }
+    }
+}
+
+void block_table::for_each_marked(std::uint8_t marks,
+                                  const std::function<void(std::string_view)>& visit) const {
+    for (const auto& listed : blocks_) {
+        if ((listed.value.marks & marks) == 0) continue;
+        for (block_reader in(listed.value); const auto one = in.next();) {
+            if ((one->marks & marks) != 0) visit(one->key);
         }
     }
 }
@@ -179,14 +195,17 @@ void block_table::add_blocks(std::span<const packed_key> keys, std::int64_t now_
 
 void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_ms) {
     std::int64_t due_ms = never_ms;
+    std::uint8_t marks = 0;
     byte_writer raw;
     raw.reserve(2 * block_bytes_);
     for (const packed_key& one : keys) {
         raw.varint(one.moment_ms == never_ms ? 0 : static_cast<std::uint64_t>(one.moment_ms));
-        raw.varint(one.state_bytes);
+        WEFT_CHECK(one.state_bytes >> marks_shift == 0);
+        raw.varint(one.state_bytes | std::uint64_t{one.marks} << marks_shift);
+        marks |= one.marks;
         raw.text(as_text(one.field_sizes));
         raw.text(as_text(one.parts));
-        if (one.moment_ms > now_ms) due_ms = std::min(due_ms, one.moment_ms);
+        if (one.due_ms() > now_ms) due_ms = std::min(due_ms, one.due_ms());
     }
     const bytes shorter =
         raw.size() <= limits::run_bytes_max ? compress(codec::lz4, raw.view()) : bytes();
@@ -196,8 +215,8 @@ void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_m
     if (!place)
         place = {std::make_shared<memory_block>(stored), 0,
                  static_cast<std::uint32_t>(stored.size())};
-    add(keys.back().key,
-        {std::move(*place), static_cast<std::uint32_t>(raw.size()), keys.size() == 1, due_ms});
+    add(keys.back().key, {std::move(*place), static_cast<std::uint32_t>(raw.size()),
+                          keys.size() == 1, due_ms, marks});
 }
 
 void block_table::add(std::string_view last_key, key_block one) {
@@ -275,10 +294,10 @@ std::vector<std::string> block_table::take_due(std::int64_t now_ms) {
         key_block again = unlist(last_key);
         again.due_ms = never_ms;
         for (block_reader in(again); const auto one = in.next();) {
-            if (one->moment_ms <= now_ms) {
+            if (one->due_ms() <= now_ms) {
                 out.emplace_back(one->key);
             } else {
-                again.due_ms = std::min(again.due_ms, one->moment_ms);
+                again.due_ms = std::min(again.due_ms, one->due_ms());
             }
         }
         list(last_key.name(), std::move(again));
@@ -295,8 +314,12 @@ void block_table::check_invariants() const {
     block_table again(block_bytes_, nullptr);
     for (const auto& listed : blocks_) {
         std::size_t keys = 0;
-        for (block_reader in(listed.value); const auto one = in.next(); ++keys)
+        std::uint8_t marks = 0;
+        for (block_reader in(listed.value); const auto one = in.next(); ++keys) {
             WEFT_CHECK(std::exchange(before, one->key) < one->key);
+            marks |= one->marks;
+        }
+        WEFT_CHECK(marks == listed.value.marks);
         WEFT_CHECK(before == listed.key.name() && listed.value.has_one_key == (keys == 1));
         again.list(before, listed.value);
     }

@@ -16,7 +16,8 @@ struct key_block {
     std::uint32_t raw_bytes = 0;
     bool has_one_key = false;
     std::int64_t due_ms = never_ms; // the next moment of its keys
-    std::uint64_t serial = 0;       // unique in the process, so that caches can name the block
+    std::uint8_t marks = 0;
+    std::uint64_t serial = 0; // unique in the process, so that caches can name the block
 };
 
 // The parts of a packed key that is only a name, as the entries of an index are.
@@ -57,6 +58,9 @@ public:
     [[nodiscard]] const key_block* block_of(std::string_view key) const;
     // Visits the keys from `first` on, until `visit` returns false.
     void for_each(std::string_view first, const visitor& visit) const;
+    // Visits the keys that have one of these marks, and reads only their blocks.
+    void for_each_marked(std::uint8_t marks,
+                         const std::function<void(std::string_view)>& visit) const;
     // Some key, by 64 random bits. There must be one.
     [[nodiscard]] std::string any_key(std::uint64_t chance) const;
     // Replaces, adds or removes these keys, which are in order. Moments up to `now_ms` are not due again.

@@ -1,5 +1,7 @@
 #include "replica/state/paging/checkpoint_codec.hpp"
 
+#include "replica/state/vector_codec.hpp"
+
 namespace weft {
 namespace {
 
@@ -11,6 +13,7 @@ enum class checkpoint_record : std::uint8_t {
     index,
     added_entries,
     removed_entries,
+    hidden_keys,
 };
 
 constexpr std::size_t checkpoint_record_bytes = 128U << 10U;
@@ -62,13 +65,18 @@ bytes checkpoint_codec::totals_of(keyspace& state) {
     out.varint(state.cold_->expiring_bytes_);
     out.varint(state.cold_->weight_.state_bytes);
     for (const std::uint64_t word : state.cold_->weight_.digest.words) out.u64(word);
+    out.varint(state.expiries_.packed_.objects);
+    out.varint(state.expiries_.packed_.state_bytes);
+    encode_vector(out,
+                  state.expiries_.has_packed() ? state.expiries_.hidden_dots_ : version_vector());
     return out.take();
 }
 
 checkpoint_codec::encoder::encoder(keyspace frozen)
     : totals_(totals_of(frozen)), files_(files_of(frozen)), indexes_(std::move(frozen.indexes_)),
-      cold_(std::move(frozen.cold_)), hot_(std::move(frozen), checkpoint_record_bytes),
-      name_(cold_->written_.begin()), block_(cold_->table_.blocks().begin()) {}
+      hidden_(std::exchange(frozen.expiries_.packed_, {}).keys), cold_(std::move(frozen.cold_)),
+      hot_(std::move(frozen), checkpoint_record_bytes), name_(cold_->written_.begin()),
+      block_(cold_->table_.blocks().begin()), next_hidden_(hidden_.begin()) {}
 
 bytes checkpoint_codec::encoder::next() {
     WEFT_CHECK(!is_done_);
@@ -81,6 +89,13 @@ bytes checkpoint_codec::encoder::next() {
         begin(checkpoint_record::written_names);
         for (; name_ != cold_->written_.end() && out.size() < checkpoint_record_bytes; ++name_)
             out.text(name_->key.name());
+    } else if (next_hidden_ != hidden_.end()) {
+        begin(checkpoint_record::hidden_keys);
+        for (; next_hidden_ != hidden_.end() && out.size() < checkpoint_record_bytes;
+             ++next_hidden_) {
+            out.zigzag(next_hidden_->key.moment_ms);
+            out.text(next_hidden_->key.key.name());
+        }
     } else if (block_ != decltype(block_)()) {
         begin(checkpoint_record::blocks);
         write_blocks(out);
@@ -111,7 +126,7 @@ void checkpoint_codec::encoder::write_blocks(byte_writer& out) {
         out.u32(one.stored.crc);
         out.u32(one.stored.size);
         out.u32(one.raw_bytes);
-        out.u8(one.has_one_key ? 1 : 0);
+        out.u8(static_cast<std::uint8_t>(2 * one.marks + (one.has_one_key ? 1 : 0)));
         out.zigzag(one.due_ms == never_ms ? 0 : one.due_ms);
     }
 }
@@ -161,6 +176,14 @@ result<void> checkpoint_codec::decoder::add(byte_view record) {
         case checkpoint_record::blocks:
             while (!in.at_end()) read_block(in);
             break;
+        case checkpoint_record::hidden_keys:
+            while (!in.at_end()) {
+                const std::int64_t moment_ms = in.zigzag();
+                (void)hidden_.find_or_insert(
+                    expiry_index::due_key{moment_ms, child_key({as_text(in.raw(in.varint())), {}})},
+                    [] { return no_payload{}; });
+            }
+            break;
         case checkpoint_record::index: read_index(in); break;
         case checkpoint_record::added_entries:
             while (!in.at_end()) read_entry(in, true);
@@ -174,6 +197,21 @@ result<void> checkpoint_codec::decoder::add(byte_view record) {
     return in.good() ? result<void>() : fail(errc::log_damaged, in.problem());
 }
 
+bool checkpoint_codec::decoder::has_hot_keys(byte_view record) {
+    return byte_reader(record).u8() == static_cast<std::uint8_t>(checkpoint_record::hot_keys);
+}
+
+result<void> checkpoint_codec::decoder::add_late(byte_view record, const part_function& load) {
+    WEFT_CHECK(done() && has_hot_keys(record));
+    state_.cold_->work_ += UINT32_MAX; // so that the next start has them packed
+    return read_image_chunk(record.subspan(1), load);
+}
+
+keyspace checkpoint_codec::decoder::take() {
+    state_.indexes_ = std::move(indexes_);
+    return std::move(state_);
+}
+
 void checkpoint_codec::decoder::read_block(byte_reader& in) {
     const std::string_view key = as_text(in.raw(in.varint()));
     const std::uint64_t file = in.varint();
@@ -182,7 +220,9 @@ void checkpoint_codec::decoder::read_block(byte_reader& in) {
     one.stored.crc = in.u32();
     one.stored.size = in.u32();
     one.raw_bytes = in.u32();
-    one.has_one_key = in.u8() != 0;
+    const unsigned flags = in.u8();
+    one.has_one_key = flags % 2 == 1;
+    one.marks = static_cast<std::uint8_t>(flags / 2);
     if (const std::int64_t due_ms = in.zigzag()) one.due_ms = due_ms;
     if (key <= last_key_ || file >= last_blocks_.size() || one.stored.size == 0 ||
         (index_ && !index_table_))
@@ -230,10 +270,14 @@ void checkpoint_codec::decoder::read_totals(byte_reader& in) {
     cold_.expiring_bytes_ = in.varint();
     cold_.weight_.state_bytes = in.varint();
     for (std::uint64_t& word : cold_.weight_.digest.words) word = in.u64();
+    if (!in.at_end()) { // 0.5.0 packs no hidden keys
+        expiry_index& moments = state_.expiries_;
+        moments.packed_ = {std::move(hidden_), in.varint(), in.varint()};
+        moments.hidden_dots_.join(decode_vector(in));
+    }
     state_.weight_.add(cold_.weight_);
     state_.expiries_.count_cold(cold_.expiring_, cold_.table_.next_ms());
     end_index();
-    state_.indexes_ = std::move(indexes_);
     state_.cold_.reset(new cold_keys(std::move(cold_)));
 }
 

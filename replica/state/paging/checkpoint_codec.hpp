@@ -32,10 +32,12 @@ public:
         bytes totals_;
         file_list files_;
         std::vector<field_index> indexes_;
+        expiry_index::due_keys hidden_;
         keyspace::cold_pointer cold_;
         image_chunks hot_;
         decltype(cold_keys::written_)::const_iterator name_;
         block_table::block_map::const_iterator block_;
+        expiry_index::due_keys::const_iterator next_hidden_;
         std::size_t written_indexes_ = 0;
         ranked_keys::const_iterator added_;
         ranked_keys::const_iterator removed_;
@@ -49,7 +51,13 @@ public:
         // After an error, the decoder must not be used.
         [[nodiscard]] result<void> add(byte_view record);
         [[nodiscard]] bool done() const { return state_.is_paged(); }
-        [[nodiscard]] keyspace take() { return std::move(state_); }
+        // Records of hot keys may be left out, from any one on. Once the decoder is done, `add_late` takes
+        // them through a part_loader of `state`, which can then pack keys.
+        using part_function = std::function<result<void>(image_part&&)>;
+        [[nodiscard]] static bool has_hot_keys(byte_view record);
+        [[nodiscard]] keyspace& state() { return state_; }
+        [[nodiscard]] result<void> add_late(byte_view record, const part_function& load);
+        [[nodiscard]] keyspace take();
         // Of each file, the block that lies farthest back.
         [[nodiscard]] const std::vector<block_place>& last_blocks() const { return last_blocks_; }
 
@@ -62,6 +70,7 @@ public:
 
         keyspace state_;
         cold_keys cold_;
+        expiry_index::due_keys hidden_;
         std::vector<block_place> last_blocks_;
         std::string last_key_;
         std::shared_ptr<const rules> ruled_by_;

@@ -1,11 +1,12 @@
 // How keys move between the tree and the blocks.
 #include "replica/state/paging/cold_keys.hpp"
 
-#include "base/reserved_key.hpp"
-#include "crdt/sequence/list_content.hpp"
+#include "replica/state/moved_documents.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "replica/state/state_image.hpp"
 
 #include <deque>
+#include <numeric>
 
 namespace weft {
 namespace {
@@ -28,45 +29,10 @@ key_window entries_of(const map_store& root, std::string_view key) {
     return out;
 }
 
-// A list remembers that it had moved objects, and its events depend on that. Its packed form shows it only
-// while one of them is left.
-bool survives_packing(const sequence& items) {
-    if (!items.is_whole()) return false;
-    if (!items.has_moved_objects()) return true;
-    bool shows_one = false;
-    items.for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
-        shows_one = is_moved(item, element);
-        return !shows_one;
-    });
-    return shows_one;
-}
-
-// Whether a search of keyspace::resident has to find something in these entries of a map.
-bool has_resident_content(key_window::place at, const key_window::place& end) {
-    std::string_view last_live;
-    for (; at != end; ++at) {
-        const object& one = at->value;
-        if (one.live() && std::exchange(last_live, at->key.name()) == at->key.name()) return true;
-        const auto* map = std::get_if<map_store>(&one.data());
-        const auto* items = std::get_if<sequence_store>(&one.data());
-        if (at->key.type().kind == type_kind::bounded_counter ||
-            (one.writes() != nullptr && one.writes()->size() > 1) ||
-            (one.summed() != nullptr &&
-             !std::ranges::all_of(one.summed()->rows(), &sum_row::live)) ||
-            (items != nullptr && !survives_packing(items->items())) ||
-            (map != nullptr && has_resident_content(map->children().begin(), {})))
-            return true;
-    }
-    return false;
-}
-
-bool is_resident(const keyspace& in, std::string_view key, const key_window& entries) {
-    return is_reserved(key) || in.is_hidden(key) || has_resident_content(entries.at, entries.end);
-}
-
+// Scans do not ask the rules whether a record is there, so a map that they may hide is none.
 bool is_record(key_window entries) {
     if (entries.at == entries.end || entries.at->key.type().kind != type_kind::map ||
-        !entries.at->value.live())
+        !entries.at->value.live() || may_be_ruled_out(entries.at->value, entries.at->key.type()))
         return false;
     ++entries.at;
     if (entries.at != entries.end && entries.at->key.type().kind == type_kind::expiry) ++entries.at;
@@ -124,7 +90,9 @@ std::uint64_t cold_keys::evictable_key_bytes(const keyspace& of) const {
     return hot_bytes(of) - std::min(hot_bytes(of), staying);
 }
 
-void cold_keys::set_staying(usage& used, std::uint64_t size) {
+void cold_keys::set_staying(std::string_view key, usage& used, std::uint64_t size) {
+    if (size == used.staying_bytes) return;
+    sweep_.staying.count(key, used.why, used.staying_bytes, size);
     sweep_.large_bytes += bytes_if_large(size) - bytes_if_large(used.staying_bytes);
     sweep_.staying_bytes += size - std::exchange(used.staying_bytes, size);
 }
@@ -145,8 +113,9 @@ void cold_keys::end_growth(const keyspace& of) {
     if (sweep_.growing_key.empty()) return;
     usage& used = *written_.find(child_ref{sweep_.growing_key, {}});
     const std::uint64_t sum = used.staying_bytes + of.state_bytes();
-    set_staying(
-        used, sum >= sweep_.grows_from_bytes + large_key_bytes ? sum - sweep_.grows_from_bytes : 0);
+    set_staying(sweep_.growing_key, used,
+                sum >= sweep_.grows_from_bytes + large_key_bytes ? sum - sweep_.grows_from_bytes
+                                                                 : 0);
     sweep_.growing_key.clear();
 }
 
@@ -179,7 +148,7 @@ void cold_keys::review(keyspace& of, std::int64_t now_ms) {
             std::exchange(used.is_recent, false)) {
             used.stays_until_ms = now_ms + large_key_stays_ms;
         } else {
-            set_staying(used, 0);
+            set_staying(key.name(), used, 0);
         }
     }
 }
@@ -191,7 +160,7 @@ void cold_keys::drop_removed(const keyspace& of) {
     for (const std::string& key : removed_) {
         if (table_.block_of(key) != nullptr) stale.push_back({key});
         if (const key_window left = entries_of(of.root_, key); left.at != left.end) continue;
-        set_staying(*written_.find(child_ref{key, {}}), 0);
+        set_staying(key, *written_.find(child_ref{key, {}}), 0);
         written_.erase(child_ref{key, {}});
     }
     table_.update(stale, of.expiries_.hidden_upto_ms());
@@ -219,7 +188,7 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     usage& used = written_.find_or_insert(child_ref{key, {}}, [] { return usage(); });
     used.is_recent = used.is_recent || is_used;
     if (used.staying_bytes < large_key_bytes) {
-        set_staying(used, 0);
+        set_staying(key, used, 0);
     } else {
         sweep_.growing_key = key;
         sweep_.grows_from_bytes = of.state_bytes();
@@ -230,10 +199,15 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     block_reader in = read_for_thaw(*block, key);
     const auto packed = in.find(key);
     if (!packed) return;
-    if (const auto known = cache_->find(*block, key, true)) return adopt(of, *packed, *known);
+    auto take = [&](const keyspace& one) {
+        if ((packed->marks & mark_siblings) != 0 && listener_.one != nullptr)
+            listener_.one->on_thaw(key, one);
+        adopt(of, *packed, one);
+    };
+    if (const auto known = cache_->find(*block, key, true)) return take(*known);
     keyspace one;
     decode(*packed, one);
-    adopt(of, *packed, one);
+    take(one);
 }
 
 block_reader cold_keys::read_for_thaw(const key_block& block, std::string_view key) try {
@@ -246,9 +220,13 @@ block_reader cold_keys::read_for_thaw(const key_block& block, std::string_view k
 // The indexes stay as they are, because they have cold keys, too.
 void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& decoded) {
     const state_digest digest = of.digest();
+    if (packed.is_hidden())
+        of.expiries_.remove_packed({packed.moment_ms, child_key({packed.key, {}})},
+                                   decoded.expiries_.hidden_objects(), packed.state_bytes);
     for (const child_entry& one : decoded.root_.children()) {
         const child_ref name{packed.key, one.key.type()};
-        if (name.type.kind != type_kind::expiry) (void)of.insert(name, object(one.value));
+        if (name.type.kind != type_kind::expiry)
+            (void)of.insert(name, object(one.value.unhidden()));
     }
     if (decoded.may_hold_expiries()) of.put_moments(packed.key, decoded.moments_of(packed.key));
     object_weight moved{of.digest(), packed.state_bytes};
@@ -256,7 +234,7 @@ void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& de
     of.weight_.subtract(moved);
     weight_.subtract(moved);
     of.cold_objects_ -= decoded.objects();
-    if (packed.moment_ms == never_ms) return;
+    if (packed.due_ms() == never_ms) return;
     expiring_bytes_ -= packed.state_bytes;
     of.expiries_.count_cold(--expiring_, table_.next_ms());
 }
@@ -264,6 +242,7 @@ void cold_keys::adopt(keyspace& of, const packed_key& packed, const keyspace& de
 void cold_keys::thaw_due(keyspace& of, std::int64_t now_ms) {
     pins_.is_whole_stale = true;
     for (const std::string& key : table_.take_due(now_ms)) thaw(of, key, false);
+    for (const std::string& key : of.expiries_.packed_after(now_ms)) thaw(of, key, false);
     end_growth(of);
     of.expiries_.count_cold(expiring_, table_.next_ms());
 }
@@ -326,7 +305,7 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
     if (is_recent) used.stays_until_ms = now_ms + large_key_stays_ms;
     // If the hand has passed all keys twice in vain, some noted size is out of date.
     if (is_recent || (used.staying_bytes > 0 && into.sweeps < 3)) return 0;
-    set_staying(used, 0);
+    set_staying(key, used, 0);
 
     const key_window entries = entries_of(of.root_, key);
     object_weight of_objects;
@@ -336,45 +315,58 @@ std::uint64_t cold_keys::visit(keyspace& of, const std::string& key, std::int64_
         if (at->key.type().kind != type_kind::expiry) of_objects.add(one);
         size += one.state_bytes + (at.timer() ? of.expiries_.weigh_timer(at).state_bytes : 0);
     }
-    if (size > limits::packed_key_bytes_max ||
-        (size >= large_key_bytes && now_ms < used.stays_until_ms &&
-         (size > repacked_bytes_max || has_room_for_large(0))) ||
-        is_resident(of, key, entries)) {
-        set_staying(used, size);
+    const bool is_large = size > limits::packed_key_bytes_max ||
+                          (size >= large_key_bytes && now_ms < used.stays_until_ms &&
+                           (size > repacked_bytes_max || has_room_for_large(0)));
+    const residence found =
+        is_large ? residence{stay_reason::large} : residence_of(of, key, entries);
+    if (found.stays) {
+        used.why = *found.stays;
+        set_staying(key, used, size);
         if (used.stays_until_ms <= now_ms) used.stays_until_ms = now_ms + large_key_stays_ms;
     } else {
-        pack(of, key, of_objects, into);
+        pack(of, key, of_objects, found.marks, into);
     }
     return size;
 }
 
 void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& of_objects,
-                     batch& into) {
+                     std::uint8_t marks, batch& into) {
     into.scratch.clear();
     into.field_sizes.clear();
     const key_window entries = entries_of(of.root_, key);
     image_chunks::pack(of, entries, into.scratch, is_record(entries) ? &into.field_sizes : nullptr);
     const std::int64_t moment_ms = of.moment_of(key);
 
+    const bool is_hidden = (marks & mark_hidden) != 0;
+    const version_vector hidden_dots = is_hidden ? of.expiries_.hidden_dots() : version_vector();
     const object_weight total = of.weight_;
     if (of.may_hold_expiries()) of.put_moments(key, {});
     object_weight moved = total;
     moved.subtract(std::exchange(of.weight_, total));
     moved.add(of_objects);
     weight_.add(moved);
-    if (moment_ms != never_ms) {
+    if (moment_ms != never_ms && !is_hidden) {
         ++expiring_;
         expiring_bytes_ += moved.state_bytes;
     }
+    std::size_t live = 0;
     for (key_window left = entries_of(of.root_, key); left.at != left.end;
          left = entries_of(of.root_, key)) {
         const child_ref name{key, left.at->key.type()};
-        of.cold_objects_ += left.at->value.live() ? 1 : 0;
+        live += left.at->value.live() ? 1 : 0;
         of.root_.erase(name);
         if (name.type.kind == type_kind::sorted_set)
             of.orders_.after_change(of.root_, {&name.name, 1});
     }
     written_.erase(child_ref{key, {}});
+    if (is_hidden) {
+        of.expiries_.add_packed({moment_ms, child_key({key, {}})}, live, moved.state_bytes,
+                                hidden_dots);
+    } else {
+        of.cold_objects_ += live;
+    }
+    if ((marks & mark_siblings) != 0 && listener_.one != nullptr) listener_.one->on_packed(key);
 
     const std::size_t parts_size = into.scratch.size();
     if (parts_size == 0 && table_.block_of(key) == nullptr) return;
@@ -382,7 +374,8 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
     const byte_view both = into.scratch.view();
     const auto& kept = into.contents.emplace_back(key, bytes(both.begin(), both.end()));
     into.keys.push_back({kept.first, byte_view(kept.second).first(parts_size), moment_ms,
-                         moved.state_bytes, byte_view(kept.second).subspan(parts_size)});
+                         moved.state_bytes, byte_view(kept.second).subspan(parts_size), nullptr,
+                         marks});
 }
 
 void cold_keys::flush(keyspace& of, batch& packed) {
@@ -402,6 +395,8 @@ void cold_keys::check_invariants(const keyspace& of) const {
         staying += one.value.staying_bytes;
         large += bytes_if_large(one.value.staying_bytes);
     }
+    const auto& by_reason = sweep_.staying.all().bytes_by_reason;
+    WEFT_CHECK(staying == std::accumulate(by_reason.begin(), by_reason.end(), std::uint64_t{0}));
     WEFT_CHECK(staying == sweep_.staying_bytes && large == sweep_.large_bytes);
     for (const std::string& key : removed_) WEFT_CHECK(is_written(key));
     const keyspace all = keyspace(of).whole(); // that checks the sums
@@ -409,9 +404,17 @@ void cold_keys::check_invariants(const keyspace& of) const {
     table_.for_each({}, [&](const packed_key& one) {
         if (is_written(one.key)) return true;
         const key_window hot = entries_of(of.root_, one.key);
-        WEFT_CHECK(hot.at == hot.end && !is_resident(all, one.key, entries_of(all.root_, one.key)));
+        const residence found = residence_of(all, one.key, entries_of(all.root_, one.key));
+        WEFT_CHECK(hot.at == hot.end && !found.stays &&
+                   (found.marks | mark_hidden) == (one.marks | mark_hidden));
         WEFT_CHECK(one.moment_ms == all.moment_of(one.key) &&
-                   one.moment_ms >= of.expiries_.next_ms());
+                   one.due_ms() >= of.expiries_.next_ms());
+        // A start has hidden no hot key yet.
+        if (one.is_hidden()) {
+            WEFT_CHECK(is_emptied_by_move(all, one.key) &&
+                       of.expiries_.is_packed({one.moment_ms, child_key({one.key, {}})}));
+            return true;
+        }
         WEFT_CHECK(one.is_record() == is_record(entries_of(all.root_, one.key)));
         if (one.is_record()) {
             WEFT_CHECK(one.decode_fields([](std::string_view) { return true; }) ==

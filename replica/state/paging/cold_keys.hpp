@@ -1,5 +1,8 @@
 #pragma once
 #include "replica/state/paging/key_cache.hpp"
+#include "replica/state/paging/residence.hpp"
+#include "replica/state/paging/staying_keys.hpp"
+#include "replica/state/sibling_listener.hpp"
 
 #include <map>
 #include <mutex>
@@ -67,6 +70,14 @@ public:
                                                      std::size_t count) const;
     // The last cold key above `floor` and below `end`, or else `floor`.
     [[nodiscard]] std::string last_key_between(std::string_view floor, std::string_view end) const;
+    // These two read a block at most, and decode nothing.
+    [[nodiscard]] bool is_cold(std::string_view key) const { return has_marks(key, 0); }
+    [[nodiscard]] bool is_hidden(std::string_view key) const { return has_marks(key, mark_hidden); }
+    // The size of the block that a write of that key may unpack; 0 if there is none.
+    [[nodiscard]] std::uint64_t block_bytes_of(std::string_view key) const;
+    // Visits the cold keys with one of these marks, in order.
+    void for_each_marked(std::uint8_t marks,
+                         const std::function<void(std::string_view)>& visit) const;
     [[nodiscard]] std::string_view keep_name(std::string_view key) const;
     void unpin();
 
@@ -80,6 +91,8 @@ public:
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
+    void set_listener(sibling_listener* listener) { listener_.one = listener; }
+    [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }
     // Of the hot keys, and of what the indexes have in memory.
     [[nodiscard]] std::uint64_t evictable_bytes(const keyspace& of) const;
     [[nodiscard]] std::uint64_t memory_bytes(const keyspace& of) const {
@@ -102,6 +115,7 @@ private:
 
     struct usage {
         bool is_recent = false;
+        stay_reason why = stay_reason::large;
         std::uint64_t staying_bytes = 0; // not 0 while the hand passes it as resident or large
         std::int64_t stays_until_ms = INT64_MIN;
     };
@@ -111,6 +125,7 @@ private:
         std::int64_t next_review_ms = INT64_MIN;
         std::uint64_t staying_bytes = 0; // of all keys
         std::uint64_t large_bytes = 0;   // of those that are large, but not too large to pack
+        staying_keys staying;
         // Weighing a large key takes long. So what the state grows by during its writes is added to it.
         std::string growing_key;
         std::uint64_t grows_from_bytes = 0;
@@ -129,6 +144,14 @@ private:
         std::shared_ptr<const keyspace> whole;
         bool is_whole_stale = false;
     };
+    struct own_listener { // a copy of the keyspace has none
+        own_listener() = default;
+        own_listener(const own_listener& /*other*/) {}
+        own_listener& operator=(const own_listener&) = delete;
+        ~own_listener() = default;
+
+        sibling_listener* one = nullptr;
+    };
     struct batch;
 
     // Adds the key to a keyspace that is only read. Nothing is hashed, so its weight means nothing.
@@ -140,8 +163,10 @@ private:
     [[nodiscard]] bool is_written(std::string_view key) const {
         return written_.find(child_ref{key, {}}) != nullptr;
     }
+    // Whether the key is cold, and has all these marks.
+    [[nodiscard]] bool has_marks(std::string_view key, std::uint8_t marks) const;
     [[nodiscard]] std::uint64_t hot_bytes(const keyspace& of) const;
-    void set_staying(usage& used, std::uint64_t size);
+    void set_staying(std::string_view key, usage& used, std::uint64_t size);
     [[nodiscard]] bool has_room_for_large(std::uint64_t slack_bytes) const;
     void end_growth(const keyspace& of);
     [[nodiscard]] std::uint64_t evictable_key_bytes(const keyspace& of) const;
@@ -153,7 +178,8 @@ private:
     [[nodiscard]] std::optional<std::string> next_hot(const keyspace& of) const;
     [[nodiscard]] std::uint64_t visit(keyspace& of, const std::string& key, std::int64_t now_ms,
                                       batch& into);
-    void pack(keyspace& of, const std::string& key, const object_weight& of_objects, batch& into);
+    void pack(keyspace& of, const std::string& key, const object_weight& of_objects,
+              std::uint8_t marks, batch& into);
     void flush(keyspace& of, batch& packed);
 
     std::shared_ptr<key_cache> cache_;
@@ -167,6 +193,12 @@ private:
     sweep sweep_;
     std::uint64_t work_ = 0;
     mutable pins pins_;
+    own_listener listener_;
 };
+
+// Visits, in order, all hot keys and the cold ones with one of these marks. `root` has the key.
+void for_each_key_with_siblings(
+    const keyspace& state, std::uint8_t marks,
+    const std::function<void(const map_store& root, std::string_view key)>& visit);
 
 } // namespace weft

@@ -42,6 +42,9 @@ cold_keys::pins::pins(const pins& other) {
 void cold_keys::decode(const packed_key& packed, keyspace& into) {
     expiry_store moments = packed.decode(into.root_);
     if (!moments.empty()) into.put_moments(packed.key, std::move(moments));
+    // The cold keys that are not hidden have later moments.
+    if (packed.is_hidden() && packed.moment_ms > into.expiries_.hidden_upto_ms())
+        into.expiries_.hide_upto(into.root_, into.weight_, packed.moment_ms, {});
 }
 
 std::shared_ptr<const keyspace> cold_keys::decoded(std::string_view key, bool counts) const {
@@ -207,6 +210,48 @@ std::string cold_keys::last_key_between(std::string_view floor, std::string_view
         }
     }
     return out;
+}
+
+bool cold_keys::has_marks(std::string_view key, std::uint8_t marks) const {
+    const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
+    if (block == nullptr || (block->marks & marks) != marks) return false;
+    if (block->has_one_key) return true;
+    block_reader in(*block);
+    const auto packed = in.find(key);
+    return packed && (packed->marks & marks) == marks;
+}
+
+std::uint64_t cold_keys::block_bytes_of(std::string_view key) const {
+    const key_block* block = is_written(key) ? nullptr : table_.block_of(key);
+    return block == nullptr ? 0 : block->raw_bytes;
+}
+
+void cold_keys::for_each_marked(std::uint8_t marks,
+                                const std::function<void(std::string_view)>& visit) const {
+    table_.for_each_marked(marks, [&](std::string_view key) {
+        if (!is_written(key)) visit(key);
+    });
+}
+
+void for_each_key_with_siblings(
+    const keyspace& state, std::uint8_t marks,
+    const std::function<void(const map_store& root, std::string_view key)>& visit) {
+    const map_store& tree = state.resident();
+    auto hot = tree.children().begin();
+    auto visit_hot_below = [&](std::optional<std::string_view> end) {
+        for (std::string_view last;
+             hot != tree.children().end() && (!end || hot->key.name() < *end); ++hot) {
+            if (std::exchange(last, hot->key.name()) != hot->key.name()) visit(tree, last);
+        }
+    };
+    if (state.is_paged()) {
+        state.cold()->for_each_marked(marks, [&](std::string_view key) {
+            visit_hot_below(key);
+            const read_scope pins(state);
+            visit(state.root_of(key), key);
+        });
+    }
+    visit_hot_below(std::nullopt);
 }
 
 std::string_view cold_keys::keep_name(std::string_view key) const {

@@ -110,6 +110,14 @@ void key_cache::time_packing(const std::function<void()>& pack) {
     if (clock_ != nullptr) packing_ns_ += clock_->now().ns - began.ns;
 }
 
+void key_cache::report_unpackable(const std::string& area, std::optional<unpackable_memory> now) {
+    const std::lock_guard hold(unpackable_mutex_);
+    unpackable_.erase(area);
+    if (!now) return;
+    for (unpackable_memory::key& one : now->largest) one.area = area;
+    unpackable_.emplace(area, std::move(*now));
+}
+
 cache_status key_cache::status() const {
     cache_status out{.budget_bytes = budget_bytes_,
                      .hot_bytes = hot_bytes_,
@@ -118,6 +126,8 @@ cache_status key_cache::status() const {
         out.hits += one.hits;
         out.misses += one.misses;
     }
+    const std::lock_guard hold(unpackable_mutex_);
+    for (const auto& [area, one] : unpackable_) out.unpackable.add(one);
     return out;
 }
 

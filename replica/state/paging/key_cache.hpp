@@ -8,6 +8,7 @@
 
 #include <atomic>
 #include <list>
+#include <map>
 #include <mutex>
 #include <unordered_map>
 
@@ -75,6 +76,8 @@ public:
     void count_read(bool is_hit);
     // Calls `pack`, during which the writers of an open area wait.
     void time_packing(const std::function<void()>& pack);
+    // What one area cannot pack, in place of its last report.
+    void report_unpackable(const std::string& area, std::optional<unpackable_memory> now);
     // All but `disk_bytes`.
     [[nodiscard]] cache_status status() const;
 
@@ -123,6 +126,8 @@ private:
     std::atomic<std::uint64_t> small_area_bytes_{0};
     std::atomic<std::int64_t> now_ms_{0};
     std::array<shard, 8> shards_;
+    mutable std::mutex unpackable_mutex_;
+    std::map<std::string, unpackable_memory> unpackable_; // by area
 };
 
 } // namespace weft

@@ -11,6 +11,12 @@ class block_source;
 // Selects fields of a map by their names.
 using field_filter = std::function<bool(std::string_view name)>;
 
+// What searches have to know of a packed key. A block has the marks of all its keys.
+inline constexpr std::uint8_t mark_siblings = 1; // a register has concurrent writes
+// An mv_register has, which is a conflict without a rule.
+inline constexpr std::uint8_t mark_mv_siblings = 2;
+inline constexpr std::uint8_t mark_hidden = 4; // it is a document that a move has emptied
+
 // All objects and moments of one key. It borrows its bytes.
 struct packed_key {
     std::string_view key;
@@ -20,9 +26,13 @@ struct packed_key {
     // Of a record, for each field but the last: the size of its parts, as a varint. Then a 0.
     byte_view field_sizes = {};
     const block_source* source = nullptr; // of a key that was read; it rejects a malformed one
+    std::uint8_t marks = 0;
 
     // Whether its only object is a map that readers see.
     [[nodiscard]] bool is_record() const { return !field_sizes.empty(); }
+    [[nodiscard]] bool is_hidden() const { return (marks & mark_hidden) != 0; }
+    // When it has to be unpacked, because it expires.
+    [[nodiscard]] std::int64_t due_ms() const { return is_hidden() ? never_ms : moment_ms; }
     // Adds its objects to the root of a keyspace, and gives its moments.
     expiry_store decode(map_store& root) const;
     // The map of a record, with only the wanted fields.

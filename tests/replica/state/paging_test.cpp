@@ -550,6 +550,53 @@ BOOST_FIXTURE_TEST_CASE(a_run_that_goes_round_its_keys_unpacks_each_of_them_once
     BOOST_TEST((work() > before + 4'000 && work() < before + 20'000), work() - before);
 }
 
+BOOST_FIXTURE_TEST_CASE(a_packed_area_closes_however_large_it_is, packing_member) {
+    const std::string content(100'000, 'x');
+    auto file_at = [&](int number) {
+        return a->area("shop").lww_register<std::string>("file" + std::to_string(number));
+    };
+    for (int number = 0; number < 60; ++number) {
+        file_at(number).set(content).value();
+        world.run_ms(50);
+    }
+    BOOST_REQUIRE_GT(a->area("shop").status()->state_bytes, limits::area_stays_bytes);
+    world.run_ms(2 * limits::area_idle_ms);
+    BOOST_TEST(a->status()->areas.open == 0U);
+    a.stop().value();
+    a.start().value();
+    BOOST_TEST(a->status()->areas.open == 0U);
+    BOOST_TEST((file_at(7).get() == content));
+}
+
+BOOST_AUTO_TEST_CASE(a_decided_conflict_of_a_packed_key_takes_little_memory) {
+    constexpr std::size_t tiles = 2'000;
+    sim::simulation world({});
+    sim::host& a = world.add({.name = "a", .cache_bytes = 64U << 10U});
+    a.options().conflict_rules =
+        rules::make({rule{.key = "tile:*", .how = parse_resolver("max").value()}}).value();
+    a.start().value();
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+    b.start().value();
+    world.run_ms(3'000);
+    world.isolate(b);
+    for (std::size_t number = 0; number < tiles; ++number) {
+        const std::string key = "tile:" + std::to_string(number);
+        a->lww_register<std::string>(key).set(std::string(1'024, 'z')).value();
+        b->lww_register<std::string>(key).set(std::string(1'024, 'b')).value();
+    }
+    world.heal();
+    BOOST_REQUIRE(world.run_until([&] { return world.equal(); }, 120'000));
+    for (const bool has_restarted : {false, true}) {
+        BOOST_TEST_INFO_SCOPE("restarted: " << has_restarted);
+        world.run_ms(5'000);
+        BOOST_TEST(a->status()->conflicts == tiles);
+        BOOST_TEST(a->status()->memory_bytes < 200 * tiles);
+        BOOST_TEST((a->lww_register<std::string>("tile:7").get() == std::string(1'024, 'z')));
+        a.kill(false);
+        a.start().value();
+    }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::paging_tests
