@@ -188,7 +188,7 @@ def select_all(node: Node, size: int) -> Check:
     count = node.fill(size, lambda at: put_tiles(node, at, "a"))
 
     def check(again: Node) -> None:
-        assert again.ask("sql", {"query": "select * from tile"}, 413)["error"]["code"] == "over_limit"
+        assert again.ask("sql", {"query": "select * from tile"}, 400)["error"]["code"] == "over_limit"
         assert again.ask("status")["objects"] == count * BATCH
     return check
 

@@ -5,6 +5,7 @@
 #include "node/unused_memory.hpp"
 #include "recovery/working_memory.hpp"
 #include "replica/api/replica_probe.hpp"
+#include "server/http/query_memory.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +26,8 @@ constexpr std::uint64_t much = std::uint64_t{24} << 20U;
 memory_watch::memory_watch(replica& node, std::function<void(const std::function<void()>&)> server)
     : node_(node), server_(std::move(server)), round_(give_back_rounds), patience_(polls_min) {
     leave_freed_memory_to_application();
+    give_back_after_queries(
+        [] { has_changed_allocator() ? give_back_freed_memory() : give_back_unused_at_once(); });
     reserve_addresses(address_reserve_bytes());
     ask_for_state_bytes();
 }

@@ -13,4 +13,6 @@ void give_back_unused(unsigned round) {
     if (round == 0 && alone) give_back_freed_memory();
 }
 
+void give_back_unused_at_once() { give_back_unused(0); }
+
 } // namespace weft

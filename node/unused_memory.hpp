@@ -9,5 +9,7 @@ namespace weft {
 //   cost    round 0: a visit to each page of the thread, some 5 ms for 1 GiB in use; the others less
 inline constexpr unsigned give_back_rounds = 4;
 void give_back_unused(unsigned round);
+// The same in one call, which may leave more.
+void give_back_unused_at_once();
 
 } // namespace weft

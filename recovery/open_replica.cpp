@@ -336,24 +336,28 @@ result<std::unique_ptr<audit_log>> open_trail(env& environment, const replica_op
                                                .bytes_max = options.audit_bytes_max});
     if (!trail) return trail;
     std::vector<audit_entry> replayed = decisions.data.arbiter.take_audits();
-    std::vector<audit_entry> open =
-        decisions.data.arbiter.open_audits(decisions.data.history.tail().end());
-    for (auto* all : {&replayed, &open}) {
-        for (audit_entry& entry : *all) {
-            entry.replica = self;
-            entry.member = options.name;
-            // An entry has the stamp of a change, which may be ahead of our clock. It has none if the state
-            // only brought stamps that are far ahead.
-            hlc now = hlc::at_ms(environment.time.wall_ms());
-            entry.at = entry.at == hlc{} ? now : std::min(entry.at, now);
-        }
-    }
-    if (auto taken = (*trail)->take_replayed(replayed, open, decisions.data.arbiter.decides_anew());
+    const hlc now = hlc::at_ms(environment.time.wall_ms());
+    auto sign = [&](audit_entry& entry) {
+        entry.replica = self;
+        entry.member = options.name;
+        // An entry has the stamp of a change, which may be ahead of our clock. It has none if the state
+        // only brought stamps that are far ahead.
+        entry.at = entry.at == hlc{} ? now : std::min(entry.at, now);
+    };
+    std::ranges::for_each(replayed, sign);
+    auto for_each_open = [&](const auto& check_and_date) {
+        decisions.data.arbiter.date_each([&](audit_entry& entry) {
+            entry.run = decisions.data.history.tail().end();
+            sign(entry);
+            check_and_date(entry);
+        });
+    };
+    if (auto taken = (*trail)->take_replayed_with(replayed, for_each_open,
+                                                  decisions.data.arbiter.decides_anew());
         !taken) {
         environment.events.on({severity::warning, "audit.not_written", to_string(taken.error())});
         decisions.data.arbiter.give_back_audits(std::move(replayed));
     }
-    decisions.data.arbiter.date(open);
     return trail;
 }
 

@@ -104,4 +104,6 @@ void give_back_unused(unsigned round) {
 
 #endif
 
+void give_back_unused_at_once() { mi_collect(true); }
+
 } // namespace weft

@@ -55,7 +55,7 @@ class Collection(LiveMapping[T]):
     def upsert(self, key: str, function: Callable[[T], object] | None = None, /, **fields: Any) -> T:
         """As `edit`, but an object that is not there begins with its defaults. `fields` must give those that have none.
 
-        Unchanged defaults are not stored, so they cannot replace what another member writes into the same new object."""
+        Unchanged defaults are not stored, so they cannot replace what another member writes into the new object."""
         return self._edit(key, function, fields, FOR_UPDATE | CREATE)
 
     def _edit(self, key: str, function: Callable[[T], object] | None, fields: dict[str, Any], flags: int) -> T:

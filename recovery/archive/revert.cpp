@@ -495,7 +495,7 @@ private:
         std::optional<back_step> last;
         // A step that removes a map takes an operation for each counter and text in it.
         while (written < steps_at_once && bytes < step_bytes_at_once &&
-               locked.change_operations() < operations_at_once) {
+               locked.change_operations() < operations_at_once && !locked.is_full()) {
             if (steps_.is_done()) {
                 steps_ = {};
 

@@ -249,6 +249,12 @@ void audit_log::remember(const audit_entry& entry) {
 
 result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
                                       std::span<audit_entry> open, bool anew) {
+    return take_replayed_with(
+        decided, [open](const auto& visit) { std::ranges::for_each(open, visit); }, anew);
+}
+
+result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
+                                           const open_entries& for_each_open, bool anew) {
     std::uint64_t now_ms = environment_.time.wall_ms();
     std::uint64_t since_ms = kept_since_ms();
     bool some_went = !segments_.empty() && segments_.front().start > 0;
@@ -273,7 +279,7 @@ result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
     });
     for (const audit_entry& e : decided) remember(e);
     std::vector<audit_entry> missing;
-    for (audit_entry& e : open) {
+    for_each_open([&](audit_entry& e) {
         auto since = since_.find(conflict_of(e));
         bool bound = e.kind == conflict_kind::bound;
         bool dated = since != since_.end() && (!bound || since->second.rules == e.rules_version);
@@ -287,7 +293,7 @@ result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
         // write tells how old it is.
         bool may_have_gone = some_went && newest_write(e) <= oldest.at;
         if (!here && !anew && !too_old(e) && !may_have_gone) missing.push_back(e);
-    }
+    });
     known_.clear();
     since_.clear();
     // Entries are in the order of their times, so that times tell what retention removed.

@@ -46,6 +46,11 @@ public:
     // knows its conflict.
     [[nodiscard]] result<void> take_replayed(std::vector<audit_entry>& decided,
                                              std::span<audit_entry> open, bool anew = false);
+    // Calls its argument with the entry of each open conflict.
+    using open_entries = std::function<void(const std::function<void(audit_entry&)>&)>;
+    // The same, without all entries of open conflicts in memory at once.
+    [[nodiscard]] result<void> take_replayed_with(std::vector<audit_entry>& decided,
+                                                  const open_entries& for_each_open, bool anew);
 
     [[nodiscard]] result<void> append(std::vector<audit_entry>& entries) override;
     void sync_later(std::function<void(result<void>)> done) override;

@@ -30,6 +30,8 @@ transaction& transaction::area(std::string_view name) {
     return *this;
 }
 
+bool transaction::is_full() const { return core_.data.changes.is_full(); }
+
 void transaction::abort(std::string why) {
     if (!failure_) failure_ = error{errc::aborted, std::move(why)};
 }

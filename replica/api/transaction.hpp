@@ -65,6 +65,10 @@ public:
         bool before_;
     };
 
+    // Whether the packed keys that it has written take all the memory that is left. A write of another key
+    // then fails with over_limit. So a loop over many keys ends the transaction here, and begins the next.
+    [[nodiscard]] bool is_full() const;
+
     // The error that will fail this transaction. Nothing while it can still commit.
     [[nodiscard]] const std::optional<error>& failure() const { return failure_; }
 

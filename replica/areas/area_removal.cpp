@@ -30,6 +30,10 @@ result<void> delete_some(const replica& area, transaction& t, std::optional<std:
     if (!read) return read;
     for (const child_key& one : some) {
         std::string_view key = one.name();
+        if (t.is_full()) {
+            next = key;
+            break;
+        }
         auto done = t.apply({{&key, 1}, one.type(), action::remove, false, {}, 0, nullptr});
         if (!done) return done;
     }

@@ -283,12 +283,6 @@ void arbiter::hand_out_audits() {
     step_.ask(record_audit{std::exchange(decided_.entries, {})});
 }
 
-std::vector<audit_entry> arbiter::open_audits(log_index run) const {
-    std::vector<audit_entry> out = conflicts_.decisions();
-    for (audit_entry& entry : out) entry.run = run;
-    return out;
-}
-
 result<subscription_id> arbiter::subscribe(const keyspace& state, conflict_callback callback) {
     bool first = !subscribers_.of_conflicts();
     auto added = subscribers_.add(std::move(callback));

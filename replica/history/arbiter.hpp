@@ -91,11 +91,9 @@ public:
         return std::exchange(decided_.entries, {});
     }
     void give_back_audits(std::vector<audit_entry> all) { decided_.entries = std::move(all); }
-    // An entry for each open conflict. The caller fills in from the audit trail since when each is open, and
-    // gives the entries to `date`.
-    [[nodiscard]] std::vector<audit_entry> open_audits(log_index run) const;
-    void date(std::span<const audit_entry> open) { conflicts_.date(open); }
-    // For packed keys, as in conflict_index. Places that a change has touched are parked once they are settled.
+    // As in conflict_index: the caller fills in from the audit trail since when each conflict is open.
+    void date_each(const std::function<void(audit_entry&)>& dates) { conflicts_.date_each(dates); }
+    // For packed keys, as in conflict_index. Touched places are parked once they are settled.
     [[nodiscard]] sibling_listener& listener() { return conflicts_; }
     void park(const keyspace& state) {
         if (touched_.empty()) conflicts_.park_packed(state);

@@ -8,13 +8,13 @@
 
 namespace weft {
 
-void local_changes::count_memory() {
+void local_changes::count_memory(std::uint64_t undo_bytes) {
     if (!options_.memory) return;
     const cold_keys* cold = history_.objects().cold();
     const std::uint64_t reserved = cold != nullptr ? cold->reserved_bytes() : 0;
     const std::uint64_t allocated =
         history_.state_bytes() - history_.saved_bytes() + history_.own().pending_state_bytes();
-    counted_.count(*options_.memory, allocated + reserved, reserved);
+    counted_.count(*options_.memory, allocated + undo_bytes + reserved, reserved);
 }
 
 std::uint64_t local_changes::state_bytes_in(std::uint64_t memory_bytes) const {
@@ -58,26 +58,35 @@ result<void> local_changes::check_unpacking(std::string_view key) {
     constexpr std::uint64_t checked_every_bytes = 1U << 20U;
     constexpr std::uint64_t refused_bytes_min = 8U << 20U;
     unpacked_blocks& unpacked = further_checks_.unpacked;
-    if (key == unpacked.last_key || !options_.memory || allowed_bytes_ == UINT64_MAX) return {};
+    if (key == unpacked.last_key || !options_.memory || allowed_bytes_ == UINT64_MAX ||
+        writes_reserved_)
+        return {};
+    if (unpacked.is_full)
+        return fail(errc::over_limit,
+                    "the first " + std::to_string(unpacked.keys) + " keys of this change take " +
+                        std::to_string(unpacked.taken_bytes >> 20U) +
+                        " MiB when they are unpacked, and the system has no more memory for this "
+                        "process. Nothing was changed: write fewer keys in one change");
+    const keyspace& state = history_.objects();
     unpacked.last_key = key;
     if (unpacked.keys++ == 0) { // one key cannot be split
-        unpacked.begun_bytes = history_.objects().memory_bytes();
+        unpacked.begun_bytes = state.memory_bytes();
+        unpacked.thawed_before = state.cold()->thawed_bytes();
         return {};
     }
-    unpacked.unchecked_bytes += history_.objects().cold()->block_bytes_of(key);
+    unpacked.unchecked_bytes += state.cold()->block_bytes_of(key);
     if (unpacked.unchecked_bytes < checked_every_bytes) return {};
     unpacked.unchecked_bytes = 0;
     history_.apply_pending();
-    const std::uint64_t now_bytes = history_.objects().memory_bytes();
-    if (now_bytes < unpacked.begun_bytes + refused_bytes_min) return {};
-    count_memory();
+    // What was overwritten or deleted has left the state, but is kept for a rollback.
+    const std::uint64_t thawed = state.cold()->thawed_bytes() - unpacked.thawed_before;
+    const std::uint64_t held = std::max(unpacked.begun_bytes + thawed, state.memory_bytes());
+    unpacked.taken_bytes = held - unpacked.begun_bytes;
+    if (unpacked.taken_bytes < refused_bytes_min) return {};
+    count_memory(held - state.memory_bytes());
     const memory_budget& all = *options_.memory;
-    if (!all.is_of_system() || all.used_bytes() < all.limit_bytes()) return {};
-    return fail(errc::over_limit,
-                "the first " + std::to_string(unpacked.keys - 1) + " keys of this change take " +
-                    std::to_string((now_bytes - unpacked.begun_bytes) >> 20U) +
-                    " MiB when they are unpacked, and the system has no more memory for this "
-                    "process. Nothing was changed: write fewer keys in one change");
+    unpacked.is_full = all.is_of_system() && all.used_bytes() >= all.limit_bytes();
+    return {};
 }
 
 result<void> local_changes::check_on_device(const operation& op) const {

@@ -164,8 +164,7 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
         }
         allowed_bytes_ = std::min(allowed_bytes_, room);
     }
-    if (start_mark_.marking_id != replica_id{}) [[unlikely]]
-        start_mark_.unmarked_id = std::exchange(start_mark_.marking_id, {});
+    start_mark_.begin_change();
     if (device_.quota) [[unlikely]] {
         history_.see_time(wall_ms);
         device_.usage = history_.usage();
@@ -534,14 +533,14 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
 // a change that is rolled back leaves nothing.
 result<void> local_changes::write_start_mark() {
     if (is_start_marked()) return {};
-    replica_id id = std::exchange(start_mark_.unmarked_id, {});
+    replica_id id = start_mark_.take();
     if (id != ids_.id() || !formats_.all_read(types_level) ||
-        has_start_mark(history_.state(), id, start_mark_.start))
+        has_start_mark(history_.state(), id, start_mark_.start()))
         return {};
-    start_mark_.marking_id = id;
+    start_mark_.note_written(id);
     auto marked =
         write_reserved(starts_key, {fields_of_start_mark({id, history_.own().next_counter()}),
-                                    value(start_mark_.start)});
+                                    value(start_mark_.start())});
     if (!marked) return marked;
     std::vector<std::string> oldest = fields_of_surplus_mark(history_.state(), id);
     if (!oldest.empty()) marked = write_reserved(starts_key, {std::move(oldest), {}});

@@ -4,6 +4,7 @@
 #include "replica/history/history.hpp"
 #include "replica/history/initial_sync.hpp"
 #include "replica/history/memory_share.hpp"
+#include "replica/history/owed_start_mark.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/state/catalogue.hpp"
 #include "replica/step/formats.hpp"
@@ -30,8 +31,12 @@ public:
     local_changes(const local_changes&) = delete;
     local_changes& operator=(const local_changes&) = delete;
 
-    // Tells the member's memory budget what the state takes.
-    void count_memory();
+    // Tells the member's memory budget what the state takes, and what else the open change holds.
+    void count_memory(std::uint64_t undo_bytes = 0);
+    // As transaction::is_full.
+    [[nodiscard]] bool is_full() const {
+        return further_checks_.unpacked.is_full && history_.objects().is_paged();
+    }
     // Begins a change. `apply` adds operations, and history::end_change or history::roll_back_change ends it.
     [[nodiscard]] result<void> begin(std::uint64_t wall_ms, hlc stamp_max = any_stamp);
     // Limits and budgets are checked here. The state shows the operation at once.
@@ -62,8 +67,8 @@ public:
     [[nodiscard]] result<void> forget(std::span<const std::string_view> path, replica_id whose);
     // The replica id comes from the disk, so it may have another history. The first change under it begins
     // with a start mark (state/start_marks.hpp), which holds the number `start`.
-    void continue_id() { start_mark_.unmarked_id = ids_.id(); }
-    void mark_start(std::int64_t start) { start_mark_.start = start; }
+    void continue_id() { start_mark_.owe(ids_.id()); }
+    void mark_start(std::int64_t start) { start_mark_.set_start(start); }
     // Whether all members are known to read moments that come with a write. The core says so after each step.
     void write_moments(bool allowed) { writes_moments_ = allowed; }
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
@@ -83,7 +88,7 @@ private:
     [[nodiscard]] bool follows_field_write(const operation& op) const;
     [[nodiscard]] bool is_in_last_map(const operation& op) const;
     // Each call that can add the first operation of a change sees to the start mark first.
-    [[nodiscard]] bool is_start_marked() const { return start_mark_.unmarked_id == replica_id{}; }
+    [[nodiscard]] bool is_start_marked() const { return !start_mark_.is_owed(); }
     [[nodiscard]] result<void> write_start_mark();
     void note_unlisted(const operation& op);
     [[nodiscard]] result<void> check_listed();
@@ -149,11 +154,7 @@ private:
     bool has_refused_ = false;        // a write, because of replica_options::state_bytes_max
     // Objects that the open change wrote while no element of their list stood for them.
     std::set<std::vector<std::string>> unlisted_;
-    struct {
-        replica_id unmarked_id{}; // 0 once it has its start mark
-        replica_id marking_id{};  // the last change wrote its mark, and may have been rolled back
-        std::int64_t start = 0;
-    } start_mark_;
+    owed_start_mark start_mark_;
     bool writes_reserved_ = false;
     bool writes_moments_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
@@ -173,8 +174,11 @@ private:
     struct unpacked_blocks {
         std::string last_key;
         std::uint64_t keys = 0;
-        std::uint64_t begun_bytes = 0; // the state's memory before them
+        std::uint64_t begun_bytes = 0;   // the state's memory before them
+        std::uint64_t thawed_before = 0; // cold_keys::thawed_bytes
         std::uint64_t unchecked_bytes = 0;
+        std::uint64_t taken_bytes = 0;
+        bool is_full = false;
     };
     // Only a device and a state with packed keys have them. One test saves time in each other write.
     struct {

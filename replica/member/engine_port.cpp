@@ -38,6 +38,8 @@ result<written_change> locked_state::change(const std::function<result<void>()>&
 
 result<void> locked_state::apply(operation&& what) { return core_.apply(std::move(what)); }
 
+bool locked_state::is_full() const { return core_.data.changes.is_full(); }
+
 std::uint64_t locked_state::change_operations() const {
     core::committed made = core_.data.history.own().so_far();
     return made.end - made.first.counter;

@@ -99,6 +99,8 @@ public:
     [[nodiscard]] result<void> apply(operation&& what);
     // Inside `change`: how many operations it has so far.
     [[nodiscard]] std::uint64_t change_operations() const;
+    // Inside `change`: as transaction::is_full.
+    [[nodiscard]] bool is_full() const;
     // Inside `change`: sets a field below one of weft's reserved keys. An empty `content` removes the field.
     [[nodiscard]] result<void> write_reserved(std::string_view key, std::string_view field,
                                               std::optional<value> content);

@@ -384,12 +384,19 @@ void conflict_index::show(const keyspace& state) {
     }
 }
 
+namespace {
+audit_entry dated_audit_of(const open_conflict& one, std::uint64_t rules_version) {
+    audit_entry out = audit_of(one.what, one.made, rules_version);
+    out.at = hlc::at_ms(one.since_ms);
+    return out;
+}
+} // namespace
+
 std::vector<audit_entry> conflict_index::decisions() const {
     std::vector<audit_entry> out;
     out.reserve(size());
     for_each({}, false, [&](const place&, const open_conflict& one) {
-        out.push_back(audit_of(one.what, one.made, rules_.version()));
-        out.back().at = hlc::at_ms(one.since_ms);
+        out.push_back(dated_audit_of(one, rules_.version()));
         return true;
     });
     return out;
@@ -397,7 +404,19 @@ std::vector<audit_entry> conflict_index::decisions() const {
 
 void conflict_index::date(std::span<const audit_entry> all) {
     WEFT_CHECK(all.size() == size());
-    auto next_ms = [&all] { return std::exchange(all, all.subspan(1)).front().at.ms(); };
+    date_each([&all](audit_entry& one) { one.at = std::exchange(all, all.subspan(1)).front().at; });
+}
+
+void conflict_index::date_each(const std::function<void(audit_entry&)>& dates) {
+    std::vector<std::uint64_t> times_ms;
+    times_ms.reserve(size());
+    for_each({}, false, [&](const place&, const open_conflict& one) {
+        audit_entry entry = dated_audit_of(one, rules_.version());
+        dates(entry);
+        times_ms.push_back(entry.at.ms());
+        return true;
+    });
+    auto next_ms = [at = times_ms.begin()]() mutable { return *at++; };
     auto open = open_.begin();
     for (auto& [key, parked] : parked_.all) {
         for (; open != open_.end() && open->first.path.front() < key; ++open)

@@ -131,6 +131,8 @@ public:
     [[nodiscard]] std::vector<audit_entry> decisions() const;
     // Sets since when each conflict is open, from entries that `decisions` made.
     void date(std::span<const audit_entry> all);
+    // Both in one pass, with one entry in memory at a time. `dates` may change the entry's time.
+    void date_each(const std::function<void(audit_entry&)>& dates);
 
     // Call when a subscriber comes: remembers how the open type clashes look, for their later events.
     void show(const keyspace& state);

@@ -9,8 +9,10 @@
 namespace weft {
 namespace {
 
+// Only the thawing of a key with siblings is reported. A single write can cross a bound.
 bool may_be_parked(const open_conflict& one) {
-    return one.made.read && !one.made.read->values.empty() && one.made.failed.empty();
+    return one.what.siblings.size() > 1 && one.made.read && !one.made.read->values.empty() &&
+           one.made.failed.empty();
 }
 
 } // namespace

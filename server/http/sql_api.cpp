@@ -5,7 +5,9 @@
 #include "json/fields.hpp"
 #include "json/values.hpp"
 #include "server/http/api.hpp"
+#include "server/http/query_memory.hpp"
 
+#include <chrono>
 #include <set>
 
 namespace weft {
@@ -14,6 +16,7 @@ namespace {
 
 // No such answer can be sent. A smaller one is finished, so that its refusal can say how many rows fit.
 constexpr std::size_t hopeless_answer_bytes = 2 * limits::http_answer_bytes_max;
+constexpr std::chrono::milliseconds large_query_time{10}; // a shorter one cannot fill much memory
 
 result<void> read_parameters(const json::value& input, std::vector<value>& into) {
     if (!input.is_array()) return fail(wrong_field("parameters", "an array of values"));
@@ -101,7 +104,9 @@ http_response answer_sql(const replica& area, const http_request& request,
                                         }}});
         if (!read) return refusal(read.error());
     }
+    const auto began = std::chrono::steady_clock::now();
     auto line = line_of(area.sql(query, how));
+    if (std::chrono::steady_clock::now() - began > large_query_time) after_large_query();
     return line ? http_response{200, std::move(*line)} : refusal(line.error());
 }
 

@@ -125,12 +125,14 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     for (;;) {
         auto at = keys.begin();
         auto done = area_of(request).transact([&](transaction& change) -> result<void> {
-            for (at = keys.begin(); at != keys.end(); ++at) {
+            for (at = keys.begin(); at != keys.end() && !change.is_full(); ++at) {
                 if (auto removed = change.untyped(*at).remove(); !removed) return removed;
             }
             return {};
         });
         if (done) {
+            if (at != keys.end()) next = *std::prev(at);
+            keys.erase(at, keys.end());
             bool changed = done->end() > done->id().counter;
             json::value change = changed ? json::value(to_string(done->id())) : json::value();
             return acknowledge(request, *done, *wanted,

@@ -127,8 +127,9 @@ struct redis_call {
 [[nodiscard]] std::string wrong_count_of(std::string_view name);
 
 // Removes up to `most` keys with that prefix behind `after`, and advances `after`. True if there may be more.
+// With `ends_early`, it stops when that transaction is full.
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
-                      std::size_t most);
+                      std::size_t most, const transaction* ends_early = nullptr);
 void check_flush_args(std::span<const std::string_view> args);
 
 // INCRBY and INCRBYFLOAT of a string or a field, with their answers. `now` is null if nothing is there.

@@ -241,7 +241,7 @@ void check_flush_args(std::span<const std::string_view> args) {
 }
 
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
-                      std::size_t most) {
+                      std::size_t most, const transaction* ends_early) {
     std::vector<std::string> keys;
     for (key_cursor at(in.state().objects, std::max<std::string_view>(after, prefix));
          at && at->key.name().starts_with(prefix) && most > 0; ++at) {
@@ -252,7 +252,12 @@ bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& 
             at.around().find({after, {type_kind::bounded_counter}}) == nullptr)
             keys.push_back(after);
     }
-    for (const std::string& key : keys) (void)in.remove(key);
+    for (const std::string& key : keys) {
+        (void)in.remove(key);
+        if (ends_early == nullptr || !ends_early->is_full()) continue;
+        after = key;
+        return true;
+    }
     return most == 0;
 }
 

@@ -35,7 +35,7 @@ result<void> remove_all_keys(replica& area, const std::string& prefix,
         auto made = area.transact([&](transaction& t) -> result<void> {
             redis_database db(area, &t);
             try {
-                more = remove_some_keys(db, prefix, after, redis_bounds::elements_at_once / 4);
+                more = remove_some_keys(db, prefix, after, redis_bounds::elements_at_once / 4, &t);
             } catch (const refused_write& refused) {
                 return fail(refused.why);
             }

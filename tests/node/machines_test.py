@@ -96,6 +96,11 @@ class OtherMachine(Case):
         self.assertNotIn("seen", node.value("page:0"))
         self.assertEqual(mark(100)[0], 200)
         self.assertEqual(node.do("sql", "select count(*) as n from page where seen", "--csv").split(), ["n", "100"])
+        # What a deletion unpacks leaves the state at once, but is kept for a rollback.
+        self.assertRegex(str(node.ops(*({"op": "delete", "key": f"page:{key}"} for key in range(3_000)))), "over_limit")
+        self.assertEqual(node.status()["objects"], 3_000)
+        node.do("delete", "--prefix", "page:", "--yes")
+        self.assertEqual(node.status()["objects"], 0)
 
     def test_under_ulimit_writes_are_refused(self):
         noise = random.Random(1).randbytes(100_000)

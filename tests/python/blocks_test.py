@@ -1,9 +1,11 @@
 """cache_bytes through the C library."""
 import contextlib
 import os
+import time
 
 import pytest
 import weft
+from conftest import PATIENCE_S
 
 
 def test_the_default_budget_and_the_value_that_turns_it_off(tmp_path):
@@ -47,3 +49,19 @@ def test_blocks_leave_the_last_descriptors_to_the_program(tmp_path):
             area["k"] = "x" * 1_000
         r.wait()
         assert all(held.enter_context(open(os.devnull)) for _ in range(32))
+
+
+def test_one_high_descriptor_does_not_keep_blocks_in_memory(tmp_path):
+    resource = pytest.importorskip("resource")
+    before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with contextlib.ExitStack() as held:
+        held.callback(resource.setrlimit, resource.RLIMIT_NOFILE, before)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (256, before[1]))
+        held.callback(os.close, os.dup2(held.enter_context(open(os.devnull)).fileno(), 250))
+        r = held.enter_context(weft.open(tmp_path / "a", cache_bytes=0))
+        for number in range(300):
+            r[f"k{number}"] = os.urandom(5_000).hex()
+        deadline = time.monotonic() + PATIENCE_S
+        while r.status()["cache"]["disk_bytes"] == 0:
+            assert time.monotonic() < deadline
+            time.sleep(0.05)

@@ -196,7 +196,8 @@ def test_an_upsert_that_gives_a_default_writes_no_other_field(r, other):
     other.meet()
     r.collection(Tile, "tile:").upsert("tile:1", area="dock", note="oil")
     r.wait()
-    other.r.collection(make_dataclass("Depth", [("depth", int, 7), ("note", str, "")]), "tile:").upsert("tile:1", depth=7)
+    deep = make_dataclass("Depth", [("depth", int, 7), ("note", str, "")])
+    other.r.collection(deep, "tile:").upsert("tile:1", depth=7)
     other.meet()
     assert r["tile:1"] == {"area": "dock", "depth": 7, "note": "oil"}
 

@@ -251,3 +251,18 @@ def test_the_workers_of_the_manual_reach_one_replica(r, capsys):
     address = r.serve(http="127.0.0.1:0")["http"]
     exec(code.replace("http://127.0.0.1:7480", address.rstrip("/")), {})
     assert capsys.readouterr().out.splitlines() == re.findall(r"print\(.*  # (.*)", code) != []
+
+
+def test_packed_writes_that_a_resolver_has_clamped_are_counted_until_they_are_overwritten():
+    def opened():
+        return weft.open("c", stop_wait_s=0, resolvers=[weft.resolver("clamp", int)(lambda _: 100)], cache_bytes=0,
+                         rule=[{"key": "t:*", "resolve": "custom(clamp)", "max": 100}])
+    with opened() as r:
+        for number in range(2_000):
+            r[f"t:{number}"] = 500
+    with opened() as r:
+        assert (r["t:7"], r.status()["conflicts"]) == (100, 2_000)
+        r["t:7"] = 5
+        assert (r["t:7"], r.status()["conflicts"]) == (5, 1_999)
+        r.set_rules([{"key": "t:*", "resolve": "max"}])
+        assert (r["t:8"], r.status()["conflicts"]) == (500, 0)

@@ -131,13 +131,14 @@ void allow_descriptors(std::uint64_t wanted) {
     ::setrlimit(RLIMIT_NOFILE, &files);
 }
 
-// The system gives the lowest free number, so it is enough to look at the highest ones.
+// The system gives the lowest free number, so the search is short from the top.
 bool has_spare_descriptors() {
     const std::uint64_t most = std::min<std::uint64_t>(descriptors_max(), INT32_MAX);
-    for (std::uint64_t one = most - std::min<std::uint64_t>(most / 4, 256); one < most; ++one) {
-        if (::fcntl(static_cast<int>(one), F_GETFD) != -1) return false;
+    std::uint64_t wanted = std::min<std::uint64_t>(most / 4, 256);
+    for (std::uint64_t left = most; wanted > 0 && left >= wanted; --left) {
+        if (::fcntl(static_cast<int>(left - 1), F_GETFD) == -1) --wanted;
     }
-    return true;
+    return wanted == 0;
 }
 
 bool leaves_free(int descriptor, std::size_t spare) {

@@ -199,6 +199,7 @@ void cold_keys::thaw(keyspace& of, std::string_view key, bool is_used) {
     block_reader in = read_for_thaw(*block, key);
     const auto packed = in.find(key);
     if (!packed) return;
+    thawed_bytes_ += packed->state_bytes;
     auto take = [&](const keyspace& one) {
         if ((packed->marks & mark_siblings) != 0 && listener_.one != nullptr)
             listener_.one->on_thaw(key, one);

@@ -106,6 +106,8 @@ public:
     [[nodiscard]] const block_table& table() const { return table_; }
     // Grows with what a checkpoint would save: each unit is about a microsecond of a replay.
     [[nodiscard]] std::uint64_t work() const { return work_; }
+    // The sizes of all keys that were ever thawed.
+    [[nodiscard]] std::uint64_t thawed_bytes() const { return thawed_bytes_; }
     void note_indexed(const field_index& built, std::size_t keys);
     bool release(std::size_t& left) { return table_.release(left); }
     void check_invariants(const keyspace& of) const;
@@ -192,6 +194,7 @@ private:
     std::set<std::string> removed_; // a few keys that lost something, and whose stale form is to go
     sweep sweep_;
     std::uint64_t work_ = 0;
+    std::uint64_t thawed_bytes_ = 0;
     mutable pins pins_;
     own_listener listener_;
 };
