@@ -85,9 +85,8 @@ result<std::optional<member_tree>> ask_function(const weft_resolver& who, open_d
     auto leave = [](open_decision*) { deciding = nullptr; };
     std::unique_ptr<open_decision, decltype(leave)> entered(deciding = &now);
     const std::uint64_t errors = errors_of_thread();
-    const weft_code code =
-        who.function(now.siblings.data(), now.siblings.size(),
-                     static_cast<weft_decision*>(static_cast<void*>(&now)), who.context);
+    const weft_code code = who.function(now.siblings.data(), now.siblings.size(),
+                                        reinterpret_cast<weft_decision*>(&now), who.context);
     entered.reset();
     // This thread may hold the replica's lock, or be one that a close waits for.
     if (!frees.kept.empty()) {

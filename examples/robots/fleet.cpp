@@ -64,7 +64,7 @@ std::set<std::string> below(const weft::cluster_status& cluster, const std::stri
 
 void print_tree(const weft::cluster_status& cluster, const std::string& name,
                 const std::string& above, const std::string& indent) {
-    std::cout << indent << name << std::endl;
+    std::cout << indent << name << '\n';
     for (const std::string& child : below(cluster, name, above))
         print_tree(cluster, child, name, indent + "    ");
 }
@@ -97,7 +97,7 @@ void restore_depot(const fs::path& place) {
 
     std::cout << "the restored depot reads: " << owner_of(*depot, "task:1")
               << " has the task, and the speed limit is "
-              << map_of(*depot).get("tile:3,4").value().value().speed_limit << std::endl;
+              << map_of(*depot).get("tile:3,4").value().value().speed_limit << '\n';
 }
 
 void play(const fs::path& place, std::map<std::string, radio::modem>& radios) {
@@ -112,7 +112,7 @@ void play(const fs::path& place, std::map<std::string, radio::modem>& radios) {
         if (name != "depot")
             depot.wait_for_peer(name, weft::peer_wait::until_it_has_all, patience).value();
     }
-    std::cout << "five robots have joined; links outside the tree close after 10 s" << std::endl;
+    std::cout << "five robots have joined; links outside the tree close after 10 s" << '\n';
 
     for (const auto& [name, metres, obstacle, speed] :
          {std::tuple("r4", 12, "oil", 5), std::tuple("r5", 40, "box", 30)}) {
@@ -120,7 +120,7 @@ void play(const fs::path& place, std::map<std::string, radio::modem>& radios) {
         claim(*all.at(name), "task:1", metres);
         report(*all.at(name), "tile:3,4", obstacle, speed);
         std::cout << "out of range, " << name << " claims the task from " << metres << " m, sees "
-                  << obstacle << ", and sets the speed limit " << speed << std::endl;
+                  << obstacle << ", and sets the speed limit " << speed << '\n';
     }
     for (const char* name : {"r4", "r5"}) set_power(radios.at(name), true);
     for (const char* name : {"r4", "r5"}) all.at(name)->network_changed();
@@ -133,7 +133,7 @@ void play(const fs::path& place, std::map<std::string, radio::modem>& radios) {
     }
     std::cout << "back in range, all read: r4 has the task, the tile has both obstacles, and its "
                  "speed limit is 5"
-              << std::endl;
+              << '\n';
 
     const weft::cluster_status tree = show_tree(depot, 5);
     std::string relay;
@@ -143,12 +143,11 @@ void play(const fs::path& place, std::map<std::string, radio::modem>& radios) {
     const std::string behind = *below(tree, relay, "depot").begin();
     set_power(radios.at(relay), false); // so it says no goodbye
     all.erase(relay);
-    std::cout << "the relay " << relay << " dies, and " << behind << " reports a ladder"
-              << std::endl;
+    std::cout << "the relay " << relay << " dies, and " << behind << " reports a ladder" << '\n';
     report(*all.at(behind), "tile:9,9", "ladder", 0);
     wait_until("the depot hears of it",
                [&] { return map_of(depot).get("tile:9,9").value().has_value(); });
-    std::cout << "the depot has the report; the fleet has gone round " << relay << std::endl;
+    std::cout << "the depot has the report; the fleet has gone round " << relay << '\n';
     show_tree(depot, 4);
 
     weft::back_up(depot, (place / "backups").string()).value();
@@ -157,6 +156,7 @@ void play(const fs::path& place, std::map<std::string, radio::modem>& radios) {
 } // namespace
 
 int main() {
+    std::cout << std::unitbuf; // each line shows at once, also in a pipe
     const fs::path place =
         fs::temp_directory_path() / ("weft-fleet-" + std::to_string(std::random_device()()));
     fs::create_directory(place);

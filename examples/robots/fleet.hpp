@@ -18,7 +18,7 @@ struct bid {
         std::tuple(weft::field("robot", &bid::robot), weft::field("metres", &bid::metres));
 };
 
-enum class progress { open = 0, started = 1, done = 2 };
+enum class progress : std::uint8_t { open = 0, started = 1, done = 2 };
 
 struct task {
     std::string title;

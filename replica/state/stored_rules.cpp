@@ -4,6 +4,7 @@
 #include "resolve/rule_codec.hpp"
 
 #include <charconv>
+#include <memory>
 
 namespace weft {
 namespace {
@@ -19,9 +20,10 @@ void for_each_rule_set(const keyspace& state, Visit visit) {
     if (all == nullptr) return;
     for (const auto& child : all->as<map_store>().children()) {
         const std::string_view name = child.key.name();
-        const char* end = name.data() + name.size();
+        const char* end = std::to_address(name.end());
         stored_rules one;
-        const char* dash = std::from_chars(name.data(), end, one.revision, 16).ptr;
+        const char* dash =
+            std::from_chars(std::to_address(name.begin()), end, one.revision, 16).ptr;
         if (dash != end) (void)std::from_chars(dash + 1, end, one.version, 16);
         if (child.value.live() && child.value.writes() != nullptr && name_of_rule_set(one) == name)
             visit(one, *child.value.writes());

@@ -127,7 +127,8 @@ struct direct_reads {
         const std::vector<open_conflict> open = area.conflicts("", true).value();
         for (const open_conflict& one : open) conflicts[place_of(one.what)] = decision_of(one);
         const auto tasks = area.collection<task>("task:");
-        rows = rows_of(with_query([&](auto... parts) { return tasks.find(parts...).value(); }));
+        rows =
+            rows_of(with_query([&](const auto&... parts) { return tasks.find(parts...).value(); }));
         count = tasks.count(where(&task::rank) >= 5).value();
         BOOST_TEST(area.freeze().value().size() == keys.size());
         const replica_status status = area.status().value();
@@ -167,7 +168,7 @@ struct copies {
                 conflicts.erase(place_of(event.now.what));
         }));
         const auto tasks = area->collection<task>("task:");
-        of_rows = with_query([&](auto... parts) {
+        of_rows = with_query([&](const auto&... parts) {
                       return tasks.live(parts...);
                   }).on_items([this](const auto& now) {
                         rows = rows_of(now);

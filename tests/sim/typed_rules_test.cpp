@@ -42,7 +42,7 @@ decision decide(strategy first, const std::vector<std::optional<value>>& content
 }
 
 struct two_members : story {
-    explicit two_members(std::vector<rule> all) : a(add("a", {})), b(add("b", {"a"})) {
+    explicit two_members(const std::vector<rule>& all) : a(add("a", {})), b(add("b", {"a"})) {
         for (host* one : {&a, &b}) {
             one->options().conflict_rules = must_be(rules::make(all));
             start(*one);
