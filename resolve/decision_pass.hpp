@@ -8,9 +8,9 @@ namespace weft {
 // the thread must wait for nothing that a thread inside a strategy can hold. Passes nest.
 class decision_pass {
 public:
-    decision_pass() { ++depth_; }
+    decision_pass() { ++depth; }
     ~decision_pass() {
-        if (--depth_ == 0 && at_end_ != nullptr) std::exchange(at_end_, nullptr)();
+        if (--depth == 0 && pending_end != nullptr) std::exchange(pending_end, nullptr)();
     }
     decision_pass(const decision_pass&) = delete;
     decision_pass& operator=(const decision_pass&) = delete;
@@ -18,14 +18,14 @@ public:
     // Has `function` called when this thread's outermost pass ends. False if there is no pass, or if it
     // has another function already.
     [[nodiscard]] static bool call_at_end(void (*function)()) {
-        if (depth_ == 0 || (at_end_ != nullptr && at_end_ != function)) return false;
-        at_end_ = function;
+        if (depth == 0 || (pending_end != nullptr && pending_end != function)) return false;
+        pending_end = function;
         return true;
     }
 
 private:
-    static inline thread_local unsigned depth_ = 0;
-    static inline thread_local void (*at_end_)() = nullptr;
+    static inline thread_local unsigned depth = 0;
+    static inline thread_local void (*pending_end)() = nullptr;
 };
 
 } // namespace weft

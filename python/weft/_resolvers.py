@@ -70,7 +70,7 @@ class Resolver(Generic[T]):
         """What weft calls. With `may_raise`, it asks again after an exception, which a signal may have caused."""
         siblings = None
         try:
-            siblings = [Written(self._field.read(PATH, value), *writer) for value, *writer in stored]
+            siblings = [Written(self._field.read(PATH, one[0]), *one[1:]) for one in stored]
             made = self._function(siblings)
             if made is None:
                 return DEFERS, None

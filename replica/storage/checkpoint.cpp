@@ -82,7 +82,7 @@ struct checkpoint_records {
 } // namespace
 
 result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
-                                   std::shared_ptr<key_cache> cache, const rules& ruled_by,
+                                   const std::shared_ptr<key_cache>& cache, const rules& ruled_by,
                                    bool may_pack) try {
     const std::string name = block_folder::checkpoint_name(store->prefix());
     auto opened = store->folder()->open(name);

@@ -16,7 +16,7 @@ struct checkpoint {
 // Checks the file, and the end of each block file. The caller checks that it fits the log. With
 // `may_pack`, hot keys beyond the budget go into new blocks. On the loop.
 [[nodiscard]] result<checkpoint> read_checkpoint(const std::shared_ptr<block_store>& store,
-                                                 std::shared_ptr<key_cache> cache,
+                                                 const std::shared_ptr<key_cache>& cache,
                                                  const rules& ruled_by, bool may_pack = false);
 
 // Writes a checkpoint beside the old one. Destroying it before `commit` leaves the old one. Loop thread only.

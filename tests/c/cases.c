@@ -548,7 +548,7 @@ static weft_code meddles(const weft_sibling* all, size_t count, weft_decision* o
 static void a_resolver_is_named_in_options_and_checked(void) {
     weft_decision* kept = NULL;
     weft_resolver both[] = {{.name = "lowest", .function = lowest},
-                            {.name = "meddles", .function = meddles, .context = &kept}};
+                            {.name = "meddles", .function = meddles, .context = (void*)&kept}};
     const char* options = "[[rule]]\nresolve = 'custom(lowest) > custom(meddles)'";
     weft_replica* own = NULL;
     FAILS(weft_open_with_resolvers("b", options, NULL, 0, both, 1, &own), INVALID_ARGUMENT,

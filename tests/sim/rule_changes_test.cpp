@@ -10,7 +10,7 @@
 #include "simulator/simulation.hpp"
 
 #include <boost/test/unit_test.hpp>
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 #include <cstdlib>
 #include <list>
