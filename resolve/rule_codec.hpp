@@ -16,6 +16,7 @@ public:
     void add(std::span<const strategy> all);
     // An own strategy, or one that comes with weft. Else one that is marked as missing.
     [[nodiscard]] strategy strategy_named(const std::string& name) const;
+    // An own check. Else one that accepts every value, and is marked as missing.
     [[nodiscard]] bound_check check_named(const std::string& name) const;
 
 private:

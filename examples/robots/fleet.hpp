@@ -1,6 +1,7 @@
 #pragma once
 // What a depot and its robots share, and the rules for it. docs/fleet-tutorial.md explains each part.
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <span>

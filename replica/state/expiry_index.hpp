@@ -100,13 +100,15 @@ public:
         cold_next_ms_ = keys == 0 ? never_ms : next_ms;
         next_ms_ = std::min(next_ms_, cold_next_ms_);
     }
-    // A hidden key is packed, or unpacked. While it is packed, it counts as hidden whatever the time is.
+    // A hidden key is packed. While it is packed, it counts as hidden whatever the time is.
     // `dots` covers those of its moments.
     void add_packed(const due_key& key, std::size_t objects, std::uint64_t state_bytes,
                     const version_vector& dots);
+    // It is unpacked again.
     void remove_packed(const due_key& key, std::size_t objects, std::uint64_t state_bytes);
-    // Whether any hidden key is packed, and whether that one is.
+    // Whether any hidden key is packed.
     [[nodiscard]] bool has_packed() const { return packed_.keys.size() > 0; }
+    // Whether that hidden key is packed.
     [[nodiscard]] bool is_packed(const due_key& key) const {
         return packed_.keys.find(key) != nullptr;
     }

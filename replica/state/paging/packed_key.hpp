@@ -30,6 +30,7 @@ struct packed_key {
 
     // Whether its only object is a map that readers see.
     [[nodiscard]] bool is_record() const { return !field_sizes.empty(); }
+    // Whether readers do not see it, as with a document that was moved away.
     [[nodiscard]] bool is_hidden() const { return (marks & mark_hidden) != 0; }
     // When it has to be unpacked, because it expires.
     [[nodiscard]] std::int64_t due_ms() const { return is_hidden() ? never_ms : moment_ms; }
