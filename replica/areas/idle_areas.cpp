@@ -20,12 +20,12 @@ bool has_any_channel(area_links& links, const std::string& area) {
                                [&](const auto& e) { return links.has_channel(e.first, area); });
 }
 
-// Opening a large area reads its checkpoint, and the keys in which rules have to look for conflicts.
+// Opening a large area reads its checkpoint, and the keys in which rules have to look for conflicts. An
+// area with conflicts stays, as it does if it is not packed: else other rules would end them unrecorded.
 bool opens_quickly(const core& of) {
     const keyspace& state = of.data.history.objects();
-    return state.is_paged() && !of.conflicts().rules().has_bounds() &&
-           state.cold()->table().is_on_disk() &&
-           state.memory_bytes() + of.conflicts().state_bytes() <= limits::area_stays_bytes;
+    return state.is_paged() && !of.conflicts().rules().has_bounds() && of.conflicts().size() == 0 &&
+           state.cold()->table().is_on_disk() && state.memory_bytes() <= limits::area_stays_bytes;
 }
 
 // Of the small areas that cannot close. If they counted, each other area would be loaded for each use.

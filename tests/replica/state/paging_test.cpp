@@ -568,6 +568,26 @@ BOOST_FIXTURE_TEST_CASE(a_packed_area_closes_however_large_it_is, packing_member
     BOOST_TEST((file_at(7).get() == content));
 }
 
+// Else the audit trail would depend on the budget, if the rules changed while the area is closed.
+BOOST_FIXTURE_TEST_CASE(a_large_area_with_a_conflict_stays_open, packing_member) {
+    sim::host& b = world.add({.name = "b", .join = {"sim:a"}});
+    b.start().value();
+    for (int number = 0; number < 60; ++number) {
+        a->area("shop").map(std::to_string(number)).put("text", std::string(100'000, 'x')).value();
+        world.run_ms(50);
+    }
+    world.isolate(b);
+    a->area("shop").mv_register<int>("price").set(1).value();
+    b->area("shop").mv_register<int>("price").set(2).value();
+    world.heal();
+    world.run_ms(4 * limits::area_idle_ms);
+    BOOST_TEST(a->status()->areas.open == 1U);
+    a.stop().value();
+    a.start().value();
+    BOOST_TEST(a->status()->areas.open == 1U);
+    BOOST_TEST(a->area("shop").status()->conflicts == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(a_decided_conflict_of_a_packed_key_takes_little_memory) {
     constexpr std::size_t tiles = 2'000;
     sim::simulation world({});
