@@ -399,8 +399,8 @@ AREA_BUGS = [
 
     # Starts and syncs.
     ("summary_is_trusted_after_a_crash", "replica/areas/area_set.cpp",
-     "        if (!area.summary.closed ||\n",
-     "        if ((!PLANTED && !area.summary.closed) ||\n"),
+     "        if (!area.summary.closed ||",
+     "        if ((!PLANTED && !area.summary.closed) ||"),
     ("restored_area_keeps_its_id", "replica/areas/area_set.cpp",
      "    how.copied = doubted.copies", "    how.copied = !PLANTED && doubted.copies"),
     ("areas_are_acknowledged_before_the_sync", "recovery/disk/volume.cpp",
