@@ -1,4 +1,5 @@
 #include "health/report.hpp"
+#include "base/bytes_text.hpp"
 
 #include <algorithm>
 
@@ -18,6 +19,20 @@ std::string percent(double share) {
     return std::to_string(static_cast<std::uint64_t>(share * 100)) + " %";
 }
 
+// Empty while the next snapshot of the largest area would fit even if it grew by half.
+std::string snapshot_warning(const health_facts& now) {
+    const disk_status& disk = now.status.disk;
+    const std::uint64_t usable =
+        now.disk_free_bytes + disk.spare_bytes + now.status.snapshot_bytes_written;
+    const std::uint64_t room = usable - std::min(usable, disk.reserve_bytes);
+    if (now.disk_bytes == 0 || disk.snapshot_bytes + disk.snapshot_bytes / 2 <= room) return "";
+    return "the next snapshot of " +
+           (disk.largest_area.empty() ? "the common area" : "area '" + disk.largest_area + "'") +
+           " needs about " + rounded_bytes(disk.snapshot_bytes) + ", and the disk has room for " +
+           rounded_bytes(room) +
+           ". Once it does not fit, the log grows until the disk is full. Delete data, or add space";
+}
+
 health_finding disk_of(const health_facts& now) {
     health_finding out{"disk", health_level::pass, true, "there is space", std::nullopt, "bytes"};
     if (now.disk_bytes > 0) out.observed = static_cast<double>(now.disk_free_bytes);
@@ -25,6 +40,13 @@ health_finding disk_of(const health_facts& now) {
     if (now.status.disk_full) {
         out.level = health_level::fail;
         out.text = "the disk is full: writes are refused until there is space";
+        if (!now.status.disk.remedy.empty()) out.text += ". " + now.status.disk.remedy;
+    } else if (!now.status.disk.remedy.empty()) {
+        out.level = health_level::warn;
+        out.text = "the disk is so full that large writes are refused. " + now.status.disk.remedy;
+    } else if (std::string warning = snapshot_warning(now); !warning.empty()) {
+        out.level = health_level::warn;
+        out.text = std::move(warning);
     } else if (now.disk_bytes > 0 &&
                (now.disk_free_bytes < little_space_bytes || share < little_space_share)) {
         out.level = health_level::warn;
@@ -89,9 +111,18 @@ health_finding log_of(const replica_status& status) {
     double share = share_of(status.log_bytes, status.log_bytes_max);
     if (share < much_log_share) return out;
     out.level = health_level::warn;
-    out.text = "the log takes " + percent(share) +
-               " of --log-bytes-max, because other members have not confirmed it: 'weft status' "
-               "names them. Beyond the limit they need the whole state";
+    out.text = "the log takes " + percent(share) + " of --log-bytes-max, because ";
+    const bool is_for_others =
+        status.log_held.empty() || std::ranges::any_of(status.log_held, [](const held_log& part) {
+            return part.why.starts_with("not confirmed");
+        });
+    if (is_for_others) {
+        out.text += "other members have not confirmed it: 'weft status' names them. Beyond the "
+                    "limit they need the whole state";
+    } else {
+        out.text += "it is cut only at the older of two snapshots. 'weft compact' cuts it now, if "
+                    "a new snapshot fits on the disk";
+    }
     return out;
 }
 

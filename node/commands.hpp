@@ -22,6 +22,7 @@ int run(const repair_command& args);
 int run(const rekey_command& args);
 int run(const link_command& args);
 int run(const snapshot_command& args);
+int run(const compact_command& args);
 int run(const status_command& args);
 int run(const set_command& args);
 int run(const incr_command& args);

@@ -293,6 +293,8 @@ void command_line::describe_serve() {
     };
     size("--log-bytes-max", o.log_bytes_max,
          "keep the log for members that are away until it is so large; 1GB by default");
+    serve.add_flag("--keep-snapshot-room", o.keep_snapshot_room,
+                   "refuse writes that add data as soon as a snapshot would not fit on the disk");
     cache_option(
         serve, o.cache_bytes,
         "keep the keys beyond so much memory in files, or none with 'unlimited'; by default "
@@ -356,6 +358,14 @@ void command_line::describe_reading() {
             "snapshot", "write the state to disk now, so that the next start is quick",
             "  weft snapshot");
         node_and_area(snapshot, args.dir, args.area);
+    }
+    {
+        auto [compact, args] = add<compact_command>(
+            "compact", "free the disk space of deleted data now; reverts lose their reach",
+            "  weft compact\n  weft compact --area readings --yes");
+        node_and_area(compact, args.dir, args.area);
+        yes_option(compact, args.yes);
+        compact.add_flag("--json", args.json, "one JSON object");
     }
     {
         auto [verify, args] = add<verify_command>(
@@ -580,7 +590,7 @@ void command_line::group_commands() {
     auto group = [this](const char* name, std::initializer_list<const char*> commands) {
         for (const char* one : commands) app_.get_subcommand(one)->group(name);
     };
-    group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "reload", "stop",
+    group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "compact", "reload", "stop",
                    "repair", "rekey", "stdio", "completion"});
     group("Read", {"get", "keys", "sql", "index", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",

@@ -47,6 +47,13 @@ struct snapshot_command {
     std::optional<std::string> area; // nothing: all that the node holds
 };
 
+struct compact_command {
+    std::string dir;
+    std::string area; // empty: all that the node holds
+    bool yes = false;
+    bool json = false;
+};
+
 struct stdio_command {
     std::string dir;
     bool opens = false; // the directory, if no node runs there
@@ -541,7 +548,7 @@ struct completion_command {
 };
 
 using command = std::variant<
-    serve_command, repair_command, link_command, snapshot_command, status_command, set_command,
+    serve_command, repair_command, link_command, snapshot_command, compact_command, status_command, set_command,
     incr_command, expire_command, transfer_command, add_command, remove_command, put_command,
     delete_command, get_command, keys_command, export_command, watch_command, import_command,
     completion_command, conflicts_command, audit_command, verify_command, claim_command,

@@ -49,13 +49,4 @@ double progress_line::seconds() const {
     return std::chrono::duration<double>(steady::now() - began_).count();
 }
 
-std::string bytes_text(double number) {
-    constexpr std::array units = {"B", "KiB", "MiB", "GiB", "TiB"};
-    std::size_t unit = 0;
-    for (; number >= 1024 && unit + 1 < units.size(); ++unit) number /= 1024;
-    std::array<char, 32> out{};
-    std::snprintf(out.data(), out.size(), unit == 0 ? "%.0f %s" : "%.1f %s", number, units[unit]);
-    return out.data();
-}
-
 } // namespace weft

@@ -1,4 +1,6 @@
 #pragma once
+#include "base/bytes_text.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -33,8 +35,5 @@ private:
     steady::time_point began_ = steady::now();
     steady::time_point shown_at_;
 };
-
-// "12.3 MiB"
-[[nodiscard]] std::string bytes_text(double number);
 
 } // namespace weft

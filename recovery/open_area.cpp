@@ -156,10 +156,15 @@ result<std::shared_ptr<local_member>> open_member(const replica_home& home,
                                                   replica_options& options,
                                                   const version_vector& common, bool copied) {
     env environment = home.doors;
-    auto store = open_volume(environment, {.cluster = options.cluster,
-                                           .common = common,
-                                           .copied = copied,
-                                           .skipped_bytes_min = worth_skipping_bytes(options)});
+    volume_options how{.cluster = options.cluster,
+                       .common = common,
+                       .copied = copied,
+                       .skipped_bytes_min = worth_skipping_bytes(options),
+                       .budget = options.disk};
+    // The reserve of the disk has to hold the copies of one segment.
+    if (options.disk->is_known())
+        how.segment_bytes = std::min(how.segment_bytes, options.disk->base_bytes() / 2);
+    auto store = open_volume(environment, how);
     if (!store) return fail(store.error());
     if (auto settled = settle_hold(**store, options, environment.files.place()); !settled) {
         (*store)->abandon();

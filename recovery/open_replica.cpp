@@ -32,6 +32,7 @@
 #include "replica/state/catalogue.hpp"
 #include "replica/storage/block_store.hpp"
 #include "transport/limits.hpp"
+#include "replica/member/background_check.hpp"
 
 #include <algorithm>
 
@@ -446,7 +447,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
         !settled)
         return fail(settled.error());
 
-    auto snapshots = open_snapshots(environment.files, environment.run);
+    const disk_use use = options.is_common() ? disk_use::snapshot : disk_use::area_snapshot;
+    auto snapshots = open_snapshots(environment.files, environment.run, options.disk, use);
     if (!snapshots) return fail(snapshots.error());
     open_blocks(environment, options);
     auto there = replay_with_blocks(environment, (*snapshots)->kept(), options, *known);
@@ -457,7 +459,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     if (!start.damaged.empty()) {
         if (auto left = leave_out(environment, start.damaged, start.at); !left)
             return fail(left.error());
-        snapshots = open_snapshots(environment.files, environment.run);
+        snapshots = open_snapshots(environment.files, environment.run, options.disk, use);
         if (!snapshots) return fail(snapshots.error());
     }
 
@@ -596,7 +598,10 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     if (!options.rejoin) place.kept = read_kept_rules(environment);
     for (strategy& one : options.resolvers) one = watched(one, environment);
     options.conflict_rules = rules_for_replay(place.given_rules, options.resolvers, place.kept.set);
-    fit_disk(options, environment.files.space().size);
+    const disk_space space = environment.files.space();
+    fit_disk(options, space.size);
+    options.disk = std::make_shared<disk_budget>(space, options.keep_snapshot_room);
+    options.was_checked_lately = was_checked_lately(environment);
     leave_out_self(environment, options);
     if (auto good = check_stores(home, options); !good) return fail(good.error());
 

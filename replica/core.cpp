@@ -139,6 +139,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     (void)state(); // applies what ended changes left pending
     data.history.see_time(happened.wall_ms);
     data.arbiter.begin_step(data.history.objects(), data.history.tail().end());
+    if (basics.options.disk) follow_disk(*basics.options.disk);
     if (links.devices) links.devices->begin_step();
     std::visit([this](const auto& what) { dispatch(what); }, happened.what);
     links.receiver.tick();
@@ -308,13 +309,25 @@ void core::on_log_read(const log_read& read) {
 }
 
 void core::on_disk_state(bool full) {
-    bool was_full = data.durability.disk_full();
+    const bool was_stuck = data.durability.is_stuck();
     data.durability.note_disk(full);
     if (full) return data.snapshots.disk_is_full();
-    if (!was_full) return;
+    if (!was_stuck) return;
+    resume_sessions();
+    data.snapshots.disk_has_space();
+}
+
+void core::follow_disk(const disk_budget& budget) {
+    data.snapshots.follow_disk(budget.is_low());
+    const bool was_full = data.durability.disk_full();
+    if (!was_full && !budget.is_tight()) return;
+    data.durability.note_reserve(budget.is_short());
+    if (was_full && !data.durability.disk_full()) resume_sessions();
+}
+
+void core::resume_sessions() {
     links.sessions.disk_has_space();
     if (links.devices) links.devices->table().disk_has_space();
-    data.snapshots.disk_has_space();
 }
 
 retention::fetchers core::fetchers() const {

@@ -142,6 +142,8 @@ private:
     [[nodiscard]] bool is_of_device(session_id id) const;
     void cancel_waits(const error& closed);
     void on_disk_state(bool full);
+    void follow_disk(const disk_budget& budget);
+    void resume_sessions(); // the disk has space again
     void on_log_read(const log_read& read);
     [[nodiscard]] retention::fetchers fetchers() const;
     [[nodiscard]] std::vector<effect> end_step(std::vector<effect> spare);

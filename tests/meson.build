@@ -29,7 +29,7 @@ programs = {
   'find': [unit['tests/find'], sqlite.found() ? 'find/sql_test.cpp' : []],
   'recovery': [unit['tests/recovery_disk'], unit['tests/recovery_archive']],
   'sim': [unit['tests/sim'], unit['tests/sim_cluster'], unit['tests/sim_devices'], unit['tests/sim_recovery'],
-    unit['tests/sim_attachments'], unit['tests/sim_relays'], unit['tests/sim_rules']],
+    unit['tests/sim_attachments'], unit['tests/sim_relays'], unit['tests/sim_rules'], unit['tests/sim_compaction']],
 }
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
     'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
@@ -91,7 +91,7 @@ endif
 foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'commands', 'http', 'drill', 'import',
     'topology', 'identity', 'conflicts', 'network', 'answers', 'access', 'members', 'bundle', 'areas', 'released',
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
-    'tool_edits', 'starts', 'blocks', 'large_store', 'budget',
+    'tool_edits', 'starts', 'blocks', 'large_store', 'budget', 'disk',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
     'encryption', 'lan', 'devices', 'attachments', 'editors']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),

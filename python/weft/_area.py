@@ -335,6 +335,12 @@ class Area(Keys, Map):
         """What `weft status --json` prints."""
         return dict(self.ask("GET", "status"))
 
+    def compact(self) -> Answer:
+        """Frees the disk space of deleted data now, as `weft compact` does, and returns its report.
+
+        It covers all areas, or at a named area only that one. Afterwards a revert needs an archive to go back."""
+        return dict(self.ask("POST", "compact"))
+
     def ask(self, method: str, *path: str, body: Any = b"", **parameters: Any) -> Any:
         """Makes any request of the HTTP API below /v1/, without a server: `ask("GET", "conflicts", limit=5)`.
 

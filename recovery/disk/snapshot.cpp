@@ -8,6 +8,7 @@
 #include "recovery/disk/numbered_file.hpp"
 #include "recovery/repair.hpp"
 #include "replica/state/state_release.hpp"
+#include "base/bytes_text.hpp"
 
 #include <xxhash.h>
 
@@ -63,7 +64,8 @@ bytes record_header(log_index at, std::uint64_t offset, chunk_kind kind, codec p
     return out.take();
 }
 
-// Writes the file of one snapshot under the name that it has until it is whole.
+// Writes the file of one snapshot under the name that it has until it is whole. Without `begin`, it only
+// counts the bytes.
 class snapshot_writer {
 public:
     snapshot_writer(disk& files, state_image image)
@@ -78,6 +80,7 @@ public:
         out_ = std::move(*made);
         return append(wrap(snapshot_magic, static_cast<std::uint32_t>(format_), header_));
     }
+    [[nodiscard]] std::uint64_t header_bytes() const { return envelope_front_bytes + header_.size(); }
     // A chunk, or what ends the file.
     result<void> write_some() {
         WEFT_CHECK(!ended_);
@@ -121,7 +124,7 @@ private:
         bytes header = record_header(at_, size_, kind, pays ? codec::lz4 : codec::none,
                                      content.size(), stored);
         std::array<byte_view, 2> parts{header, stored};
-        auto written = out_->append_all(parts);
+        auto written = out_ ? out_->append_all(parts) : result<void>();
         if (written) size_ += header.size() + stored.size();
         return written;
     }
@@ -325,16 +328,23 @@ private:
 
 class snapshot_files final : public snapshot_store {
 public:
-    snapshot_files(disk& files, loop& event_loop, std::vector<snapshot_info> kept)
-        : files_(files), loop_(event_loop), kept_(std::move(kept)) {}
+    snapshot_files(disk& files, loop& event_loop, std::vector<snapshot_info> kept, std::shared_ptr<disk_budget> budget, disk_use use)
+        : files_(files), loop_(event_loop), kept_(std::move(kept)), budget_(std::move(budget)), use_(use) {}
 
     void write_later(state_image image, std::function<void(result<snapshot_info>)> done) override {
         WEFT_CHECK(!job_);
-        job_.emplace(files_, std::move(image), std::move(done));
+        refused_bytes_ = 0;
+        // A state takes more bytes in memory than in a file. Half of the room is left to the log.
+        const std::uint64_t bound = image.objects.state_bytes();
+        if (budget_) budget_->measure();
+        const bool surely_fits = !budget_ || budget_->fits(disk_use::growth, 2 * bound);
+        job_.emplace(files_, image, std::move(done), budget_);
+        if (!surely_fits || !job_->claim.add(use_, bound)) job_->trial.emplace(files_, std::move(image));
         loop_.post([this, alive = std::weak_ptr(alive_)] {
-            if (!alive.expired()) begin();
+            if (!alive.expired()) job_->trial ? measure_some() : begin();
         });
     }
+    std::uint64_t refused_bytes() const override { return refused_bytes_; }
     std::uint64_t in_progress_bytes() const override { return in_progress_bytes_; }
     const std::vector<snapshot_info>& kept() const override { return kept_; }
 
@@ -395,10 +405,13 @@ public:
 
 private:
     struct job {
-        job(disk& files, state_image image, std::function<void(result<snapshot_info>)> callback)
-            : out(files, std::move(image)), done(std::move(callback)) {}
+        job(disk& files, state_image image, std::function<void(result<snapshot_info>)> callback,
+            std::shared_ptr<disk_budget> budget)
+            : out(files, std::move(image)), claim(std::move(budget)), done(std::move(callback)) {}
 
         snapshot_writer out;
+        std::optional<snapshot_writer> trial; // finds the size first, if it may not fit
+        disk_claim claim;
         std::function<void(result<snapshot_info>)> done;
         std::uint64_t synced_bytes = 0; // or being synced
         bool syncing = false;
@@ -440,6 +453,26 @@ private:
         done(std::move(outcome));
     }
 
+    // A failed write would fill the disk for a moment, and in the store of the areas for good.
+    void measure_some() {
+        snapshot_writer& trial = *job_->trial;
+        if (auto counted = trial.write_some(); !counted) return finish(fail(counted.error()));
+        if (!trial.ended()) {
+            return loop_.post([this, job = std::weak_ptr(job_->alive)] {
+                if (!job.expired()) measure_some();
+            });
+        }
+        const std::uint64_t size = trial.header_bytes() + trial.size();
+        job_->trial.reset();
+        budget_->measure();
+        if (job_->claim.add(use_, size)) return begin();
+        refused_bytes_ = size;
+        finish(fail(errc::disk_full, files_.place() + ": a snapshot of " + rounded_bytes(size) +
+                                         " does not fit on the disk, which has " +
+                                         rounded_bytes(budget_->available_bytes()) +
+                                         " free. Delete data, or add space"));
+    }
+
     void begin() {
         if (auto begun = job_->out.begin(); !begun) return finish(fail(begun.error()));
         write_some();
@@ -451,6 +484,7 @@ private:
     void write_some() {
         snapshot_writer& out = job_->out;
         if (auto written = out.write_some(); !written) return finish(fail(written.error()));
+        job_->claim.spend(out.size() - in_progress_bytes_);
         in_progress_bytes_ = out.size();
         go_on();
     }
@@ -522,6 +556,9 @@ private:
     disk& files_;
     loop& loop_;
     std::vector<snapshot_info> kept_;
+    std::shared_ptr<disk_budget> budget_;
+    disk_use use_;
+    std::uint64_t refused_bytes_ = 0;
     std::optional<job> job_;
     std::atomic<std::uint64_t> in_progress_bytes_ = 0;
     std::optional<verification> verifying_;
@@ -572,7 +609,7 @@ result<std::vector<snapshot_info>> list_snapshots(disk& files) {
     return kept;
 }
 
-result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_loop) {
+result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_loop, std::shared_ptr<disk_budget> budget, disk_use use) {
     auto names = files.list();
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
@@ -583,7 +620,7 @@ result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_
     }
     auto kept = list_snapshots(files);
     if (!kept) return fail(kept.error());
-    return std::make_unique<snapshot_files>(files, event_loop, std::move(*kept));
+    return std::make_unique<snapshot_files>(files, event_loop, std::move(*kept), std::move(budget), use);
 }
 
 struct snapshot_source::position {

@@ -2,6 +2,7 @@
 #include "base/compress.hpp"
 #include "base/env.hpp"
 #include "replica/storage/snapshot_store.hpp"
+#include "replica/storage/disk_budget.hpp"
 
 #include <functional>
 #include <memory>
@@ -17,8 +18,11 @@ namespace weft {
 // Lists the snapshots by their file names, without reading them; oldest first.
 [[nodiscard]] result<std::vector<snapshot_info>> list_snapshots(disk& files);
 
-// Opens the snapshots for writing and reading. Removes unfinished files.
-[[nodiscard]] result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_loop);
+// Opens the snapshots for writing and reading. Removes unfinished files. With a `budget`, a snapshot is
+// begun only if it fits.
+[[nodiscard]] result<std::unique_ptr<snapshot_store>>
+open_snapshots(disk& files, loop& event_loop, std::shared_ptr<disk_budget> budget = {},
+               disk_use use = disk_use::snapshot);
 
 // Writes a snapshot and waits until it is durable. Before anything else uses the directory.
 [[nodiscard]] result<void> write_snapshot_now(disk& files, state_image image);

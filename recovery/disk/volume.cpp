@@ -98,6 +98,21 @@ public:
         work_soon();
     }
 
+    [[nodiscard]] std::uint64_t unwritten_bytes() const override { return log_.unwritten_bytes(); }
+    [[nodiscard]] std::uint64_t cleaning_bytes() const override {
+        std::uint64_t largest = 0;
+        for (const volume_segment& one : log_.segments())
+            largest = std::max(largest, one.written.size);
+        return std::min(largest, files_.index().live_bytes());
+    }
+    [[nodiscard]] bool lacks_room() const override {
+        return log_.full() || (files_.lacks_room() && files_.copies_end() == 0);
+    }
+    void reclaim(bool is_low) override {
+        files_.reclaim(is_low);
+        if (files_.should_clean()) work_soon();
+    }
+
     void sync_later(std::function<void(result<void>)> done) override {
         if (!link_->open) return answer_closed(std::move(done));
         syncs_.push_back({log_.end(), std::move(done)});

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/areas/area_store.hpp"
+#include "replica/storage/disk_budget.hpp"
 
 #include <memory>
 #include <string>
@@ -19,6 +20,7 @@ struct volume_options {
     // The caller blocks the loop, as a restore does. So the `sync` of a large file writes all that waits in
     // memory, and area_store::sync_now begins new segments.
     bool blocks_loop = false;
+    std::shared_ptr<disk_budget> budget = {}; // cleaning copies only what fits
 };
 
 // Opens the files `areas-<number>.weft` of a replica's directory: docs/internals/formats.md, "Areas". Blocks.

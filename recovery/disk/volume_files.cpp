@@ -36,7 +36,8 @@ std::uint64_t bytes_worth_reading(const volume_file& file, std::size_t at, std::
 volume_files::volume_files(disk& real, const volume_options& options, std::function<void()> changed,
                            std::function<void()> synced)
     : log_(real, options.cluster, options.segment_bytes, std::move(synced)),
-      segment_bytes_(options.segment_bytes), on_change_(std::move(changed)) {}
+      segment_bytes_(options.segment_bytes), on_change_(std::move(changed)),
+      budget_(options.budget), copies_(options.budget) {}
 
 result<void> volume_files::open(env& environment, const volume_options& options) {
     auto found = replay_volume(environment, options, index_);
@@ -139,10 +140,14 @@ bool volume_files::dropped_before(std::uint64_t segment) const {
 }
 
 bool volume_files::should_clean() const {
-    if (log_.segments().empty() || log_.broken() || !may_clean_) return false;
+    if (log_.segments().empty() || log_.broken() || !may_clean_ || lacks_room_) return false;
     const auto& oldest = log_.segments()[cleaned_.size()];
     if (begun_ || oldest.number < scrub_before_) return true;
     std::uint64_t allowed = 2 * index_.live_bytes() + std::min(volume_slack_bytes, segment_bytes_);
+    if (is_disk_low_) {
+        const std::uint64_t live = index_.live_bytes();
+        allowed = std::min(allowed, live + live / 32 + budget_->base_bytes() / 4);
+    }
     return oldest.number < changed_before_ && log_.end() - oldest.start > allowed;
 }
 
@@ -156,8 +161,12 @@ bool volume_files::should_roll() const {
 void volume_files::clean_slice() {
     if (!should_clean() || cleaned_.size() + 1 == log_.segments().size()) return;
     const volume_segment& next = log_.segments()[cleaned_.size() + 1];
+    if (!begun_ && !claim_copies(next.start)) return;
     begun_ = true;
+    // A slice becomes one record. If segments grew by that, cleaning them would need ever more room.
     std::int64_t budget = volume_slice_cost;
+    if (budget_ && budget_->is_known())
+        budget = std::min(budget, static_cast<std::int64_t>(segment_bytes_));
     while (const volume_file* file = index_.first_from(next_file_)) {
         if (file->number != next_file_) next_offset_ = 0;
         next_file_ = file->number;
@@ -168,6 +177,24 @@ void volume_files::clean_slice() {
     cleaned_.push_back(log_.add({.what = volume_entry::kind::cleaned, .oldest = next.number}));
     next_file_ = next_offset_ = 0;
     begun_ = false;
+    copies_.release();
+}
+
+// Copies that found no space would wait before all later records, also before the removals that make room.
+bool volume_files::claim_copies(std::uint64_t end) {
+    if (!budget_ || !budget_->is_tight()) return true;
+    std::uint64_t size = 0;
+    for (const volume_file* file = index_.first_from(0); file != nullptr;
+         file = index_.first_from(file->number + 1)) {
+        if (file->directory == nullptr) continue;
+        if (file->named_at <= end) size += volume_file_cost;
+        for (std::size_t at = 0; at < file->extents.size(); ++at) {
+            if (file->extents[at].position < end) size += file->extents[at].end - file->start_of(at);
+        }
+    }
+    budget_->measure();
+    lacks_room_ = size > 0 && !copies_.add(disk_use::cleaning, size);
+    return !lacks_room_;
 }
 
 bool volume_files::copy(const volume_file& file, std::uint64_t end, std::int64_t& budget) {
@@ -204,6 +231,7 @@ bool volume_files::copy(const volume_file& file, std::uint64_t end, std::int64_t
                            .offset = offset,
                            .size = data.size()};
         index_.apply(entry, log_.add(entry, std::array{byte_view(data)}));
+        copies_.spend(data.size());
         at = file.extent_at(next_offset_);
     }
     return true;
@@ -216,6 +244,7 @@ void volume_files::drop_cleaned() {
         return;
     log_.drop_oldest(index_.removed_file_uses(log_.segments()[0].start, log_.segments()[1].start));
     if (!log_.broken()) cleaned_.pop_front();
+    lacks_room_ = false;
 }
 
 } // namespace weft

@@ -1,6 +1,7 @@
 #pragma once
 #include "recovery/disk/volume_index.hpp"
 #include "recovery/disk/volume_log.hpp"
+#include "replica/storage/disk_budget.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -46,6 +47,13 @@ public:
         return cleaned_.empty() ? 0 : cleaned_.back();
     }
 
+    // As in area_store.
+    [[nodiscard]] bool lacks_room() const { return lacks_room_; }
+    void reclaim(bool is_low) {
+        is_disk_low_ = is_low;
+        lacks_room_ = false;
+    }
+
     // Copies of damaged bytes would get good checksums, and their segment cannot go without them.
     void stop_cleaning() { may_clean_ = false; }
 
@@ -66,6 +74,8 @@ private:
     // copied.
     bool copy(const volume_file& file, std::uint64_t end, std::int64_t& budget);
 
+    [[nodiscard]] bool claim_copies(std::uint64_t end);
+
     volume_index index_;
     volume_log log_;
     std::uint64_t segment_bytes_;
@@ -82,6 +92,10 @@ private:
     std::uint64_t scrub_before_ = 0; // segments before this number are cleaned, whatever they hold
     // Segments from this number on hold only copies. Leaving them alone makes sure that cleaning ends.
     std::uint64_t changed_before_ = 0;
+    std::shared_ptr<disk_budget> budget_;
+    disk_claim copies_; // of the segment that is being cleaned
+    bool lacks_room_ = false;
+    bool is_disk_low_ = false;
 };
 
 } // namespace weft

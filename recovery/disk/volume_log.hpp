@@ -69,6 +69,7 @@ public:
 
     [[nodiscard]] const std::deque<segment>& segments() const { return segments_; }
     [[nodiscard]] std::uint64_t end() const { return queued_ + record_.size(); }
+    [[nodiscard]] std::uint64_t unwritten_bytes() const { return end() - written_; }
     // The position up to which all is synced, and all dependencies are confirmed.
     [[nodiscard]] std::uint64_t durable() const;
     // Of the newest segment if this log began it; else 0.

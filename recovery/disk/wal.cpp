@@ -153,16 +153,16 @@ result<void> wal::append(std::span<const shared_bytes> runs) {
     }
     if (auto written = write(parts); !written) return written;
     for (std::size_t i = 0; i < runs.size(); ++i) note_run(headers[i], offsets[i], runs[i].view);
-    if (segment_ends_at_) end_segment_at(*segment_ends_at_);
+    if (segment_ends_at_) end_segment_at(segment_ends_at_->first, segment_ends_at_->second);
     return {};
 }
 
-void wal::end_segment_at(log_index at) {
-    segment_ends_at_ = end() < at ? std::optional(at) : std::nullopt;
+void wal::end_segment_at(log_index at, bool is_forced) {
+    segment_ends_at_ = end() < at ? std::optional(std::pair(at, is_forced)) : std::nullopt;
     if (end() != at || !started_ || closed_ || broken_) return;
     const segment& last = segments_.back();
     // A full disk costs only time at the next start. Any other failure comes back with the next call.
-    if (last.size >= large_segment_bytes && last.first < end_) (void)roll();
+    if ((is_forced || last.size >= large_segment_bytes) && last.first < end_) (void)roll();
 }
 
 // Appends to the last segment, all or nothing: half a record must never be followed by another.
@@ -331,7 +331,7 @@ version_vector wal::floor() const {
 }
 
 wal::droppable wal::find_cut(log_index before, const version_vector& seen,
-                             std::uint64_t bytes_max) const {
+                             std::uint64_t bytes_max, bool is_exact) const {
     droppable out;
     out.oldest = out.first = out.needed = first();
     out.floor = floor();
@@ -343,7 +343,7 @@ wal::droppable wal::find_cut(log_index before, const version_vector& seen,
         // Segments that snapshots have ended go together, as one of the usual size would. Otherwise each
         // snapshot would shorten the history for reverts and bundles.
         const std::uint64_t usual = options_.segment_bytes_target;
-        if (!too_large && older.size >= large_segment_bytes && older.size < usual &&
+        if (!too_large && !is_exact && older.size >= large_segment_bytes && older.size < usual &&
             older.start / usual == s.start / usual)
             continue;
         out.needed = log_index{s.first};

@@ -115,7 +115,7 @@ public:
     log_index first() const override;
     version_vector floor() const override;
     droppable find_cut(log_index before, const version_vector& seen,
-                       std::uint64_t bytes_max) const override;
+                       std::uint64_t bytes_max, bool is_exact) const override;
     void drop_later(log_index before) override; // before the start: at the first sync after it
     log_index end() const override { return log_index{end_}; }
     log_index durable_end() const override { return log_index{durable_end_}; }
@@ -123,7 +123,7 @@ public:
     std::uint64_t size_bytes() const override;
     [[nodiscard]] std::uint64_t bytes_from(log_index first) const override;
     result<void> close_clean() override;
-    void end_segment_at(log_index at) override;
+    void end_segment_at(log_index at, bool is_forced) override;
     [[nodiscard]] bool has_unchecked() const override;
     result<void> check_some(std::size_t size) override;
 
@@ -233,7 +233,7 @@ private:
         std::uint64_t checked = 0; // the next run for `check_some`
         std::uint64_t damaged = 0; // the first run of the segment of `found_damage`
     } skipped_;
-    std::optional<log_index> segment_ends_at_;
+    std::optional<std::pair<log_index, bool>> segment_ends_at_; // as in `end_segment_at`
     std::uint64_t drop_before_ = 0;
     bool dropping_ = false;              // a removal is on its way to the disk
     bool drop_failure_reported_ = false; // since the last removal that succeeded

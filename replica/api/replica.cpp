@@ -566,6 +566,9 @@ result<replica_status> replica::status() const {
             add_lags_in_areas(*driver_, *out);
             out->usage = driver_->links().table().usage();
             area_set& all = *ties_of(*driver_).all;
+            out->disk = disk_status_of(all, *driver_);
+            out->disk.compacted_areas = local_member_of(all).compaction_progress().done;
+            out->disk.areas_to_compact = local_member_of(all).compaction_progress().all;
             if (const device_door* door = local_member_of(all).door())
                 out->devices = door->totals();
             driver_->with_core([&](core& c) {

@@ -73,7 +73,7 @@ std::optional<std::string> release_waits_for(core& c, std::optional<version_vect
     if (auto returned = give_rights(c, taker->second.their_id, wall_ms); !returned)
         return "its rights on bounded counters cannot be given back: " + returned.error().detail;
     c.area->area_holders.leave(true);
-    if (c.data.durability.disk_full()) return "the disk is full";
+    if (c.data.durability.is_stuck()) return "the disk is full";
     if (!target || c.data.history.last_operation() != wrote_before) target = c.data.history.seen();
     c.data.durability.confirm_at_most(target);
     bool full_has_all = false;

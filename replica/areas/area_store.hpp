@@ -47,6 +47,15 @@ public:
     // removed before this call. Rewrites the whole store, a little at a time.
     virtual void scrub_later(std::function<void(result<void>)> done) = 0;
 
+    // The bytes that wait in memory for the real disk.
+    [[nodiscard]] virtual std::uint64_t unwritten_bytes() const = 0;
+    // Removed bytes go only after the other bytes of their segment were copied. That takes up to so much.
+    [[nodiscard]] virtual std::uint64_t cleaning_bytes() const = 0;
+    // Whether those copies do not fit now.
+    [[nodiscard]] virtual bool lacks_room() const = 0;
+    // Tries them again. While the disk `is_low`, even a few removed bytes are worth the copying.
+    virtual void reclaim(bool is_low) = 0;
+
     // Calls `done` once, on the loop, when everything that was written before is durable. Any number of
     // callers share one sync of the real disk.
     virtual void sync_later(std::function<void(result<void>)> done) = 0;

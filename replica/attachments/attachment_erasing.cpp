@@ -27,7 +27,7 @@ bool must_sync_before_erasing(core& locked, const reference_search& search) {
     version_vector needed = locked.data.history.seen();
     needed.meet(search.seen()); // a release may have dropped changes since
     const durability& disk = locked.data.durability;
-    return !disk.durable().covers(needed) && !disk.disk_full();
+    return !disk.durable().covers(needed) && !disk.is_stuck();
 }
 
 } // namespace

@@ -68,7 +68,7 @@ void area_holders::read_partial() {
 void area_holders::name_self() {
     if (options_.is_device()) return; // members never wait for a device
     bool has_written = history_.last_operation().counter > 0;
-    if ((initial_sync_.awaits() && !has_written) || durability_.disk_full()) return;
+    if ((initial_sync_.awaits() && !has_written) || durability_.is_stuck()) return;
     bool named = std::binary_search(partial_.begin(), partial_.end(), options_.name);
     bool holds = options_.is_partial() && !leaves_;
     if (named == holds) return;

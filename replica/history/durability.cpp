@@ -6,7 +6,7 @@
 namespace weft {
 
 durability::durability(const replica_options& options, step_context& step)
-    : options_(options), step_(step) {
+    : options_(options), step_(step), unlogged_(options.disk) {
     of_members_.add_member(self_member);
 }
 
@@ -56,16 +56,38 @@ void durability::written(const version_vector& operations) {
     of_members_.seen_by(self_member, durable_);
 }
 
-void durability::note_disk(bool full) {
-    if (std::exchange(disk_full_, full) == full) return;
-    step_.report(full ? severity::error : severity::info, "disk.space",
-                 full ? "the disk is full: local writes and remote changes are refused "
-                        "until there is space; reads and sending go on"
-                      : "the disk has space again");
+void durability::note_disk(bool is_stuck) {
+    const bool was_full = disk_full();
+    is_stuck_ = is_stuck;
+    report_disk(was_full);
+}
+
+void durability::note_reserve(bool is_short) {
+    const bool was_full = disk_full();
+    is_short_ = is_short;
+    report_disk(was_full);
+}
+
+bool durability::admits(std::uint64_t size) {
+    if (disk_full()) return false;
+    if (!options_.disk || !options_.disk->is_tight() || claim_space(disk_use::growth, size))
+        return true;
+    options_.disk->await(size);
+    note_reserve(true);
+    return false;
+}
+
+void durability::report_disk(bool was_full) {
+    if (disk_full() == was_full) return;
+    if (was_full) return step_.report(severity::info, "disk.space", "the disk has space again");
+    step_.report(severity::error, "disk.space",
+                 "the disk is full: local writes and remote changes are refused until there is "
+                 "space; reads and sending go on" +
+                     (is_stuck_ ? "" : ". " + options_.disk->remedy()));
 }
 
 void durability::want_sync() {
-    if (syncing_ || undurable_.empty() || disk_full_ || syncs_held_) {
+    if (syncing_ || undurable_.empty() || is_stuck_ || syncs_held_) {
         next_sync_ = instant::never();
         return;
     }
@@ -144,7 +166,7 @@ void durability::wait(const open_change::made& change, ack_level level, bool kno
 void durability::answer_callers(bool knows_members) {
     waiting_.knows_members(knows_members);
     for (auto& over : waiting_.collect(durable_, of_members_, step_.now)) {
-        if (!over.outcome && disk_full_)
+        if (!over.outcome && is_stuck_)
             over.outcome.error().detail += ". The disk is full here: it waits for space";
         step_.ask(answer{std::move(over.done), std::move(over.outcome)});
     }

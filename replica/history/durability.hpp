@@ -4,6 +4,7 @@
 #include "replica/history/open_change.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
+#include "replica/storage/disk_budget.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -41,7 +42,18 @@ public:
     void synced(log_index durable_end);
     // A durable snapshot holds these operations.
     void written(const version_vector& operations);
-    void note_disk(bool full);
+    // The disk has refused a write, or takes writes again.
+    void note_disk(bool is_stuck);
+    // Only the reserve of the disk is left, or more again.
+    void note_reserve(bool is_short);
+    // Claims space for a change or a run, until the log has it. False if it does not fit.
+    [[nodiscard]] bool claim_space(disk_use what, std::uint64_t size) {
+        return unlogged_.add(what, size);
+    }
+    // Whether a peer's run of that size may be logged. If not, the disk counts as full until it fits.
+    [[nodiscard]] bool admits(std::uint64_t size);
+    // The driver takes the claims over, with the runs.
+    [[nodiscard]] disk_claim& claims() { return unlogged_; }
 
     [[nodiscard]] const version_vector& durable() const { return durable_; }
     // What peers are told to be durable here. A member that gives an area up confirms nothing beyond `most`,
@@ -57,7 +69,9 @@ public:
     }
     [[nodiscard]] log_index durable_end() const { return durable_end_; }
     [[nodiscard]] log_index spent_end() const { return spent_end_; }
-    [[nodiscard]] bool disk_full() const { return disk_full_; }
+    // Whether nothing may grow. Deletions and snapshots still work, unless the log is stuck.
+    [[nodiscard]] bool disk_full() const { return is_stuck_ || is_short_; }
+    [[nodiscard]] bool is_stuck() const { return is_stuck_; }
     // Who counts as a member, and what each has on its disk.
     [[nodiscard]] stability& of_members() { return of_members_; }
     [[nodiscard]] const stability& of_members() const { return of_members_; }
@@ -92,6 +106,7 @@ public:
 
 private:
     [[nodiscard]] std::size_t members_for(ack_level level, bool knows_members) const;
+    void report_disk(bool was_full);
     [[nodiscard]] result<dot> waited_for(dot last) const;
 
     const replica_options& options_;
@@ -107,7 +122,9 @@ private:
     bool sync_asked_ = false;
     bool syncs_held_ = false;
     instant next_sync_ = instant::never();
-    bool disk_full_ = false;
+    bool is_stuck_ = false;
+    bool is_short_ = false;
+    disk_claim unlogged_;
     stability of_members_;
     acknowledgements waiting_;
     struct void_part {

@@ -48,6 +48,7 @@ result<void> history::load(state_image image, std::uint64_t wall_ms) {
     applied_ = loaded_ = header.vector();
     floor_ = header.floor;
     lineage_.loaded_at = header.at;
+    lineage_.loaded_bytes = image.objects.state_bytes();
     for (const image_origin& o : header.origins) {
         known_origin& known = origins_[o.id];
         known.last = o.last;

@@ -44,6 +44,7 @@ struct known_origin {
 struct state_lineage {
     std::optional<log_index> base; // as in replica_identity
     log_index loaded_at{};
+    std::uint64_t loaded_bytes = 0; // as keyspace::state_bytes
     std::uint64_t replacements = 0;
 };
 
@@ -210,6 +211,8 @@ public:
     void unpin() { state_.unpin(); }
     void evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int64_t now_ms);
     void thaw(std::span<const operation> coming);
+    [[nodiscard]] bool purge_blocks(block_purge& progress);
+    void move_blocks();
     // For the jobs that build another state.
     [[nodiscard]] paging pages() const;
     // Of own operations, `applied` covers the sealed ones, and `seen` covers all.
@@ -218,6 +221,7 @@ public:
     [[nodiscard]] const version_vector& loaded() const { return loaded_; }
     // Where the replay began, and how often another state has taken this one's place since.
     [[nodiscard]] log_index loaded_at() const { return lineage_.loaded_at; }
+    [[nodiscard]] std::uint64_t loaded_state_bytes() const { return lineage_.loaded_bytes; }
     [[nodiscard]] std::uint64_t replacements() const { return lineage_.replacements; }
     [[nodiscard]] version_vector seen() const;
     // `applied`, with the hash of each origin's newest run.

@@ -14,6 +14,21 @@ void history::evict(std::uint64_t bytes_max, std::uint64_t work_bytes, std::int6
     arbiter_.park(state_);
 }
 
+bool history::purge_blocks(block_purge& progress) {
+    WEFT_CHECK(!own_.is_open());
+    (void)state();
+    const read_gate::change meanwhile(readers_);
+    if (progress.stage == block_purge::moves_blocks && !std::exchange(progress.has_retired, true))
+        options_.blocks->retire_files();
+    return state_.purge_blocks(progress);
+}
+
+void history::move_blocks() {
+    const read_gate::change meanwhile(readers_);
+    block_purge last{.stage = block_purge::moves_blocks};
+    (void)state_.purge_blocks(last);
+}
+
 unpackable_memory history::unpackable() const {
     unpackable_memory out = state_.cold()->staying();
     out[stay_reason::conflicts] = arbiter_.conflicts().unpackable_bytes();

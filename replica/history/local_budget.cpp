@@ -46,6 +46,9 @@ bool local_changes::make_room() {
 }
 
 result<void> local_changes::check_further(const operation& op) {
+    if (further_checks_.disk) {
+        if (auto room = check_disk(op); !room) return room;
+    }
     if (device_.is_one) {
         if (auto good = check_on_device(op); !good) return good;
     }

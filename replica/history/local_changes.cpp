@@ -117,7 +117,7 @@ void find_counted(const object& here, type_id type, std::vector<std::string_view
 } // namespace
 
 local_changes::local_changes(const replica_options& options, member_formats& formats,
-                             const own_ids& ids, const durability& durability,
+                             const own_ids& ids, durability& durability,
                              const arbiter& arbiter, history& history,
                              const initial_sync& initial_sync,
                              std::function<std::string()> unmet_peer)
@@ -132,8 +132,9 @@ local_changes::~local_changes() {
 result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     if (history_.own().is_open())
         return fail(errc::nested_transaction, "a transaction is already open");
-    if (durability_.disk_full()) {
-        return fail(errc::disk_full, "no space for the log; free some, then writes work again");
+    if (durability_.is_stuck() || further_checks_.disk ||
+        (options_.disk && options_.disk->is_tight())) [[unlikely]] {
+        if (auto room = begin_on_tight_disk(); !room) return room;
     }
     if (device_.is_log_full) {
         return fail(errc::over_budget,
@@ -160,7 +161,8 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
             [[unlikely]] {
             room = state_bytes_in(room);
             further_checks_.unpacked = {};
-            further_checks_.are_due = device_.is_one || history_.objects().is_paged();
+            further_checks_.are_due =
+                device_.is_one || further_checks_.disk || history_.objects().is_paged();
         }
         allowed_bytes_ = std::min(allowed_bytes_, room);
     }
@@ -180,6 +182,7 @@ result<void> local_changes::make(std::uint64_t wall_ms, const std::function<resu
                                  open_change::made* made, hlc stamp_max) {
     if (auto begun = begin(wall_ms, stamp_max); !begun) return begun;
     auto written = write();
+    if (written && further_checks_.disk) written = claim_disk();
     if (!written) {
         history_.roll_back_change();
         return written;
@@ -576,6 +579,11 @@ void local_changes::note_unlisted(const operation& op) {
 }
 
 // An undo writes an object first, and then inserts its element again.
+result<void> local_changes::check_whole() {
+    if (auto listed = unlisted_.empty() ? result<void>() : check_listed(); !listed) return listed;
+    return further_checks_.disk ? claim_disk() : result<void>();
+}
+
 result<void> local_changes::check_listed() {
     for (const auto& one : unlisted_) {
         std::vector<std::string_view> path = path_views(one);

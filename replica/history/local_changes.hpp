@@ -24,7 +24,7 @@ namespace weft {
 class local_changes {
 public:
     local_changes(const replica_options& options, member_formats& formats, const own_ids& ids,
-                  const durability& durability, const arbiter& arbiter, history& history,
+                  durability& durability, const arbiter& arbiter, history& history,
                   const initial_sync& initial_sync, std::function<std::string()> unmet_peer);
 
     ~local_changes();
@@ -43,7 +43,7 @@ public:
     [[nodiscard]] result<void> apply(operation&& op);
     // An error if the open change, as it is now, must not be committed.
     [[nodiscard]] result<void> check_end() {
-        return unlisted_.empty() ? result<void>() : check_listed();
+        return unlisted_.empty() && !further_checks_.are_due ? result<void>() : check_whole();
     }
     // A change of its own: all that `write` does, or nothing where that fails.
     [[nodiscard]] result<void> make(std::uint64_t wall_ms,
@@ -53,7 +53,10 @@ public:
     void lift_budgets() {
         allowed_bytes_ = UINT64_MAX;
         device_.is_over_quota = false;
+        further_checks_.disk.reset();
     }
+    // Whether the disk is so full that only large deletions are taken, and `keys` that take `size` are none.
+    [[nodiscard]] bool is_too_small_to_delete(std::uint64_t keys, std::uint64_t size) const;
     // On a device: it adds nothing to a larger state, and writes nothing while its log is full.
     void follow_quota(const device_quota& quota) { device_.quota = quota; }
     void note_log(bool is_full) { device_.is_log_full = is_full; }
@@ -91,6 +94,7 @@ private:
     [[nodiscard]] bool is_start_marked() const { return !start_mark_.is_owed(); }
     [[nodiscard]] result<void> write_start_mark();
     void note_unlisted(const operation& op);
+    [[nodiscard]] result<void> check_whole();
     [[nodiscard]] result<void> check_listed();
 
     // local_budget.cpp
@@ -104,6 +108,12 @@ private:
     [[nodiscard]] result<void> check_on_device(const operation& op) const;
     [[nodiscard]] result<void> check_attaching_on_device(const operation& op);
     [[nodiscard]] error note_refusal(std::uint64_t held_bytes);
+
+    // local_disk.cpp
+    [[nodiscard]] result<void> begin_on_tight_disk();
+    [[nodiscard]] result<void> check_disk(const operation& op);
+    [[nodiscard]] result<void> claim_disk();
+    [[nodiscard]] error no_space(const std::string& remedy) const;
 
     // local_values.cpp
     // Writes what must come before `op`, and says in `op` whether it lies in a document.
@@ -140,7 +150,7 @@ private:
     const replica_options& options_;
     member_formats& formats_;
     const own_ids& ids_;
-    const durability& durability_;
+    durability& durability_;
     const arbiter& arbiter_;
     history& history_;
     const initial_sync& initial_sync_;
@@ -180,11 +190,19 @@ private:
         std::uint64_t taken_bytes = 0;
         bool is_full = false;
     };
-    // Only a device and a state with packed keys have them. One test saves time in each other write.
-    struct {
+    // What the open change takes of a tight disk.
+    struct disk_share {
+        std::size_t begun_bytes = 0; // of the open run
+        disk_use use = disk_use::deletion;
+    };
+    // Only a device, a state with packed keys and a tight disk have them. One test saves time in each other
+    // write.
+    struct further_checks {
         bool are_due = false;
         unpacked_blocks unpacked = {};
-    } further_checks_;
+        std::optional<disk_share> disk = {};
+    };
+    further_checks further_checks_;
     struct {
         bool is_one = false;
         std::optional<device_quota> quota = {};

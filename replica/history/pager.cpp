@@ -42,6 +42,12 @@ bool pager::is_behind() const {
     return counted_.hot_bytes > cache_->budget_bytes() + evicted_at_once_bytes;
 }
 
+bool pager::is_spilling() const {
+    const cold_keys* cold = history_.objects().cold();
+    return cold != nullptr && !cold->table().files().empty() && cold->table().sink() != nullptr &&
+           cold->table().sink()->is_spilling();
+}
+
 void pager::keep_budget() {
     if (history_.own().is_open()) return;
     history_.unpin();
@@ -63,6 +69,10 @@ void pager::keep_budget() {
                             [](const auto& one) { return one.entries().has_hollow_blocks(); }))
         history_.evict(UINT64_MAX, 0, now_ms);
     due_ = next_poll_;
+    if (is_spilling()) {
+        history_.move_blocks();
+        due_ = step_.now.after_ms(1);
+    }
     if (counted_.hot_bytes > allowed_bytes())
         cache_->time_packing([&] { evict_excess(before_bytes, now_ms); });
 }

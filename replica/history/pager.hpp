@@ -33,6 +33,7 @@ public:
     [[nodiscard]] bool is_behind() const;
 
 private:
+    [[nodiscard]] bool is_spilling() const; // as in block_sink, while blocks are left in files
     void keep_budget();
     void count();
     [[nodiscard]] std::uint64_t allowed_bytes() const;

@@ -20,6 +20,8 @@ void retention::add(const snapshot_info& written) {
     remove(written.at);
     snapshots_.push_back(written);
     trust(written.at);
+    // It is about to be the only one.
+    if (full_ || compaction_ != compaction_phase::none) is_newest_unread_ = verify_newest_ = true;
     verify_older_ = true;
     cut_wanted_ = true;
 }
@@ -39,6 +41,7 @@ bool retention::is_in_use(log_index at, const fetchers& of) const {
 
 std::vector<log_index> retention::drop_old(const fetchers& of) {
     std::vector<log_index> gone;
+    if (compaction_ == compaction_phase::keeps_all && !full_) return gone;
     for (std::size_t i = 0; i + kept() < snapshots_.size();) {
         log_index at = snapshots_[i].at;
         if (is_in_use(at, of)) {
@@ -74,14 +77,25 @@ void retention::want_verified(step_context& step) {
         verifying_ = true;
         step.ask(verify_snapshot{snapshots_.back().at});
     }
-    if (!verify_older_ || verifying_ || snapshots_.size() < limits::snapshots_kept) return;
+    if (snapshots_.size() < limits::snapshots_kept || compaction_ != compaction_phase::none) return;
+    if (!verify_older_ || verifying_) return;
     verify_older_ = false;
     verifying_ = true;
     step.ask(verify_snapshot{snapshots_[snapshots_.size() - limits::snapshots_kept].at});
 }
 
 std::size_t retention::kept() const {
-    return only_newest_ ? 1 : limits::snapshots_kept + (joins_ && !full_ ? 1 : 0);
+    if (joins_) return limits::snapshots_kept + (full_ ? 0 : 1);
+    const bool frees = only_newest_ || compaction_ == compaction_phase::frees;
+    return frees && !is_newest_unread_ ? 1 : limits::snapshots_kept;
+}
+
+void retention::set_compaction(compaction_phase now) {
+    compaction_ = now;
+    has_cut_ = false;
+    if (now != compaction_phase::frees) return;
+    cut_wanted_ = true;
+    next_cut_ = {};
 }
 
 // ---- the log
@@ -114,7 +128,11 @@ std::optional<log_index> retention::search_cut(instant now) {
     cut_wanted_ = false;
     if (full_ && !is_newest_unread_ && snapshots_.size() < limits::snapshots_kept)
         only_newest_ = true;
-    if (snapshots_.size() < kept()) return std::nullopt;
+    if (compaction_ == compaction_phase::keeps_all && !full_) return std::nullopt;
+    if (snapshots_.size() < kept()) {
+        has_cut_ = true; // there is nothing to cut
+        return std::nullopt;
+    }
     searches_cut_ = true;
     log_index before = snapshots_.front().at;
     for (const auto& [id, one] : holds_) before = std::min(before, one.from);
@@ -133,6 +151,7 @@ bool retention::cut(const run_log::droppable& found) {
     }
     if (held_since) return false;
     found_ = found;
+    has_cut_ = true;
     if (found.first <= log_first_) return false;
     log_first_ = found.first;
     return true;
@@ -154,7 +173,7 @@ std::vector<held_log> retention::held_log_parts(log_index end, const behind& who
                            size, std::move(why)});
         }
     };
-    if (snapshots_.size() < limits::snapshots_kept) {
+    if (snapshots_.size() < std::min(kept(), limits::snapshots_kept)) {
         add(log_first_, end, 0, with_holds("until there are two snapshots"));
         return out;
     }

@@ -15,6 +15,10 @@ void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
     retention_.start(log_first, std::move(there));
     at_newest_ = history_.loaded();
     restart_interval();
+    if (options_.was_checked_lately) retention_.trust_older();
+    if (const auto& all = retention_.snapshots(); !all.empty() && all.back().at == history_.loaded_at())
+        size_.note(history_.loaded_state_bytes(), all.back().size_bytes);
+    is_overdue_ = is_due_by_size();
     // The interval counts across starts: a program may never run that long at a time.
     auto oldest = history_.oldest_replayed();
     if (!oldest || options_.snapshot_interval_ms == 0) return;
@@ -22,11 +26,11 @@ void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
     std::uint64_t left_ms =
         options_.snapshot_interval_ms - std::min(age_ms, options_.snapshot_interval_ms);
     interval_due_ = step_.now.after_ms(static_cast<std::int64_t>(left_ms));
+    is_overdue_ = is_overdue_ || left_ms == 0;
 }
 
 void snapshots::await_overdue(callback on_taken) {
-    if (in_progress_ && interval_due_ <= step_.started)
-        current_waiters_.push_back(std::move(on_taken));
+    if (writes_overdue()) current_waiters_.push_back(std::move(on_taken));
 }
 
 void snapshots::restart_interval() {
@@ -59,14 +63,39 @@ bool snapshots::grew_since_newest() const {
     return for_old_reader_ || history_.tail().end() > (all.empty() ? log_index{0} : all.back().at);
 }
 
-// When the next snapshot is due, if nobody asks for one and nothing more is written.
-instant snapshots::next_due() const {
-    if (in_progress_ || durability_.disk_full() || !grew_since_newest()) return instant::never();
+bool snapshots::is_due_by_size() const {
     std::uint64_t most = options_.snapshot_log_bytes;
     if (!options_.is_common()) // thousands of small areas must not each keep a long log
         most = std::min(most, std::max(limits::area_snapshot_log_bytes, history_.state_bytes()));
-    bool by_size = most > 0 && bytes_since() >= most;
-    return std::max(by_size || replacing_ ? step_.now : interval_due_, not_before_);
+    return most > 0 && bytes_since() >= most;
+}
+
+std::uint64_t snapshots::expected_bytes() const {
+    const auto& all = retention_.snapshots();
+    return size_.of(history_.objects(), bytes_since() + (all.empty() ? 0 : all.back().size_bytes));
+}
+
+// Whether a new snapshot is so much smaller than what it replaces that a low disk is worth the work.
+bool snapshots::frees_space() const {
+    if (!low_disk_due_) return false;
+    constexpr std::uint64_t gain_bytes_min = 4'096;
+    const auto& all = retention_.snapshots();
+    const std::uint64_t stored = bytes_since() + (all.empty() ? 0 : all.back().size_bytes);
+    const std::uint64_t fresh = expected_bytes();
+    std::uint64_t gain = fresh / 8;
+    if (durability_.disk_full()) gain = std::min(gain, options_.disk->base_bytes() / 4);
+    return stored >= fresh + gain + gain_bytes_min;
+}
+
+// When the next snapshot is due, if nobody asks for one and nothing more is written.
+instant snapshots::next_due() const {
+    if (in_progress_ || durability_.is_stuck() || !grew_since_newest()) return instant::never();
+    const instant due = is_due_by_size() || replacing_ || frees_space() ? step_.now : interval_due_;
+    const disk_use use = options_.is_common() ? disk_use::snapshot : disk_use::area_snapshot;
+    if (!lacked_room_ || !options_.disk->fits(use, expected_bytes()))
+        return std::max(due, not_before_);
+    constexpr std::int64_t pause_ms = 200; // the estimate may be wrong again
+    return std::max(due, not_before_.after_ms(pause_ms - limits::snapshot_retry_ms));
 }
 
 instant snapshots::due() const { return std::min(next_due(), retention_.due()); }
@@ -77,18 +106,19 @@ void snapshots::tick() {
 }
 
 void snapshots::want_snapshot() {
-    if (durability_.disk_full() && grew_since_newest()) return refuse_callers();
+    if (durability_.is_stuck() && grew_since_newest()) return refuse_callers();
     if (!in_progress_) {
         bool asked = !next_waiters_.empty();
         if (asked && !grew_since_newest()) {
             const auto& all = retention_.snapshots();
+            if (retention_.compaction() != compaction_phase::none) end_segment(history_.tail().end());
             answer_all(next_waiters_, all.empty() ? snapshot_info{} : all.back());
             return;
         }
         if (!asked && step_.now < next_due()) return;
         in_progress_ = true;
         taken_ = history_.image();
-        step_.ask(end_log_segment{taken_->header.at});
+        end_segment(taken_->header.at);
         logged_at_taken_ = history_.logged_bytes();
         // Later callers wait for the next snapshot; this one may lack their changes.
         current_waiters_ = std::exchange(next_waiters_, {});
@@ -97,6 +127,7 @@ void snapshots::want_snapshot() {
     if (!taken_) return;
     if (durability_.durable_end() >= taken_->header.at) {
         at_taken_ = taken_->header.vector();
+        taken_state_bytes_ = taken_->objects.state_bytes();
         // Peers fetch the file as it is, so all members must be able to read its format.
         bool all_read_it =
             !for_old_reader_ && formats_.unable_to_read(level_of(newest_image_format)).empty();
@@ -106,6 +137,12 @@ void snapshots::want_snapshot() {
     } else {
         durability_.ask_for_sync();
     }
+}
+
+// The log goes by whole segments. On a small disk even a small one is worth a file of its own.
+void snapshots::end_segment(log_index at) {
+    step_.ask(end_log_segment{at, retention_.compaction() != compaction_phase::none ||
+                                      low_disk_due_.has_value()});
 }
 
 // The disk is full: nobody waits for a snapshot until there is space. A snapshot of a joined state is kept.
@@ -122,6 +159,8 @@ void snapshots::on_written(const snapshot_written& written,
                            const retention::fetchers& fetchers_of) {
     // After a snapshot of a joined state none is taken until that state is ours.
     in_progress_ = std::exchange(writes_joined_, false);
+    if (written.what.size_bytes > 0) size_.note(taken_state_bytes_, written.what.size_bytes);
+    lacked_room_ = written.failed && written.what.size_bytes > 0;
     if (written.failed) {
         not_before_ = step_.now.after_ms(limits::snapshot_retry_ms);
         step_.report(severity::warning, "snapshot.failed",
@@ -130,7 +169,8 @@ void snapshots::on_written(const snapshot_written& written,
         answer_all(current_waiters_, fail(*written.failed));
         return;
     }
-    replacing_ = for_old_reader_ = false;
+    replacing_ = for_old_reader_ = is_overdue_ = false;
+    not_before_ = {};
     const std::vector<snapshot_info>& all = retention_.snapshots();
     bool was_idle =
         !all.empty() && all.back().at != written.what.at && !wrote_between(at_newest_, at_taken_);
@@ -237,7 +277,17 @@ void snapshots::on_verified(const snapshot_verified& verified) {
     step_.report(severity::warning, "snapshot.unreadable", to_string(*verified.failed));
 }
 
+void snapshots::follow_disk(bool is_low) {
+    if (is_low && step_.now >= low_disk_due_.value_or(instant())) {
+        retention_.disk_full();
+        low_disk_due_ = step_.now.after_ms(limits::log_cut_ms);
+    } else if (!is_low && std::exchange(low_disk_due_, std::nullopt) && !durability_.is_stuck()) {
+        retention_.has_space();
+    }
+}
+
 void snapshots::disk_has_space() {
+    if (low_disk_due_) return;
     retention_.has_space();
     if (retention_.snapshots().size() == 1) replace_lost(); // one to fall back on
 }
@@ -247,6 +297,7 @@ void snapshots::want_log_cut(log_index needed,
     auto before = retention_.search_cut(step_.now);
     if (!before) return;
     find_log_cut asked{std::min(*before, needed), {}, retention_.is_disk_full()};
+    asked.is_exact = retention_.keeps_only_newest();
     name_seen(asked);
     step_.ask(std::move(asked));
 }

@@ -6,6 +6,7 @@
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
+#include "replica/history/snapshot_size.hpp"
 
 #include <functional>
 #include <optional>
@@ -34,6 +35,7 @@ public:
     // For a close: waits for a snapshot that was due at the start already, because a program that only runs
     // briefly would never finish one. Drops the callback if none is under way.
     void await_overdue(callback on_taken);
+    [[nodiscard]] bool writes_overdue() const { return in_progress_ && is_overdue_; }
     // A peer asks for a state and none fits it: takes a snapshot, unless one comes anyway.
     void take_for_peer(bool reads_old_only);
     // Whether a peer that reads only the older format can read that snapshot.
@@ -62,6 +64,12 @@ public:
     // The disk refused a write, or has space again.
     void disk_is_full() { retention_.disk_full(); }
     void disk_has_space();
+    // Whether the disk is low, as disk_budget says. Then it is treated as full, and a snapshot is due as soon
+    // as it fits and frees something.
+    void follow_disk(bool is_low);
+    // About the size of a snapshot that is taken now.
+    [[nodiscard]] std::uint64_t expected_bytes() const;
+    [[nodiscard]] snapshot_size& size() { return size_; }
 
     // Begins the snapshot that is due, and has it written once the log is durable up to it.
     void tick();
@@ -81,6 +89,10 @@ public:
     }
     void doubt_newest() { retention_.doubt_newest(); }
     void verify_newest() { retention_.verify_newest(); }
+    void set_compaction(compaction_phase now) {
+        retention_.set_compaction(now);
+        step_.again();
+    }
     void want_cut() { retention_.want_cut(); }
     void release(log_hold which) { retention_.release(which); }
     [[nodiscard]] const retention& kept() const { return retention_; }
@@ -94,7 +106,10 @@ private:
     void restart_interval();
     [[nodiscard]] bool wrote_between(const version_vector& from, const version_vector& to) const;
     [[nodiscard]] bool grew_since_newest() const;
+    [[nodiscard]] bool is_due_by_size() const;
+    [[nodiscard]] bool frees_space() const;
     [[nodiscard]] instant next_due() const;
+    void end_segment(log_index at);
     void want_snapshot();
     void refuse_callers();
     void answer_all(std::vector<callback>& whose, const result<snapshot_info>& outcome);
@@ -124,6 +139,11 @@ private:
     instant not_before_;                      // after a failure
     std::vector<callback> current_waiters_;   // wait for the snapshot under way
     std::vector<callback> next_waiters_;      // wait for the next snapshot
+    snapshot_size size_;
+    std::uint64_t taken_state_bytes_ = 0;
+    bool is_overdue_ = false;  // one was due at the start, and none was written since
+    bool lacked_room_ = false; // the last one did not fit
+    std::optional<instant> low_disk_due_; // while the disk is low: when more is given up
 };
 
 } // namespace weft

@@ -49,12 +49,24 @@ bool holders::members_may_return() const {
     });
 }
 
+bool holders::awaits_archive() const {
+    return absent_ && !options_.archive.url.empty() && !marks_.archived();
+}
+
+std::set<std::string> holders::senders_of_bundles() const {
+    std::set<std::string> out;
+    for (const auto& [name, has] : brought_by_) out.insert(name);
+    return out;
+}
+
 version_vector holders::seen_by_all() const {
     if (options_.is_device()) return elsewhere(); // members pass its runs on
-    if (members_may_return()) return {};
+    if (members_may_return() || awaits_archive()) return {};
     // A member that this replica is not to be linked with gets the log from its own neighbours.
     version_vector out = durability_.durable();
     if (marks_.archived()) out.meet(marks_.archived()->upto);
+    for (const std::string& name : absent_.value_or(std::set<std::string>()))
+        out.meet(known_to(name).value_or(version_vector()));
     for (const peer_entry& p : peers_) {
         if (p.listed && !p.plan.should_link && !p.session) continue;
         if (p.configured) {
@@ -72,13 +84,18 @@ std::string holders::behind(const version_vector& floor) const {
         if (p.url.empty() || p.durable.covers(floor) || membership_.listed().is_gone(p.name) ||
             (p.listed && !p.plan.should_link && !p.session) || (p.too_old && !p.configured))
             continue;
-        add_quoted(out, p.shown_name());
+        if (!absent_ || !absent_->contains(p.name)) add_quoted(out, p.shown_name());
     }
-    if (marks_.archived() && !marks_.archived()->upto.covers(floor))
+    for (const std::string& name : absent_.value_or(std::set<std::string>())) {
+        if (!known_to(name).value_or(version_vector()).covers(floor) ||
+            !confirmed_by(name).covers(floor))
+            add_quoted(out, name);
+    }
+    if (awaits_archive() || (marks_.archived() && !marks_.archived()->upto.covers(floor)))
         out += (out.empty() ? "" : ", ") + std::string("the archive");
     if (members_may_return())
         out += (out.empty() ? "" : ", ") + std::string("members that did not come back yet");
-    return out;
+    return out.empty() ? "a member" : out; // one that dials this replica
 }
 
 std::string holders::fetchers_of(log_index snapshot) const {

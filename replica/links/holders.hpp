@@ -10,6 +10,8 @@
 #include "replica/types/options.hpp"
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 
 namespace weft {
@@ -32,6 +34,9 @@ public:
     // The operations that are durable at all members that get their log from here. That includes members that
     // are not configured and dialed us.
     [[nodiscard]] version_vector seen_by_all() const;
+    // For a compaction: `seen_by_all` also counts these members, and an archive that has not answered yet.
+    void keep_log_for(std::optional<std::set<std::string>> absent) { absent_ = std::move(absent); }
+    [[nodiscard]] std::set<std::string> senders_of_bundles() const;
     // A text for people: who has not confirmed all of these operations.
     [[nodiscard]] std::string behind(const version_vector& floor) const;
     // The names of peers that fetch this snapshot, for people; empty if nobody does.
@@ -47,6 +52,7 @@ public:
 
 private:
     [[nodiscard]] bool members_may_return() const;
+    [[nodiscard]] bool awaits_archive() const;
 
     const replica_options& options_;
     const step_context& step_;
@@ -59,6 +65,7 @@ private:
 
     confirmations confirmations_;
     std::map<std::string, version_vector, std::less<>> brought_by_;
+    std::optional<std::set<std::string>> absent_;
 };
 
 } // namespace weft

@@ -158,7 +158,7 @@ void presence_channel::leave() {
     follow_sessions();
     // A clean stop syncs the log, unless the disk is full.
     const leave_test may_leave = [this](const std::vector<earlier_write>& after) {
-        return !durability_.disk_full() || waiting_.are_durable(after, durability_.durable());
+        return !durability_.is_stuck() || waiting_.are_durable(after, durability_.durable());
     };
     presence_.tick(may_leave);
     messages_.release(may_leave);

@@ -32,8 +32,8 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         s.flow.taken_bytes += run.view.size();
         // Events for subscribers carry whole paths, which a run does not repeat. So a small frame may need
         // much memory.
-        if (durability_.disk_full() || history_.has_many_events() || s.stands_still() ||
-            forks_.mends()) {
+        if (history_.has_many_events() || s.stands_still() || forks_.mends() ||
+            !durability_.admits(run.view.size())) {
             s.interest.ask_resend = true;
             continue;
         }
@@ -143,7 +143,9 @@ void receiver::on_brought(const brought_runs& brought) {
         return refuse(errc::wrong_cluster, "the bundle is of another cluster of that name");
     if (membership_.was_removed(from.member, from.id, {}))
         return refuse(errc::wrong_cluster, removal_of_member(from.member).detail);
-    if (durability_.disk_full())
+    std::uint64_t size = 0;
+    for (const shared_bytes& run : from.runs) size += run.view.size();
+    if (durability_.disk_full() || !durability_.claim_space(disk_use::growth, size))
         return refuse(errc::disk_full, "no space for the log; free some, then try again");
     if (forks_.mends())
         return refuse(errc::outdated, "this replica is starting afresh; try again afterwards");

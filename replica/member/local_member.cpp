@@ -70,6 +70,7 @@ result<void> local_member::start() {
     driver& member = areas_.member();
     const replica_options& options = member.options();
     detours_.start();
+    disk_.emplace(areas_);
     rules_.emplace(member).store();
     attachments_ = std::make_shared<attachment_keeper>(areas_, member, std::move(make_worker_));
     auto given = options.is_device() ? read_invitation(options.invitation) : invitation();
@@ -77,7 +78,7 @@ result<void> local_member::start() {
     watch_ =
         std::make_shared<pending_watch>(pending_.emplace(areas_, *attachments_, device()), member);
     start_attachments(areas_, *attachments_);
-    check_.emplace(member.environment(), std::vector<lazy_check*>{&member.log(), &areas_.store()});
+    if (!options.was_checked_lately) check_.emplace(member, areas_.store());
     if (!given) return fail(given.error());
     if (device_) return device_->start();
     auto paused = take_pause(areas_);
@@ -99,6 +100,7 @@ void local_member::before_member_closes() {
 
 void local_member::stop() {
     check_.reset();
+    disk_.reset();
     rules_.reset();
     detours_.stop();
     if (door_) door_->stop();

@@ -11,6 +11,7 @@
 #include "replica/member/pending_work.hpp"
 #include "replica/member/rules_file.hpp"
 #include "replica/storage/vote_store.hpp"
+#include "replica/member/disk_guard.hpp"
 
 #include <functional>
 #include <memory>
@@ -24,6 +25,17 @@ namespace weft {
 struct device_entrance {
     transport_registry* transports = nullptr;
     std::function<std::string()> pin = {};
+};
+
+// How many areas a compaction has done, and how many it has to. Both are 0 if none runs. From any thread.
+struct area_count {
+    std::atomic<std::uint64_t> done{0};
+    std::atomic<std::uint64_t> all{0};
+
+    void set(std::uint64_t now_done, std::uint64_t now_all) {
+        done = now_done;
+        all = now_all;
+    }
 };
 
 class elector;
@@ -60,6 +72,7 @@ public:
     [[nodiscard]] const std::optional<device_areas>& device_if_any() const { return device_; }
     [[nodiscard]] pending_work& work() { return *pending_; }
     [[nodiscard]] pending_watch& watch_of_pending() const { return *watch_; }
+    [[nodiscard]] area_count& compaction_progress() { return compacted_; }
     // Ends a subscription that no core has.
     void unsubscribe(subscription_id id);
     void check_invariants() const;
@@ -112,6 +125,8 @@ private:
     std::shared_ptr<pending_watch> watch_;  // who waits for that
     std::optional<rules_file> rules_;       // keeps the stored rules for the next start
     std::optional<background_check> check_; // of the bytes that the start has skipped
+    std::optional<disk_guard> disk_;        // keeps the way out of a full disk open
+    area_count compacted_;
 
     // What `start` makes the parts from.
     device_entrance entrance_;

@@ -20,6 +20,11 @@ void area_paging::after_step() {
     if (checkpoints_) checkpoints_->after_step();
 }
 
+std::uint64_t area_paging::drop_retired_blocks() {
+    if (checkpoints_) checkpoints_->discard();
+    return store_->retired_bytes();
+}
+
 void area_paging::stop() {
     if (checkpoints_) checkpoints_->stop();
 }

@@ -22,6 +22,8 @@ public:
     void start(driver& of, core& started, std::function<void()> on_failure);
     void before_step(core& locked);
     void after_step();
+    // Removes the checkpoint, and the retired files that nobody reads. Gives the size of those that are left.
+    [[nodiscard]] std::uint64_t drop_retired_blocks();
     // Gives up the checkpoint under way.
     void stop();
     // At a clean close, when the log is whole. Blocks.

@@ -41,6 +41,10 @@ checkpointer::checkpointer(driver& of, core& started, block_store& store)
     verifies_at_ = of.now().after_ms(snapshot_check_begins_ms);
     snapshots& taken = started.data.snapshots;
     taken.doubt_newest();
+    if (of.options().was_checked_lately) {
+        verifies_at_ = instant::never();
+        return;
+    }
     const auto& all = taken.kept().snapshots();
     if (!all.empty() && all.back().size_bytes <= checked_at_start_bytes) taken.verify_newest();
 }
@@ -82,7 +86,7 @@ void checkpointer::before_step(core& locked) {
     const keyspace& state = kept.objects();
     if (!state.is_paged() || now < not_before_ || !is_due(locked, is_idle_)) return;
     if (!checkpoint_codec::is_on_disk(state) || locked.data.pager.is_behind() ||
-        locked.data.durability.disk_full())
+        locked.data.durability.disk_full() || store_.is_spilling())
         return;
     kept.seal();
     is_idle_ = false;
@@ -108,7 +112,14 @@ void checkpointer::poll(core& locked) {
         locked.data.snapshots.replace_lost();
 }
 
+void checkpointer::discard() {
+    attempt_.reset();
+    saved_.reset();
+    store_.set_checkpoint(std::nullopt);
+}
+
 void checkpointer::after_step() {
+    if (store_.is_spilling()) discard();
     if (attempt_ && attempt_->upto.replacements != replacements_) attempt_.reset();
     if (!attempt_ && !saved_ && store_.has_checkpoint()) store_.set_checkpoint(std::nullopt);
     if (std::exchange(has_polled_, false)) {

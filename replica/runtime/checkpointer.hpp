@@ -22,6 +22,8 @@ public:
     void write_last(bool member_closes);
     // Gives up the checkpoint under way. Nothing else may be called afterwards, except `write_last`.
     void stop() { attempt_.reset(); }
+    // Removes the checkpoint, which has old values and keeps old files. The next step begins a new one.
+    void discard();
 
 private:
     // How far a state has come.

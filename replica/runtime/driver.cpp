@@ -178,6 +178,7 @@ void driver::step(decltype(event::what)& what) {
             {began, parts_.environment.time.wall_ms(), std::move(what), parts_.log->end()},
             std::exchange(spare_, {}));
         writers_.set_unlogged_bytes(core_->unlogged_bytes());
+        unlogged_.take_over(core_->data.durability.claims());
         drain_bytes_ = core_->basics.subscribers.waits_for_drain();
         host_->in_step(*core_);
         if (options_.checks_steps) [[unlikely]] {
@@ -197,6 +198,7 @@ void driver::step(decltype(event::what)& what) {
     if (performing_ || shutdown_.closed())
         return; // an event inside another leaves the rest to the outer one
     if (paging_) paging_->after_step();
+    if (options_.disk && !writes_.runs_wait()) options_.disk->poll(now(), unlogged_);
     pacer_.end_step();
     host_->after_effects();
 }

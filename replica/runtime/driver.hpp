@@ -15,6 +15,7 @@
 #include "replica/runtime/waited_for.hpp"
 #include "replica/runtime/write_order.hpp"
 #include "replica/types/bundle.hpp"
+#include "replica/storage/disk_budget.hpp"
 
 #include <atomic>
 #include <functional>
@@ -218,6 +219,7 @@ public:
     [[nodiscard]] std::map<subscription_id, std::weak_ptr<call_gate>>& gates() { return gates_; }
     [[nodiscard]] link_effects& links() { return links_; }
     [[nodiscard]] storage_effects& storage() { return storage_; }
+    [[nodiscard]] area_paging* paging() { return paging_.get(); } // null with `unlimited_cache`
     [[nodiscard]] step_pacer& pacer() { return pacer_; }
     [[nodiscard]] back_pressure& writers() { return writers_; }
     [[nodiscard]] bundle_shelf& bundles() { return bundles_; }
@@ -278,6 +280,7 @@ private:
     void perform(effect& what);
     void pass_events_on();
     void on_writes_tried(bool runs); // write_order has tried to write what waited
+    void close_in_time();
     [[nodiscard]] result<void> end();
     [[nodiscard]] std::vector<effect> close_core();
     void stop();
@@ -306,6 +309,7 @@ private:
     std::optional<std::size_t> drain_bytes_;
     std::unique_ptr<area_paging> paging_; // null with `unlimited_cache`
     bundle_shelf bundles_{*this};
+    disk_claim unlogged_{options_.disk}; // for the runs that wait for the log
     bool performing_ = false;
     bool is_starting_ = true;    // the loop may begin to run only after `start`
     std::vector<effect> queued_; // effects of an event that came while others were performed

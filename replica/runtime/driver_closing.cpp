@@ -2,6 +2,7 @@
 #include "replica/core.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
+#include "base/bytes_text.hpp"
 
 #include <utility>
 
@@ -77,14 +78,42 @@ void driver::finish(std::function<void(result<void>)> done) {
     };
     if (options_.close_ms_max == 0) return close_soon();
     instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
-    std::shared_ptr<void> pending = shutdown_.begin_work(run(), last, close_soon);
+    auto at_limit = [weak = weak_from_this()] {
+        if (auto self = weak.lock()) self->close_in_time();
+    };
+    std::shared_ptr<void> pending = shutdown_.begin_work(run(), last, at_limit, close_soon);
     with_core([&](core& c) {
         c.data.snapshots.await_overdue([pending](const result<snapshot_info>&) {});
         c.wait_for_linked(now(), last, [held = std::move(pending)](const result<void>&) {});
     });
 }
 
+// If each run of a brief program gave its snapshot up, the log would grow for ever. So beyond the limit of
+// the log, the snapshot counts for more than the time.
+void driver::close_in_time() {
+    auto close_soon = [weak = weak_from_this()](const result<snapshot_info>&) {
+        auto self = weak.lock();
+        if (self) self->run().post([self] { (void)self->close(); });
+    };
+    const bool waits = with_core([&](core& c) {
+        snapshots& taken = c.data.snapshots;
+        if (!taken.writes_overdue() || taken.bytes_since() <= options_.log_bytes_max) return false;
+        taken.await_overdue(close_soon);
+        return true;
+    });
+    if (!waits) close_soon({});
+}
+
 result<void> driver::end() {
+    if (on_loop([this] { return core_->data.snapshots.writes_overdue(); })) {
+        parts_.environment.events.on(
+            {severity::warning, "snapshot.given_up",
+             "a snapshot is overdue, and the replica closes before it is written. Without one the "
+             "log, now " +
+                 rounded_bytes(parts_.log->size_bytes()) +
+                 ", keeps growing. Call snapshot() before the close, or allow the close more "
+                 "time (--stop-wait, close_ms_max)"});
+    }
     host_->resign(true);
     writes_.stop();
     std::vector<effect> last = close_core();
@@ -98,7 +127,7 @@ result<void> driver::end() {
     auto written = has_failed() ? fail(why_closed()) : writes_.write_all_now();
     stop();
     if (!written) return written; // also where no space was left for the identity
-    if (core_->data.history.objects().is_paged()) parts_.log->end_segment_at(parts_.log->end());
+    if (core_->data.history.objects().is_paged()) parts_.log->end_segment_at(parts_.log->end(), false);
     if (auto done = parts_.log->close_clean(); !done) return done;
     return parts_.identities->store_last(who, core_->data.ids.is_unsent_only_here());
 }

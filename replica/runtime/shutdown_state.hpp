@@ -38,8 +38,9 @@ public:
     void add_work(work what) { work_.push_back(std::move(what)); }
     // `done` is called when the close is complete. Returns false if a close was requested before.
     [[nodiscard]] bool request(waiter done);
-    // Begins all work. Calls `close` once all of it is over and the result is released, or at `limit`.
-    [[nodiscard]] std::shared_ptr<void> begin_work(loop& run, instant limit,
+    // Begins all work. Calls `close` once all of it is over and the result is released, and `at_limit` at
+    // `limit`.
+    [[nodiscard]] std::shared_ptr<void> begin_work(loop& run, instant limit, std::function<void()> at_limit,
                                                    const std::function<void()>& close);
     void cancel_work();
 

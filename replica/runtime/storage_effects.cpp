@@ -53,22 +53,22 @@ void storage_effects::on_unreadable_log(session_id of, const error& why) {
     });
 }
 
-void storage_effects::perform(end_log_segment& what) { parts_.log->end_segment_at(what.at); }
+void storage_effects::perform(end_log_segment& what) { parts_.log->end_segment_at(what.at, what.is_forced); }
 
 void storage_effects::perform(find_log_cut& what) {
     std::uint64_t most = log_bytes_allowed();
     if (what.disk_full) most = std::min(most, parts_.log->size_bytes() / 2);
     const run_log& log = *parts_.log;
     if (!driver_.options().is_device())
-        return driver_.happened(log_cut_found{log.find_cut(what.before, what.seen, most)});
+        return driver_.happened(log_cut_found{log.find_cut(what.before, what.seen, most, what.is_exact)});
     // A device cannot give its state in place of its runs. So unconfirmed runs stay in any case, and
     // confirmed ones stay while there is room, because a restored member may need them again.
     most = std::min(most, driver_.host().confirmed_bytes_max());
-    const version_vector gone = log.find_cut(log.first(), {}, UINT64_MAX).floor;
+    const version_vector gone = log.find_cut(log.first(), {}, UINT64_MAX, false).floor;
     what.seen.join(gone);
     what.of_others.join(gone);
-    run_log::droppable out = log.find_cut(what.before, what.seen, UINT64_MAX);
-    run_log::droppable spared = log.find_cut(out.first, what.of_others, most);
+    run_log::droppable out = log.find_cut(what.before, what.seen, UINT64_MAX, what.is_exact);
+    run_log::droppable spared = log.find_cut(out.first, what.of_others, most, what.is_exact);
     out.first = spared.first;
     out.floor = std::move(spared.floor);
     out.going_bytes = spared.going_bytes;
@@ -106,7 +106,8 @@ void storage_effects::perform(write_snapshot& what) {
                 if (written) {
                     self->happened(snapshot_written{*written, {}});
                 } else {
-                    self->happened(snapshot_written{{}, written.error()});
+                    const std::uint64_t size = self->storage().snapshots().refused_bytes();
+                    self->happened(snapshot_written{{{}, size}, written.error()});
                 }
             });
     });
@@ -156,6 +157,9 @@ void storage_effects::perform(read_state& what) {
 }
 
 void storage_effects::perform(stage_state& what) {
+    if (const auto& budget = driver_.options().disk;
+        budget && !budget->fits(disk_use::growth, what.data.view.size()))
+        return driver_.happened(staging_failed{{errc::disk_full, "the disk has no space for it"}});
     auto staged = parts_.transfers->append(what.what, what.offset, what.data.view);
     if (!staged) driver_.happened(staging_failed{staged.error()});
 }

@@ -56,6 +56,7 @@ struct contested {
 struct undo_step; // replica/state/undo_log.hpp
 struct undo_log;
 class cold_keys; // replica/state/paging/cold_keys.hpp
+struct block_purge; // replica/state/paging/block_source.hpp
 class key_cache;
 class block_sink;
 class sibling_listener;
@@ -228,6 +229,9 @@ public:
     [[nodiscard]] const cold_keys* cold() const { return cold_.get(); }
     // Tells `listener` of packed keys with concurrent writes, until the state is copied or replaced.
     void follow_siblings(sibling_listener* listener);
+    // Does a slice of the work that leaves no old form of a key in the blocks, and no block in a retired
+    // file. True when that is done, or the disk takes no more blocks.
+    [[nodiscard]] bool purge_blocks(block_purge& progress);
     // About the memory of the keys that could be packed.
     [[nodiscard]] std::uint64_t evictable_bytes() const;
 

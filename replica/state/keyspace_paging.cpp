@@ -67,6 +67,10 @@ void keyspace::evict(const std::shared_ptr<key_cache>& cache, std::uint64_t byte
     cold_->evict(*this, bytes_max, work_bytes, now_ms);
 }
 
+bool keyspace::purge_blocks(block_purge& progress) {
+    return !cold_ || cold_->purge(*this, progress);
+}
+
 void keyspace::follow_siblings(sibling_listener* listener) {
     if (cold_) cold_->set_listener(listener);
 }

@@ -59,9 +59,11 @@ struct find_log_cut { // answered with log_cut_found
     version_vector seen;           // by everybody
     bool disk_full = false;        // then members may hold back no more than half of the log
     version_vector of_others = {}; // on a device: what it has not written itself
+    bool is_exact = false;         // as in run_log::find_cut
 };
 struct end_log_segment { // a snapshot will hold all before `at`
     log_index at{};
+    bool is_forced = false; // however small the segment is
 };
 struct drop_log { // removes whole segments with runs before `before`; a little later
     log_index before{};

@@ -58,7 +58,7 @@ struct log_read { // answers read_log
     log_rest rest = {};
 };
 struct snapshot_written { // answers write_snapshot
-    snapshot_info what;
+    snapshot_info what;          // after a failure: the size that did not fit, or else 0
     std::optional<error> failed; // then nothing is left of it
 };
 struct snapshot_verified { // answers verify_snapshot

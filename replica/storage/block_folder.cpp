@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/system/process.hpp"
+#include "replica/storage/disk_budget.hpp"
 
 namespace weft {
 namespace {
@@ -188,7 +189,10 @@ result<void> block_folder::check_room(std::uint64_t size, bool frees_space) {
     const disk_space space = (*files_)->space();
     const std::uint64_t reserve =
         std::min<std::uint64_t>(space.size / 8, 2 * limits::disk_reserve_bytes);
-    if (space.size == 0 || space.free >= (frees_space ? reserve / 8 : reserve) + size) return {};
+    // Even a move leaves most of the reserve for deletions.
+    const std::uint64_t kept =
+        frees_space ? std::max(reserve / 8, disk_budget::base_bytes_of(space.size) / 2) : reserve;
+    if (space.size == 0 || (space.free >= kept + size && !is_spilling_)) return {};
     return fail(errc::disk_full, place_ + ": the last " + std::to_string(space.free) +
                                      " bytes of the disk are left to the log");
 }

@@ -57,6 +57,9 @@ public:
     // disk_full if so many more bytes would take the space that the log needs. Writes that lead to more free
     // space may take most of it.
     [[nodiscard]] result<void> check_room(std::uint64_t size, bool frees_space);
+    // While it is spilling, no block is written, and all areas move theirs to memory. True if that begins.
+    bool set_spilling(bool now) { return !is_spilling_.exchange(now) && now; }
+    [[nodiscard]] bool is_spilling() const { return is_spilling_; }
 
     // `stop` is called when a read has failed, in the reader's thread. It must not call this object. An empty
     // function ends that.
@@ -84,6 +87,7 @@ private:
     std::map<std::string, std::function<void()>> stoppers_;
     error failure_{};
     std::atomic<bool> has_failed_{false};
+    std::atomic<bool> is_spilling_{false};
 };
 
 } // namespace weft

@@ -51,14 +51,14 @@ public:
     [[nodiscard]] bool retire_if_sparse(std::uint64_t live_bytes) const override {
         constexpr std::uint64_t dead_bytes_max = 64U << 10U;
         const bool is_sparse =
-            is_doubtful ||
+            is_doubtful || area_->folder->is_spilling() ||
             (3 * live_bytes < size && size >= std::min(area_->file_bytes_min, dead_bytes_max));
         if (is_sparse) is_full = true;
         return is_sparse;
     }
 
     std::atomic<std::uint64_t> size{0};
-    std::atomic<bool> is_doubtful{false};
+    std::atomic<bool> is_doubtful{false}; // or retired
     mutable std::atomic<bool> is_full{false};
 
 private:
@@ -80,6 +80,7 @@ public:
         return store_->put(block, true, appended_);
     }
     [[nodiscard]] bool takes_blocks() const override { return store_->takes_blocks(); }
+    [[nodiscard]] bool is_spilling() const override { return store_->is_spilling(); }
     void throw_if_failed() const override { store_->throw_if_failed(); }
     [[nodiscard]] std::shared_ptr<block_sink> branch(std::uint64_t file_number) override {
         return store_->branch(file_number);
@@ -133,7 +134,7 @@ std::optional<block_place> block_store::put(byte_view block, bool is_moved,
 
 result<block_place> block_store::append(byte_view block, bool frees_space,
                                         std::uint64_t& appended) {
-    if (room_bytes_ < block.size()) {
+    if (room_bytes_ < block.size() || is_spilling()) {
         const std::uint64_t asked = block.size() + (frees_space ? 0 : area_->file_bytes_min / 8);
         if (auto room = folder()->check_room(asked, frees_space); !room) return fail(room.error());
         room_bytes_ = asked;
@@ -276,6 +277,18 @@ bool block_store::keeps_dead_file() const {
 void block_store::remove_unused() {
     const std::lock_guard hold(mutex_);
     remove_unused_locked();
+}
+
+void block_store::retire_files() {
+    const std::lock_guard hold(mutex_);
+    for (open_block_file& one : files_) one.content->is_doubtful = one.content->is_full = true;
+}
+
+std::uint64_t block_store::retired_bytes() const {
+    const std::lock_guard hold(mutex_);
+    std::uint64_t out = 0;
+    for (const open_block_file& one : files_) out += one.content->is_doubtful ? one.content->size.load() : 0;
+    return out;
 }
 
 void block_store::remove_unused_locked() {

@@ -23,6 +23,7 @@ public:
     [[nodiscard]] std::optional<block_place> put(byte_view block) override;
     [[nodiscard]] std::optional<block_place> put_moved(byte_view block) override;
     [[nodiscard]] bool takes_blocks() const override;
+    [[nodiscard]] bool is_spilling() const override { return folder()->is_spilling(); }
     void throw_if_failed() const override;
     [[nodiscard]] std::shared_ptr<block_sink> branch(std::uint64_t file_number) override;
 
@@ -55,6 +56,10 @@ public:
     // Whether the checkpoint names a file that no table has any more.
     [[nodiscard]] bool keeps_dead_file() const;
     void remove_unused();
+    // All present files get no more blocks, and tables move theirs out.
+    void retire_files();
+    // The size of the files that were retired so, and are still there.
+    [[nodiscard]] std::uint64_t retired_bytes() const;
     // The handle by which that file has to be synced; null if it got no block since the last call.
     [[nodiscard]] std::shared_ptr<file> take_unsynced(const block_source& which);
     // The syncs were given up. `has_failed`: so the blocks of these files move to a new one.

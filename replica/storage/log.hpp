@@ -36,7 +36,8 @@ public:
     [[nodiscard]] virtual version_vector floor() const = 0; // of all runs before it
 
     // Which runs before `before` may be dropped: whole segments that `seen` covers, and others, too, while
-    // the log is larger than `bytes_max`.
+    // the log is larger than `bytes_max`. Segments that snapshots have ended early go together, unless
+    // `is_exact`.
     struct droppable {
         log_index first{};     // the first run that stays
         version_vector floor;  // of all runs before that
@@ -52,7 +53,7 @@ public:
         log_index confirmed_end{};
     };
     [[nodiscard]] virtual droppable find_cut(log_index before, const version_vector& seen,
-                                             std::uint64_t bytes_max) const = 0;
+                                             std::uint64_t bytes_max, bool is_exact) const = 0;
     // Removes the segments before that, oldest first, and never so that a crash leaves a gap. What fails is
     // reported, and tried again at the next call. Runs from `before` on stay readable meanwhile.
     virtual void drop_later(log_index before) = 0;
@@ -66,8 +67,9 @@ public:
     // About how many bytes the runs from that index on take.
     [[nodiscard]] virtual std::uint64_t bytes_from(log_index) const { return size_bytes(); }
 
-    // A start will need only the runs from that index on. So a large segment should end there.
-    virtual void end_segment_at(log_index) {}
+    // A start will need only the runs from that index on. So a large segment should end there, and with
+    // `is_forced` any.
+    virtual void end_segment_at(log_index /*at*/, bool /*is_forced*/) {}
 
     // A clean stop: syncs and writes the end mark. Nothing may be appended after.
     [[nodiscard]] virtual result<void> close_clean() = 0;

@@ -18,6 +18,8 @@ public:
     // the loop, when it is durable and visible, or when it failed and nothing is left of it. One at a time.
     virtual void write_later(state_image image,
                              std::function<void(result<snapshot_info>)> done) = 0;
+    // If the last one has failed because it would have taken the disk's reserve: its size. Else 0.
+    [[nodiscard]] virtual std::uint64_t refused_bytes() const = 0;
     // Bytes written of the one that is being written; 0 if none is. From any thread.
     [[nodiscard]] virtual std::uint64_t in_progress_bytes() const = 0;
 

@@ -25,6 +25,7 @@
 namespace weft {
 
 class block_store;
+class disk_budget;
 class key_cache;
 
 // When the log is made durable (fdatasync).
@@ -209,6 +210,13 @@ struct replica_options {
     std::uint64_t rules_revision = 0;
     // Functions that stored rules may name, beside those in `conflict_rules`.
     std::vector<strategy> resolvers = {};
+    // Writes that add data are refused as soon as the next snapshot would not fit on the disk. Data can then
+    // take less than half of the disk, but a small deletion ends the refusal: docs/disk.md.
+    bool keep_snapshot_room = false;
+    // Set by weft.
+    std::shared_ptr<disk_budget> disk = {};
+    // Set by weft: the files that a start does not read were all checked within the last day.
+    bool was_checked_lately = false;
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

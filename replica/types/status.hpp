@@ -12,6 +12,7 @@
 #include "replica/types/state_digest.hpp"
 #include "topology/members.hpp"
 #include "topology/shape.hpp"
+#include "replica/types/disk_status.hpp"
 
 #include <optional>
 #include <string>
@@ -358,7 +359,7 @@ struct replica_status {
     bool digest_mismatch = false;
     std::uint64_t writers_waiting = 0; // callers of transact, for the log to keep up
     bool awaits_state = false; // it started empty, and the state of its peers is not here yet
-    bool disk_full = false;    // local writes are refused until there is space
+    bool disk_full = false;    // writes that add data are refused until there is space
     bool clock_ahead = false;  // this replica is one of `clocks_ahead`
     std::vector<weft::clock_ahead> clocks_ahead; // members whose writes win over later ones
     std::uint64_t clock_behind_ms = 0;           // this machine's clock, where most others say so
@@ -410,6 +411,7 @@ struct replica_status {
     std::uint64_t rules_revision = 0; // 0 unless the rules are stored in the cluster
     // For people: what is wrong with the stored rules, such as a missing function. Only in the common area.
     std::vector<std::string> rule_warnings = {};
+    disk_status disk = {}; // given where `links` is
 
     // The first member on the way to a relayed one; else empty.
     [[nodiscard]] std::string way_to(std::string_view member) const;

@@ -185,7 +185,7 @@ void api::answer(const http_request& asked, const reply_function& reply) {
         return reply(refusal(
             404, {errc::not_found,
                   "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                  "watch, yjs/KEY, sql, tables, indexes, import, snapshot, backup, revert, verify, "
+                  "watch, yjs/KEY, sql, tables, indexes, import, snapshot, compact, backup, revert, verify, "
                   "claim, reset, void, pending, pending/keys, conflicts, "
                   "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                   "members, members/NAME, topology, primary, health, rights, dr, tokens, "
@@ -235,6 +235,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return reply(ok(json::object{{"asked", "redial"}}));
     }
     if (path[1] == "snapshot") return snapshot(request, reply);
+    if (path[1] == "compact") return compact(request, reply);
     if (path[1] == "backup") return backup(request, reply);
     if (path[1] == "revert") return revert(request, reply);
     if (path[1] == "verify") return verify(request, reply);
@@ -523,6 +524,12 @@ http_response api::link(const http_request& request) {
 void api::snapshot(const http_request& request, const reply_function& reply) {
     area_of(request).snapshot([reply](result<snapshot_info> written) {
         reply(written ? ok(json_of(*written)) : refusal(written.error()));
+    });
+}
+
+void api::compact(const http_request& request, const reply_function& reply) {
+    area_of(request).compact([reply](const result<compaction_report>& report) {
+        reply(report ? ok(json_of(*report)) : refusal(report.error()));
     });
 }
 

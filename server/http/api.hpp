@@ -188,6 +188,7 @@ private:
     void resolve(const http_request& request, const reply_function& reply);
     void audit(const http_request& request, const reply_function& reply);
     void snapshot(const http_request& request, const reply_function& reply);
+    void compact(const http_request& request, const reply_function& reply);
     void backup(const http_request& request, const reply_function& reply);
     void revert(const http_request& request, const reply_function& reply);
     void verify(const http_request& request, const reply_function& reply);

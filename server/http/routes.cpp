@@ -88,6 +88,7 @@ const std::vector<route>& routes() {
         {"GET", "messages", 2, as::read, about::cluster, {"topic", "alive", "area"}},
         {"POST", "messages", 2, as::write, about::cluster, {"area"}, true},
         {"POST", "snapshot", 2, as::operate, about::cluster, {"area"}},
+        {"POST", "compact", 2, as::operate, about::cluster, {"area"}},
         {"POST", "backup", 2, as::operate, about::cluster, {"area"}, true},
         {"POST", "revert", 2, as::operate, about::cluster, {"area"}, true},
         {"DELETE", "revert", 2, as::operate, about::cluster, {"area"}},

@@ -135,6 +135,19 @@ json::object json_of(const object_change& change) {
 
 } // namespace
 
+json::object json_of(const compaction_report& report) {
+    json::array kept;
+    for (const kept_files& one : report.kept) {
+        kept.push_back(json::object{
+            {"area", one.area}, {"what", one.what}, {"bytes", one.bytes}, {"why", one.why}});
+    }
+    return {{"areas", report.areas},
+            {"freed_bytes", report.freed_bytes()},
+            {"before_bytes", report.before_bytes},
+            {"after_bytes", report.after_bytes},
+            {"kept", std::move(kept)}};
+}
+
 json::object json_of(const snapshot_info& snapshot) {
     return {{"log_run", static_cast<std::uint64_t>(snapshot.at)}, {"bytes", snapshot.size_bytes}};
 }
@@ -331,6 +344,14 @@ json::object json_of(const replica_status& status) {
                                      {"why_stuck", status.attachments.why_stuck}}},
         {"device", status.device ? json::value(json_of(*status.device)) : json::value()},
         {"disk_full", status.disk_full},
+        {"disk", json::object{{"freeable_bytes", status.disk.freeable_bytes},
+                              {"spare_bytes", status.disk.spare_bytes},
+                              {"reserve_bytes", status.disk.reserve_bytes},
+                              {"snapshot_bytes", status.disk.snapshot_bytes},
+                              {"largest_area", status.disk.largest_area},
+                              {"remedy", status.disk.remedy},
+                              {"compacted_areas", status.disk.compacted_areas},
+                              {"areas_to_compact", status.disk.areas_to_compact}}},
         {"clock_ahead", status.clock_ahead},
         {"clocks_ahead", std::move(clocks)},
         {"clock_behind_ms", status.clock_behind_ms},

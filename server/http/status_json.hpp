@@ -11,6 +11,7 @@
 namespace weft {
 
 [[nodiscard]] boost::json::object json_of(const snapshot_info& snapshot);
+[[nodiscard]] boost::json::object json_of(const compaction_report& report);
 [[nodiscard]] boost::json::object json_of(const replica_status& status);
 [[nodiscard]] boost::json::object json_of(const area_status& area);
 [[nodiscard]] boost::json::object json_of(const peer_verification& one);

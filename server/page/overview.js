@@ -8,7 +8,7 @@ const link = (to, words) => make("a", {href: `#${to}`}, words);
 // What to do about a check that does not pass, where the node's own words do not say it.
 const remedies = {
     loop: () => ["Restart the node: nothing else helps."],
-    disk: () => ["Make space on its disk. It takes writes again by itself."],
+    disk: () => ["Delete data, or make space on its disk. It takes writes again by itself."],
     memory: () => [
         "Delete what is not needed, or restart the node with a larger ", command("--state-bytes-max"), "."],
     members: () => ["They are behind other members: ", link("members", "see the members"), "."],

@@ -104,6 +104,20 @@ BOOST_AUTO_TEST_CASE(own_trouble_makes_unready_unless_it_is_left_out) {
     unready("drain", [](health_facts& now) { now.draining = "it stops"; });
 }
 
+BOOST_AUTO_TEST_CASE(a_lone_node_hears_the_true_reason_for_its_long_log) {
+    health_facts now = well();
+    now.status.log_bytes_max = now.status.log_bytes = 100;
+    now.status.log_held = {{0, 9, 100, "until there are two snapshots"}};
+    now.status.disk.snapshot_bytes = 40ULL << 30U;
+    const std::vector<health_finding> found = findings_of(now);
+    BOOST_TEST(found.at(0).text.starts_with("the next snapshot of the common area needs about 40.0 GiB"));
+    BOOST_TEST(found.at(1).text.find("other members") == std::string::npos);
+    now.status.disk.spare_bytes = 11ULL << 30U;
+    now.status.log_held = {{0, 9, 100, "not confirmed by 'b'"}};
+    BOOST_TEST((level_of(now, "disk") == health_level::pass));
+    BOOST_TEST(findings_of(now).at(1).text.find("other members") != std::string::npos);
+}
+
 BOOST_AUTO_TEST_CASE(what_runs_short_warns_before_it_ends) {
     health_facts now = well();
     BOOST_TEST((judged(now).level() == health_level::pass));

@@ -363,11 +363,11 @@ BOOST_AUTO_TEST_CASE(a_large_segment_that_was_never_synced_is_read_and_written_a
     world.kill();
     world.directory.fail(std::nullopt);
     REQUIRE_GOOD(world.open_and_start());
-    world.log->end_segment_at(world.log->end());
+    world.log->end_segment_at(world.log->end(), false);
     BOOST_TEST(world.directory.names().size() == 2U);
-    const version_vector all = world.log->find_cut(world.log->end(), {}, 0).floor;
+    const version_vector all = world.log->find_cut(world.log->end(), {}, 0, false).floor;
     BOOST_TEST(!all.empty()); // the short segment goes only for lack of space
-    BOOST_TEST(world.log->find_cut(world.log->end(), all, UINT64_MAX).going_bytes == 0U);
+    BOOST_TEST(world.log->find_cut(world.log->end(), all, UINT64_MAX, false).going_bytes == 0U);
     random_generator power(1);
     world.power_cut(power);
     REQUIRE_GOOD(world.open());

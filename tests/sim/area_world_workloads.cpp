@@ -17,6 +17,26 @@ void area_world::begin_workloads() {
     devices_->build(options_, random_generator(drawn_.build_seed + 1));
 }
 
+// Nobody waits for it. The other checks show whether it has taken what somebody needs.
+void area_world::compact(std::size_t index, std::size_t area, std::uint64_t seed) {
+    random_generator random(~seed);
+    if (!random.chance(0.15)) return;
+    host* one = &at(index);
+    if (devices_ && random.chance(0.3)) {
+        const std::vector<host*> all = devices_->holders(model_.name(area));
+        if (!all.empty()) one = all[random.below(all.size())];
+    }
+    if (!one->active()) return;
+    note(one->name() + " compacts");
+    (*one)->compact([this, one](const result<compaction_report>& done) {
+        if (done) return (void)++counts_["compacted"];
+        const errc code = done.error().code;
+        if (code != errc::closed && code != errc::outdated && code != errc::disk_full &&
+            code != errc::io_failed)
+            problem(one->name() + " cannot compact: " + to_string(done.error()));
+    });
+}
+
 // An office has each own write of a gateway that says so.
 void area_world::check_uploaded(std::size_t index, std::size_t area) {
     auto is_sound = [](const host* office) { return office->active() && !office->disk_fault(); };

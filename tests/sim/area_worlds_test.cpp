@@ -120,6 +120,10 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
     run_area_world(world_of_members(333));
 }
 
+BOOST_AUTO_TEST_CASE(absent_members_devices_and_the_archive_get_everything_despite_compactions) {
+    run_area_worlds({.areas = true, .features = *parse_features("expiry,archive,devices,compaction")}, 16, 4);
+}
+
 // Without steps the common area has no text, which would show that no member is of an old release.
 BOOST_AUTO_TEST_CASE(a_restored_office_counts_the_offices_that_are_away) {
     run_area_worlds({.events = std::set<std::size_t>(),

@@ -1,4 +1,5 @@
-#include "tests/sim/story.hpp"
+#include "tests/sim/readings.hpp"
+#include "replica/runtime/driver.hpp"
 
 // Disks that are small, or full of something else.
 namespace weft::sim {
@@ -74,6 +75,68 @@ BOOST_AUTO_TEST_CASE(a_replica_gets_out_of_a_full_disk_by_itself) {
         BOOST_TEST(a->keys("k")->size() == 10U);
         s.expect_sound();
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_peers_changes_leave_the_reserve_and_come_after_a_deletion) {
+    story s;
+    auto& a = on_small_disk(s, "a", {"b"}, 10'000);
+    s.start(a);
+    auto& b = s.open("b", {"a"});
+    for (std::uint64_t i = 0; i < 200; ++i) {
+        BOOST_REQUIRE(b->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(1'000, i)));
+        s.run_ms(50);
+    }
+    s.run_ms(10'000);
+    BOOST_TEST(a->status()->disk_full);
+    BOOST_TEST(a.directory().space().free >= a->status()->disk.reserve_bytes / 2);
+    const std::vector<std::string> keys = a->keys("k").value();
+    BOOST_TEST((keys.size() > 50U && keys.size() < 200U));
+    BOOST_REQUIRE(a->transact([&](transaction& t) {
+        for (const std::string& key : keys) (void)t.remove(key);
+    }));
+    s.expect_equal(120'000);
+    BOOST_TEST(b->keys("k")->size() == 200 - keys.size());
+}
+
+BOOST_AUTO_TEST_CASE(a_brief_program_is_warned_and_finishes_a_snapshot_before_its_log_is_too_large) {
+    story s;
+    auto& a = s.add("a", {});
+    a.options().snapshot_log_bytes = 5'000;
+    a.options().log_bytes_max = 40'000;
+    a.options().close_ms_max = 10;
+    a.set_sync_ms(100, 100); // so a snapshot takes longer than a close may wait
+    std::uint64_t largest_log_bytes = 0;
+    for (std::uint64_t run = 0; run < 40; ++run) {
+        s.start(a);
+        BOOST_REQUIRE(a->lww_register<std::string>("k").set(letters_of(6'000, run)));
+        largest_log_bytes = std::max(largest_log_bytes, a->status()->log_bytes_since_snapshot);
+        BOOST_REQUIRE(outcome_in<void>(s, [&](auto done) { a->engine().finish(done); }));
+        a.kill(false);
+    }
+    BOOST_TEST(reported(a, "snapshot.given_up", "keeps growing"));
+    BOOST_TEST(a.count("snapshot.written") >= 3U);
+    BOOST_TEST(largest_log_bytes < 60'000U);
+}
+
+BOOST_AUTO_TEST_CASE(a_large_directory_is_checked_once_a_day_across_starts) {
+    story s;
+    auto& a = s.open("a", {});
+    for (std::uint64_t i = 0; i < 14; ++i) {
+        BOOST_REQUIRE(a->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(900'000, i)));
+        s.run_ms(100);
+        if (i >= 12) BOOST_REQUIRE(outcome_in<snapshot_info>(s, [&](auto done) { a->snapshot(done); }));
+    }
+    auto reads_after_a_start = [&] {
+        BOOST_REQUIRE(a.stop());
+        s.start(a);
+        a.directory().fail(std::nullopt);
+        s.run_ms(30'000);
+        return a.directory().operations();
+    };
+    const std::uint64_t of_a_check = reads_after_a_start();
+    BOOST_TEST(reads_after_a_start() < of_a_check / 4);
+    a.set_skew_ms(86'400'000);
+    BOOST_TEST(reads_after_a_start() > of_a_check / 2);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

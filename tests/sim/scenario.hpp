@@ -30,10 +30,11 @@ enum class feature : std::uint8_t {
     devices,
     revert, // of one area to a backup, in the end; needs the archive
     outage, // in the end all members fail, and a restored office runs alone; needs the archive
+    compaction, // members and devices compact, beside all other steps
 };
-inline constexpr std::array<std::string_view, 14> feature_names = {
+inline constexpr std::array<std::string_view, 15> feature_names = {
     "documents", "expiry",  "archive",   "replace",     "rollback", "majority", "guards",
-    "messages",  "metered", "newcomers", "attachments", "devices",  "revert",   "outage"};
+    "messages",  "metered", "newcomers", "attachments", "devices",  "revert",   "outage", "compaction"};
 using feature_set = std::set<feature>;
 
 // "expiry,archive" or "all"; nothing if a name is unknown.

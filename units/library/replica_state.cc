@@ -47,6 +47,7 @@
 #include "replica/storage/block_folder.cpp"
 #include "replica/storage/block_store.cpp"
 #include "replica/storage/checkpoint.cpp"
+#include "replica/storage/disk_budget.cpp"
 #include "replica/storage/small_file.cpp"
 #include "replica/state/paging/job_pager.cpp"
 #include "replica/state/paging/key_cache.cpp"

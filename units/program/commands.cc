@@ -11,6 +11,7 @@
 #include "node/commands/backups.cpp"
 #include "node/commands/bundle.cpp"
 #include "node/commands/claim.cpp"
+#include "node/commands/compact.cpp"
 #include "node/commands/completion.cpp"
 #include "node/commands/conflicts.cpp"
 #include "node/commands/convert.cpp"

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 
 // Where the blocks of a table lie. This is the only I/O of a core; replica/storage/block_store implements it.
 // All functions: from any thread.
@@ -39,6 +40,15 @@ public:
     }
 };
 
+// How far keyspace::purge_blocks has come.
+struct block_purge {
+    enum stage_name : std::uint8_t { drops_stale_keys, packs_indexes, moves_blocks };
+    stage_name stage = drops_stale_keys;
+    std::string hand = {};      // the next key
+    bool has_retired = false;   // the caller retires the files before their blocks move
+    std::size_t idle_calls = 0; // in a row, that have moved nothing
+};
+
 class block_sink {
 public:
     virtual ~block_sink() = default;
@@ -47,6 +57,8 @@ public:
     // The same for a block of a sparse file. That frees space, so it also works on a nearly full disk.
     [[nodiscard]] virtual std::optional<block_place> put_moved(byte_view block) = 0;
     [[nodiscard]] virtual bool takes_blocks() const = 0;
+    // Whether the disk needs the space of all files, so that their blocks are to move to memory.
+    [[nodiscard]] virtual bool is_spilling() const { return false; }
     // Throws unreadable_block if a read has failed. A change may be half applied then, so none may follow.
     virtual void throw_if_failed() const = 0;
     // A sink with files of its own, for another table. Tables that append to one file would each take the

@@ -258,10 +258,9 @@ void block_table::count(const block_place& block, bool is_added) {
 }
 
 std::size_t block_table::compact(std::size_t blocks_max) {
-    constexpr std::size_t searched_per_block = 64;
     if (blocks_max == 0 || !sink_) return 0;
     std::vector<std::uint64_t> emptied;
-    if (!is_on_disk() && sink_->takes_blocks()) emptied.push_back(0);
+    if (!is_on_disk() && sink_->takes_blocks() && !sink_->is_spilling()) emptied.push_back(0);
     for (const file_usage& one : files_) {
         if (one.file->retire_if_sparse(one.live_bytes)) emptied.push_back(one.file->number());
     }
@@ -280,6 +279,8 @@ std::size_t block_table::compact(std::size_t blocks_max) {
         block_place& place = blocks_.find(found[moved])->stored;
         const bytes content = place.source->read(place);
         auto fresh = place.source->number() == 0 ? sink_->put(content) : sink_->put_moved(content);
+        if (!fresh && place.source->number() != 0 && sink_->is_spilling())
+            fresh = {std::make_shared<memory_block>(content), 0, place.size};
         if (!fresh) break;
         count(*fresh, true);
         count(std::exchange(place, std::move(*fresh)), false);

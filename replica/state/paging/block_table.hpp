@@ -73,7 +73,9 @@ public:
     }
 
     // Moves at most so many blocks out of memory, and out of files that are mostly dead. Gives their number.
+    // For each of them it looks at `searched_per_block`.
     std::size_t compact(std::size_t blocks_max);
+    static constexpr std::size_t searched_per_block = 64;
     // Adds a block that overlaps no other one, and gives it a serial.
     void add(std::string_view last_key, key_block one);
 

@@ -167,6 +167,45 @@ void cold_keys::drop_removed(const keyspace& of) {
     removed_.clear();
 }
 
+bool cold_keys::purge(keyspace& of, block_purge& progress) {
+    constexpr std::size_t purged_at_once = 256;
+    constexpr std::uint64_t packed_at_once_bytes = 1U << 20U;
+    unpin();
+    if (progress.stage == block_purge::drops_stale_keys) {
+        drop_removed(of);
+        std::vector<packed_key> stale;
+        auto at = written_.lower_bound(child_ref{progress.hand, {}});
+        for (std::size_t left = purged_at_once; left > 0 && at != written_.end(); --left, ++at) {
+            if (table_.block_of(at->key.name()) != nullptr) stale.push_back({at->key.name()});
+        }
+        table_.update(stale, of.expiries_.hidden_upto_ms());
+        of.expiries_.count_cold(expiring_, table_.next_ms());
+        progress.hand = at == written_.end() ? "" : at->key.name();
+        if (at == written_.end()) progress.stage = block_purge::packs_indexes;
+        return false;
+    }
+    if (progress.stage == block_purge::packs_indexes) {
+        progress.stage = block_purge::moves_blocks;
+        for (field_index& one : of.indexes_) {
+            if (one.entries().table() == nullptr) continue;
+            (void)one.entries().pack(table_, UINT64_MAX, packed_at_once_bytes);
+            if (unpacked_bytes_of(one) > 0) progress.stage = block_purge::packs_indexes;
+        }
+        return false;
+    }
+    std::size_t moved = table_.compact(purged_at_once);
+    std::size_t blocks = table_.blocks().size();
+    for (field_index& one : of.indexes_) {
+        moved += one.entries().compact(table_, purged_at_once);
+        if (const block_table* table = one.entries().table())
+            blocks = std::max(blocks, table->blocks().size());
+    }
+    work_ += moved_block_work * moved;
+    progress.idle_calls = moved > 0 ? 0 : progress.idle_calls + 1;
+    // A search goes on where the last one has ended, so a whole round takes a call more.
+    return progress.idle_calls > 1 + blocks / (purged_at_once * block_table::searched_per_block);
+}
+
 void cold_keys::thaw_for(keyspace& of, const operation& op) {
     constexpr std::size_t dropped_at_once = 32;
     if (table_.sink() != nullptr) table_.sink()->throw_if_failed();

@@ -90,6 +90,7 @@ public:
     // Packs keys until at most `bytes_max` are evictable, or keys of `work_bytes` were visited.
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
+    [[nodiscard]] bool purge(keyspace& of, block_purge& progress); // as keyspace::purge_blocks
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
     void set_listener(sibling_listener* listener) { listener_.one = listener; }
     [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }

@@ -26,7 +26,7 @@ struct log_of_names final : run_log {
     log_index seek(const version_vector&) const override { return {}; }
     log_index first() const override { return {}; }
     version_vector floor() const override { return {}; }
-    droppable find_cut(log_index, const version_vector&, std::uint64_t) const override {
+    droppable find_cut(log_index, const version_vector&, std::uint64_t, bool) const override {
         return {};
     }
     void drop_later(log_index) override {}

@@ -1,0 +1,3 @@
+// The stories about compaction and small disks.
+#include "tests/sim/compaction_test.cpp"
+#include "tests/sim/small_disk_worlds_test.cpp"
