@@ -113,7 +113,11 @@ private:
         auto opened = name.empty() ? result<std::shared_ptr<replica>>() : areas_->open(name);
         if (!areas_->is_running()) return finish(fail(why_closed()));
         if (!opened) {
-            if (opened.error().code != errc::not_held) note_failure(opened.error());
+            if (opened.error().code == errc::forbidden) { // a device has lost its grant
+                report_.kept.push_back({name, "files", areas_->store().size_bytes(name), opened.error().detail});
+            } else if (opened.error().code != errc::not_held) {
+                note_failure(opened.error());
+            }
             return wait([] { return true; }, &compaction::next_area);
         }
         kept_open_ = std::move(*opened);

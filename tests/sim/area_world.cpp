@@ -296,7 +296,7 @@ void area_world::perform(const area_step& step) {
     note("step " + std::to_string(step.number) + " at " + at(index).name() + ": " + name);
     if (options_.presence && held(index, area).is == tenure::held)
         chatter_.act(at(index), model_.name(area));
-    if (options_.has(feature::compaction)) compact(index, area, step.seed);
+    if (options_.has(feature::compaction)) compact(index, step.seed);
     switch (step.kind) {
         case area_step_kind::write: return write(index, 1, random);
         case area_step_kind::joint_write: return write(index, 2 + random.below(4) / 3, random);

@@ -187,7 +187,7 @@ private:
 
     // area_world_workloads.cpp
     void begin_workloads();
-    void compact(std::size_t index, std::size_t area, std::uint64_t seed);
+    void compact(std::size_t index, std::uint64_t seed);
     void check_uploaded(std::size_t index, std::size_t area);
     void check_workloads();
     [[nodiscard]] static std::string lasting_keys(replica& area);

@@ -18,14 +18,11 @@ void area_world::begin_workloads() {
 }
 
 // Nobody waits for it. The other checks show whether it has taken what somebody needs.
-void area_world::compact(std::size_t index, std::size_t area, std::uint64_t seed) {
+void area_world::compact(std::size_t index, std::uint64_t seed) {
     random_generator random(~seed);
     if (!random.chance(0.15)) return;
     host* one = &at(index);
-    if (devices_ && random.chance(0.3)) {
-        const std::vector<host*> all = devices_->holders(model_.name(area));
-        if (!all.empty()) one = all[random.below(all.size())];
-    }
+    if (devices_ && random.chance(0.3)) one = &devices_->any(random);
     if (!one->active()) return;
     note(one->name() + " compacts");
     (*one)->compact([this, one](const result<compaction_report>& done) {
