@@ -179,7 +179,8 @@ void add_storage(text_format& out, const health_facts& now) {
                   whole(now.disk_free_bytes));
         out.gauge("disk_bytes", "Size of the data directory's file system.", whole(now.disk_bytes));
     }
-    out.gauge("disk_freeable_bytes", "What a compaction can free at most.", whole(status.disk.freeable_bytes));
+    out.gauge("disk_freeable_bytes", "What a compaction can free at most.",
+              whole(status.disk.freeable_bytes));
     out.gauge("disk_full", "Whether writes are refused for lack of space.",
               status.disk_full ? 1 : 0);
     out.gauge("only_here_bytes", "Changes that no other member and no archive has confirmed.",

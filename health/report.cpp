@@ -1,4 +1,5 @@
 #include "health/report.hpp"
+
 #include "base/bytes_text.hpp"
 
 #include <algorithm>
@@ -30,7 +31,8 @@ std::string snapshot_warning(const health_facts& now) {
            (disk.largest_area.empty() ? "the common area" : "area '" + disk.largest_area + "'") +
            " needs about " + rounded_bytes(disk.snapshot_bytes) + ", and the disk has room for " +
            rounded_bytes(room) +
-           ". Once it does not fit, the log grows until the disk is full. Delete data, or add space";
+           ". Once it does not fit, the log grows until the disk is full. Delete data, or add "
+           "space";
 }
 
 health_finding disk_of(const health_facts& now) {

@@ -360,14 +360,6 @@ void command_line::describe_reading() {
         node_and_area(snapshot, args.dir, args.area);
     }
     {
-        auto [compact, args] = add<compact_command>(
-            "compact", "free the disk space of deleted data now; reverts lose their reach",
-            "  weft compact\n  weft compact --area readings --yes");
-        node_and_area(compact, args.dir, args.area);
-        yes_option(compact, args.yes);
-        compact.add_flag("--json", args.json, "one JSON object");
-    }
-    {
         auto [verify, args] = add<verify_command>(
             "verify", "compare the whole state with that of each peer, without stopping writes",
             "  weft verify\n  weft verify --peer oslo --json\n\n"
@@ -590,8 +582,8 @@ void command_line::group_commands() {
     auto group = [this](const char* name, std::initializer_list<const char*> commands) {
         for (const char* one : commands) app_.get_subcommand(one)->group(name);
     };
-    group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "compact", "reload", "stop",
-                   "repair", "rekey", "stdio", "completion"});
+    group("Node", {"serve", "status", "health", "verify", "link", "snapshot", "compact", "reload",
+                   "stop", "repair", "rekey", "stdio", "completion"});
     group("Read", {"get", "keys", "sql", "index", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
                     "convert", "expire", "persist", "delete", "import"});

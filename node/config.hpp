@@ -548,18 +548,18 @@ struct completion_command {
 };
 
 using command = std::variant<
-    serve_command, repair_command, link_command, snapshot_command, compact_command, status_command, set_command,
-    incr_command, expire_command, transfer_command, add_command, remove_command, put_command,
-    delete_command, get_command, keys_command, export_command, watch_command, import_command,
-    completion_command, conflicts_command, audit_command, verify_command, claim_command,
-    scenario_command, topology_command, members_command, backup_command, backups_command,
-    restore_command, revert_command, primary_command, primary_run_command, health_command,
-    stop_command, dr_command, secret_command, token_command, reload_command, bundle_command,
-    apply_command, insert_command, convert_command, edit_command, hold_command, release_command,
-    pending_command, areas_command, area_move_command, area_remove_command, presence_command,
-    publish_command, listen_command, sql_command, index_command, reset_command, void_command,
-    stdio_command, rekey_command, device_command, attach_command, attachment_get_command,
-    attachments_command, rules_command>;
+    serve_command, repair_command, link_command, snapshot_command, compact_command, status_command,
+    set_command, incr_command, expire_command, transfer_command, add_command, remove_command,
+    put_command, delete_command, get_command, keys_command, export_command, watch_command,
+    import_command, completion_command, conflicts_command, audit_command, verify_command,
+    claim_command, scenario_command, topology_command, members_command, backup_command,
+    backups_command, restore_command, revert_command, primary_command, primary_run_command,
+    health_command, stop_command, dr_command, secret_command, token_command, reload_command,
+    bundle_command, apply_command, insert_command, convert_command, edit_command, hold_command,
+    release_command, pending_command, areas_command, area_move_command, area_remove_command,
+    presence_command, publish_command, listen_command, sql_command, index_command, reset_command,
+    void_command, stdio_command, rekey_command, device_command, attach_command,
+    attachment_get_command, attachments_command, rules_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that
 // exit status instead.

@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-// The commands that work on a directory in which nothing runs.
+// The commands that rewrite the files of a directory.
 namespace weft {
 namespace {
 
@@ -36,6 +36,17 @@ void describe_rekey(CLI::App& app, const chosen_command& chosen) {
     rekey.add_flag("--json", args.json, "one JSON object");
 }
 
+void describe_compact(CLI::App& app, const chosen_command& chosen) {
+    auto [compact, args] = new_command<compact_command>(
+        app, chosen, "compact",
+        "free the disk space of deleted data now; reverts lose their reach");
+    compact.footer("Example:\n  weft compact\n  weft compact --area readings --yes\n\n"
+                   "'weft attachments collect' erases the files of deleted attachments.");
+    node_and_area(compact, args.dir, args.area);
+    yes_option(compact, args.yes);
+    compact.add_flag("--json", args.json, "one JSON object");
+}
+
 } // namespace
 
 CLI::Option& key_option(CLI::App& to, const char* name, encryption_key& into, const char* what) {
@@ -47,6 +58,7 @@ CLI::Option& key_option(CLI::App& to, const char* name, encryption_key& into, co
 void describe_directory(CLI::App& app, const chosen_command& chosen) {
     describe_repair(app, chosen);
     describe_rekey(app, chosen);
+    describe_compact(app, chosen);
 }
 
 } // namespace weft

@@ -25,6 +25,7 @@
 #include "recovery/replay.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
+#include "replica/member/background_check.hpp"
 #include "replica/member/member_host.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
@@ -32,7 +33,6 @@
 #include "replica/state/catalogue.hpp"
 #include "replica/storage/block_store.hpp"
 #include "transport/limits.hpp"
-#include "replica/member/background_check.hpp"
 
 #include <algorithm>
 

@@ -290,7 +290,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         out.digest_mismatch = out.digest_mismatch || p.digest.mismatch;
     out.awaits_state = data.initial_sync.awaits();
     out.dir_key_name = basics.options.dir_key_name;
-    out.disk_full = data.durability.disk_full();
+    const disk_budget* disk = basics.options.disk.get();
+    out.disk_full = data.durability.disk_full() || (disk != nullptr && disk->is_short());
     out.conflicts = data.arbiter.conflicts().size();
     out.conflicts_waiting = data.arbiter.conflicts().waiting();
     out.conflicts_failing = data.arbiter.conflicts().failing();

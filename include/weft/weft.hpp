@@ -28,6 +28,7 @@
 #include "recovery/open_replica.hpp"
 #include "recovery/rekey.hpp"
 #include "replica/api/area_move.hpp"
+#include "replica/api/compact.hpp"
 #include "replica/api/named_job.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/api/replica_probe.hpp"

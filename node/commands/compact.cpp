@@ -32,8 +32,8 @@ result<boost::json::value> compact_with_progress(client& node, const compact_com
 }
 
 void print_compaction(const boost::json::value& report) {
-    print_line("freed " + size_in(report, "freed_bytes") + "; logs, snapshots and blocks now take " +
-               size_in(report, "after_bytes"));
+    print_line("freed " + size_in(report, "freed_bytes") +
+               "; logs, snapshots and blocks now take " + size_in(report, "after_bytes"));
     for (const boost::json::value& one : report.at("kept").as_array()) {
         const std::string area = plain(one.at("area"));
         print_line("kept " + size_in(one, "bytes") + " of " + plain(one.at("what")) +
@@ -47,6 +47,7 @@ int run(const compact_command& args) {
     auto node = client::connect(args.dir);
     if (!node) return complain(node.error());
     print_error("after this, 'weft revert' can go back before now only with an archive");
+    print_error("until the next snapshot, there is none to fall back on");
     if (!args.yes && is_terminal(standard_input) && !confirm("Compact?")) return data_problem;
     const auto report = compact_with_progress(*node, args);
     if (!report) return complain(report.error());

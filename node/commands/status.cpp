@@ -442,7 +442,8 @@ void print_status(const json::object& status, const json::object& checks) {
     const json::value* disk = status.if_contains("disk"); // an older node has none
     constexpr double worth_freeing_bytes = 1U << 20U;
     if (disk != nullptr && disk->at("freeable_bytes").to_number<double>() >= worth_freeing_bytes)
-        lines.emplace_back("disk", "'weft compact' can free up to " + bytes_of(disk->at("freeable_bytes")));
+        lines.emplace_back("disk",
+                           "'weft compact' can free up to " + bytes_of(disk->at("freeable_bytes")));
     add_archive(status, lines);
     add_backup(status, lines);
     lines.emplace_back("state", bytes_of(status.at("state_bytes")) + " of " +
@@ -532,7 +533,8 @@ void print_status(const json::object& status, const json::object& checks) {
                                "claim --help'");
     }
     warn("disk_full", "the disk is full: writes are refused until there is space");
-    if (disk != nullptr && disk->at("remedy") != "") lines.emplace_back("WARNING", plain(disk->at("remedy")));
+    if (disk != nullptr && disk->at("remedy") != "")
+        lines.emplace_back("WARNING", plain(disk->at("remedy")));
     if (const json::value* older = status.if_contains("older_members")) { // an older node: none
         for (const json::value& name : older->as_array())
             lines.emplace_back("WARNING", held_back_for(plain(name)));

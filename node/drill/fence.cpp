@@ -23,10 +23,10 @@ constexpr bool is_listed = (std::is_same_v<T, List> || ...);
 template <class Command>
 bool acts_only_on_its_node(const Command&) {
     return is_listed<
-        Command, status_command, health_command, verify_command, link_command, snapshot_command, compact_command,
-        get_command, keys_command, export_command, sql_command, index_command, watch_command,
-        set_command, incr_command, expire_command, transfer_command, claim_command, add_command,
-        remove_command, insert_command, put_command, convert_command, delete_command,
+        Command, status_command, health_command, verify_command, link_command, snapshot_command,
+        compact_command, get_command, keys_command, export_command, sql_command, index_command,
+        watch_command, set_command, incr_command, expire_command, transfer_command, claim_command,
+        add_command, remove_command, insert_command, put_command, convert_command, delete_command,
         presence_command, publish_command, listen_command, conflicts_command, audit_command,
         areas_command, hold_command, release_command, pending_command, area_move_command,
         area_remove_command, reset_command, void_command, primary_command, rules_command>;

@@ -1,14 +1,15 @@
 #include "recovery/disk/snapshot.hpp"
 
+#include "base/bytes_text.hpp"
 #include "base/check.hpp"
 #include "base/compress.hpp"
 #include "base/frame.hpp"
 #include "base/limits.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
+#include "recovery/disk/snapshot_writer.hpp"
 #include "recovery/repair.hpp"
 #include "replica/state/state_release.hpp"
-#include "base/bytes_text.hpp"
 
 #include <xxhash.h>
 
@@ -21,126 +22,15 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view snapshot_magic = "weft-sn\n";
-// Of a record: checksum, kind and length, raw length, codec.
-constexpr std::size_t header_bytes = 13;
+using snapshot_format::chunk_kind;
+using snapshot_format::header_bytes;
+using snapshot_format::record_crc;
+using snapshot_format::snapshot_magic;
+using snapshot_format::snapshot_writer;
+using snapshot_format::whole_hash;
+
 // Written between two syncs: little, so that the log, which shares the disk, never waits long.
 constexpr std::size_t sync_bytes = 1U << 20U;
-
-enum class chunk_kind : std::uint8_t { objects = 0, end = 1 };
-
-// XXH3-128 over all chunks as they are stored, one after another.
-class whole_hash {
-public:
-    whole_hash() : state_(XXH3_createState(), XXH3_freeState) { XXH3_128bits_reset(state_.get()); }
-    void add(byte_view stored) { XXH3_128bits_update(state_.get(), stored.data(), stored.size()); }
-    [[nodiscard]] std::array<std::uint64_t, 2> words() const {
-        XXH128_hash_t hash = XXH3_128bits_digest(state_.get());
-        return {hash.low64, hash.high64};
-    }
-
-private:
-    std::unique_ptr<XXH3_state_t, XXH_errorcode (*)(XXH3_state_t*)> state_;
-};
-
-// Covers the place of a record, so that an intact one that stands elsewhere is not taken for it.
-std::uint32_t record_crc(log_index at, std::uint64_t offset, byte_view fields, byte_view stored) {
-    byte_writer place;
-    place.u64(static_cast<std::uint64_t>(at));
-    place.u64(offset);
-    return crc32c(stored, crc32c(fields, crc32c(place.view())));
-}
-
-// What stands before the stored bytes of a record.
-bytes record_header(log_index at, std::uint64_t offset, chunk_kind kind, codec packed,
-                    std::size_t raw_bytes, byte_view stored) {
-    byte_writer fields;
-    fields.u32(static_cast<std::uint32_t>(kind) << 30U | static_cast<std::uint32_t>(stored.size()));
-    fields.u32(static_cast<std::uint32_t>(raw_bytes));
-    fields.u8(static_cast<std::uint8_t>(packed));
-    byte_writer out;
-    out.u32(record_crc(at, offset, fields.view(), stored));
-    out.raw(fields.view());
-    return out.take();
-}
-
-// Writes the file of one snapshot under the name that it has until it is whole. Without `begin`, it only
-// counts the bytes.
-class snapshot_writer {
-public:
-    snapshot_writer(disk& files, state_image image)
-        : files_(files), at_(image.header.at), format_(image.format),
-          header_(encode(image.header, format_)),
-          chunks_(std::move(image.objects), limits::snapshot_chunk_bytes) {}
-
-    result<void> begin() {
-        (void)files_.remove(fresh_name()); // of an attempt before
-        auto made = files_.create(fresh_name());
-        if (!made) return fail(made.error());
-        out_ = std::move(*made);
-        return append(wrap(snapshot_magic, static_cast<std::uint32_t>(format_), header_));
-    }
-    [[nodiscard]] std::uint64_t header_bytes() const { return envelope_front_bytes + header_.size(); }
-    // A chunk, or what ends the file.
-    result<void> write_some() {
-        WEFT_CHECK(!ended_);
-        if (!chunks_.done()) return append_record(chunk_kind::objects, chunks_.next());
-        ended_ = true;
-        byte_writer end;
-        end.u64(count_);
-        for (std::uint64_t word : whole_.words()) end.u64(word);
-        return append_record(chunk_kind::end, end.view());
-    }
-    [[nodiscard]] bool ended() const { return ended_; }
-    [[nodiscard]] std::uint64_t size() const { return size_; }
-    [[nodiscard]] file& out() { return *out_; }
-    // Once it is whole and synced; then the directory has to be.
-    result<void> make_visible() { return files_.rename(fresh_name(), snapshot_name(at_)); }
-    void give_up() {
-        if (!out_) return;
-        out_.reset();
-        (void)files_.remove(fresh_name()); // or the next start does it
-    }
-    [[nodiscard]] snapshot_info written() const { return {at_, size_}; }
-    [[nodiscard]] keyspace take_state() { return chunks_.take(); }
-
-private:
-    std::string fresh_name() const { return snapshot_name(at_) + ".new"; }
-
-    result<void> append(byte_view data) {
-        auto written = out_->append(data);
-        if (written) size_ += data.size();
-        return written;
-    }
-
-    result<void> append_record(chunk_kind kind, byte_view content) {
-        compress_behind(packed_, 0, codec::lz4, content);
-        bool pays = packed_.size() < content.size();
-        byte_view stored = pays ? byte_view(packed_) : content;
-        if (kind == chunk_kind::objects) {
-            whole_.add(stored);
-            ++count_;
-        }
-        bytes header = record_header(at_, size_, kind, pays ? codec::lz4 : codec::none,
-                                     content.size(), stored);
-        std::array<byte_view, 2> parts{header, stored};
-        auto written = out_ ? out_->append_all(parts) : result<void>();
-        if (written) size_ += header.size() + stored.size();
-        return written;
-    }
-
-    disk& files_;
-    log_index at_;
-    image_format format_;
-    bytes header_;
-    image_chunks chunks_;
-    bytes packed_; // the chunk before: memory for the next one
-    std::unique_ptr<file> out_;
-    std::uint64_t size_ = 0;
-    std::uint64_t count_ = 0; // of chunks
-    whole_hash whole_;
-    bool ended_ = false;
-};
 
 std::optional<log_index> parse_snapshot_name(std::string_view name) {
     auto number = number_in_name("snapshot", name);
@@ -328,8 +218,10 @@ private:
 
 class snapshot_files final : public snapshot_store {
 public:
-    snapshot_files(disk& files, loop& event_loop, std::vector<snapshot_info> kept, std::shared_ptr<disk_budget> budget, disk_use use)
-        : files_(files), loop_(event_loop), kept_(std::move(kept)), budget_(std::move(budget)), use_(use) {}
+    snapshot_files(disk& files, loop& event_loop, std::vector<snapshot_info> kept,
+                   std::shared_ptr<disk_budget> budget, disk_use use)
+        : files_(files), loop_(event_loop), kept_(std::move(kept)), budget_(std::move(budget)),
+          use_(use) {}
 
     void write_later(state_image image, std::function<void(result<snapshot_info>)> done) override {
         WEFT_CHECK(!job_);
@@ -339,7 +231,8 @@ public:
         if (budget_) budget_->measure();
         const bool surely_fits = !budget_ || budget_->fits(disk_use::growth, 2 * bound);
         job_.emplace(files_, image, std::move(done), budget_);
-        if (!surely_fits || !job_->claim.add(use_, bound)) job_->trial.emplace(files_, std::move(image));
+        if (!surely_fits || !job_->claim.add(use_, bound))
+            job_->trial.emplace(files_, std::move(image));
         loop_.post([this, alive = std::weak_ptr(alive_)] {
             if (!alive.expired()) job_->trial ? measure_some() : begin();
         });
@@ -569,6 +462,19 @@ private:
 
 } // namespace
 
+snapshot_format::whole_hash::whole_hash() : state_(XXH3_createState(), XXH3_freeState) {
+    XXH3_128bits_reset(state_.get());
+}
+
+void snapshot_format::whole_hash::add(byte_view stored) {
+    XXH3_128bits_update(state_.get(), stored.data(), stored.size());
+}
+
+std::array<std::uint64_t, 2> snapshot_format::whole_hash::words() const {
+    XXH128_hash_t hash = XXH3_128bits_digest(state_.get());
+    return {hash.low64, hash.high64};
+}
+
 std::string snapshot_name(log_index at) {
     return numbered_name("snapshot", static_cast<std::uint64_t>(at));
 }
@@ -609,7 +515,8 @@ result<std::vector<snapshot_info>> list_snapshots(disk& files) {
     return kept;
 }
 
-result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_loop, std::shared_ptr<disk_budget> budget, disk_use use) {
+result<std::unique_ptr<snapshot_store>>
+open_snapshots(disk& files, loop& event_loop, std::shared_ptr<disk_budget> budget, disk_use use) {
     auto names = files.list();
     if (!names) return fail(names.error());
     for (const std::string& name : *names) {
@@ -620,7 +527,8 @@ result<std::unique_ptr<snapshot_store>> open_snapshots(disk& files, loop& event_
     }
     auto kept = list_snapshots(files);
     if (!kept) return fail(kept.error());
-    return std::make_unique<snapshot_files>(files, event_loop, std::move(*kept), std::move(budget), use);
+    return std::make_unique<snapshot_files>(files, event_loop, std::move(*kept), std::move(budget),
+                                            use);
 }
 
 struct snapshot_source::position {

@@ -1,8 +1,8 @@
 #pragma once
 #include "base/compress.hpp"
 #include "base/env.hpp"
-#include "replica/storage/snapshot_store.hpp"
 #include "replica/storage/disk_budget.hpp"
+#include "replica/storage/snapshot_store.hpp"
 
 #include <functional>
 #include <memory>

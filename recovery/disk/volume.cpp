@@ -108,6 +108,9 @@ public:
     [[nodiscard]] bool lacks_room() const override {
         return log_.full() || (files_.lacks_room() && files_.copies_end() == 0);
     }
+    [[nodiscard]] std::uint64_t blocked_copies_bytes() const override {
+        return files_.blocked_copies_bytes();
+    }
     void reclaim(bool is_low) override {
         files_.reclaim(is_low);
         if (files_.should_clean()) work_soon();

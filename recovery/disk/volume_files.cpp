@@ -182,6 +182,7 @@ void volume_files::clean_slice() {
 
 // Copies that found no space would wait before all later records, also before the removals that make room.
 bool volume_files::claim_copies(std::uint64_t end) {
+    blocked_copies_bytes_ = 0;
     if (!budget_ || !budget_->is_tight()) return true;
     std::uint64_t size = 0;
     for (const volume_file* file = index_.first_from(0); file != nullptr;
@@ -189,11 +190,13 @@ bool volume_files::claim_copies(std::uint64_t end) {
         if (file->directory == nullptr) continue;
         if (file->named_at <= end) size += volume_file_cost;
         for (std::size_t at = 0; at < file->extents.size(); ++at) {
-            if (file->extents[at].position < end) size += file->extents[at].end - file->start_of(at);
+            if (file->extents[at].position < end)
+                size += file->extents[at].end - file->start_of(at);
         }
     }
     budget_->measure();
     lacks_room_ = size > 0 && !copies_.add(disk_use::cleaning, size);
+    if (lacks_room_) blocked_copies_bytes_ = size;
     return !lacks_room_;
 }
 

@@ -49,6 +49,7 @@ public:
 
     // As in area_store.
     [[nodiscard]] bool lacks_room() const { return lacks_room_; }
+    [[nodiscard]] std::uint64_t blocked_copies_bytes() const { return blocked_copies_bytes_; }
     void reclaim(bool is_low) {
         is_disk_low_ = is_low;
         lacks_room_ = false;
@@ -95,6 +96,7 @@ private:
     std::shared_ptr<disk_budget> budget_;
     disk_claim copies_; // of the segment that is being cleaned
     bool lacks_room_ = false;
+    std::uint64_t blocked_copies_bytes_ = 0;
     bool is_disk_low_ = false;
 };
 

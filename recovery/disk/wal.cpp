@@ -330,8 +330,8 @@ version_vector wal::floor() const {
     return segments_.empty() ? version_vector{} : segments_.front().before;
 }
 
-wal::droppable wal::find_cut(log_index before, const version_vector& seen,
-                             std::uint64_t bytes_max, bool is_exact) const {
+wal::droppable wal::find_cut(log_index before, const version_vector& seen, std::uint64_t bytes_max,
+                             bool is_exact) const {
     droppable out;
     out.oldest = out.first = out.needed = first();
     out.floor = floor();
@@ -370,7 +370,13 @@ void wal::drop_later(log_index before) {
 // Removes one segment at a time, each durably. Waits for a running sync, which holds indexes of segments.
 void wal::drop_next() {
     if (!started_ || dropping_ || sync_.running || broken_ || closed_) return;
-    if (unsynced_ == 0 || segments_[1].first > drop_before_) return;
+    if (segments_.size() < 2 || segments_[1].first > drop_before_) return;
+    if (unsynced_ == 0) { // the segment has ended during a sync, and no further write may come
+        return loop_.post([this, alive = std::weak_ptr(alive_)] {
+            if (!alive.expired() && !sync_.running && !broken_ && !closed_ && unsynced_ == 0)
+                start_sync();
+        });
+    }
     if (auto removed = files_.remove(segments_.front().name); !removed) {
         if (!std::exchange(drop_failure_reported_, true))
             events_.on({severity::warning, "log.not_dropped", to_string(removed.error())});

@@ -114,8 +114,8 @@ public:
     log_index seek(const version_vector& have) const override;
     log_index first() const override;
     version_vector floor() const override;
-    droppable find_cut(log_index before, const version_vector& seen,
-                       std::uint64_t bytes_max, bool is_exact) const override;
+    droppable find_cut(log_index before, const version_vector& seen, std::uint64_t bytes_max,
+                       bool is_exact) const override;
     void drop_later(log_index before) override; // before the start: at the first sync after it
     log_index end() const override { return log_index{end_}; }
     log_index durable_end() const override { return log_index{durable_end_}; }

@@ -12,7 +12,6 @@
 #include "replica/member/area_host.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
-#include "replica/member/compaction.hpp"
 
 #include <algorithm>
 
@@ -188,22 +187,6 @@ void replica::release(std::string_view area, std::int64_t timeout_ms,
 result<void> replica::release(std::string_view area, std::int64_t timeout_ms) {
     return blocking_call<void>(*member(),
                                [&](auto answer) { release(area, timeout_ms, std::move(answer)); });
-}
-
-void replica::compact(std::function<void(result<compaction_report>)> done) {
-    if (driver_->closed()) return done(fail(driver_->why_closed()));
-    member()->post_while_open(std::move(done), [area = area_name()](const auto& self,
-                                                                    const auto& answer) {
-        area_set& all = *ties_of(*self).all;
-        std::vector<std::string> names = area.empty() ? all.names() : std::vector<std::string>();
-        names.insert(names.begin(), area);
-        compact_areas(all, std::move(names), answer);
-    });
-}
-
-result<compaction_report> replica::compact() {
-    return blocking_call<compaction_report>(*driver_,
-                                            [&](auto answer) { compact(std::move(answer)); });
 }
 
 // The area may have no channels now.

@@ -358,16 +358,6 @@ public:
     result<snapshot_info> snapshot();
     // The same without waiting; `done` is called once, on the loop, or at once if the replica is closed.
     void snapshot(std::function<void(result<snapshot_info>)> done);
-    // Frees the disk space of deleted and overwritten data now, in logs, snapshots and blocks: docs/disk.md.
-    // It covers all areas, or at a named area only that one, but no attachments. **Afterwards a revert
-    // without an archive cannot go back before this call.** What members, devices and the archive may still
-    // need is kept, and the report names it. Writes go on meanwhile.
-    //
-    //   disk_full   a new snapshot does not fit. All else was done
-    //   outdated    another compaction is under way
-    result<compaction_report> compact();
-    // The same without waiting; `done` is called once, on the loop, or at once if the replica is closed.
-    void compact(std::function<void(result<compaction_report>)> done);
 
     // Checks whether this replica and its peers hold equal states. It recounts the whole state, and compares
     // it with that of `peer`. An empty `peer` means all peers that are linked or configured, and the

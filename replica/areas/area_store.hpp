@@ -53,6 +53,8 @@ public:
     [[nodiscard]] virtual std::uint64_t cleaning_bytes() const = 0;
     // Whether those copies do not fit now.
     [[nodiscard]] virtual bool lacks_room() const = 0;
+    // The size of those that did not fit at the last try; else 0.
+    [[nodiscard]] virtual std::uint64_t blocked_copies_bytes() const = 0;
     // Tries them again. While the disk `is_low`, even a few removed bytes are worth the copying.
     virtual void reclaim(bool is_low) = 0;
 

@@ -2,6 +2,8 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "replica/state/change_codec.hpp"
+#include "replica/state/operation_checks.hpp"
 
 namespace weft {
 
@@ -68,11 +70,19 @@ void durability::note_reserve(bool is_short) {
     report_disk(was_full);
 }
 
-bool durability::admits(std::uint64_t size) {
-    if (disk_full()) return false;
-    if (!options_.disk || !options_.disk->is_tight() || claim_space(disk_use::growth, size))
-        return true;
-    options_.disk->await(size);
+bool durability::admits(byte_view run) {
+    if (is_stuck_) return false;
+    if (!options_.disk || !options_.disk->is_tight()) return true;
+    if (!is_short_ && claim_space(disk_use::growth, run.size())) return true;
+    // A peer's deletions are a way out, too.
+    if (const auto decoded = decode_run(run);
+        decoded && std::ranges::none_of((*decoded)->operations, needs_quota)) {
+        const bool is_large = (*decoded)->operations.size() >= limits::large_deletion_keys;
+        if (claim_space(is_large ? disk_use::deletion : disk_use::small_deletion, run.size()))
+            return true;
+    }
+    if (is_short_) return false;
+    options_.disk->await(run.size());
     note_reserve(true);
     return false;
 }

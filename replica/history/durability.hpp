@@ -3,8 +3,8 @@
 #include "replica/history/acknowledgement.hpp"
 #include "replica/history/open_change.hpp"
 #include "replica/step/step_context.hpp"
-#include "replica/types/options.hpp"
 #include "replica/storage/disk_budget.hpp"
+#include "replica/types/options.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -50,8 +50,12 @@ public:
     [[nodiscard]] bool claim_space(disk_use what, std::uint64_t size) {
         return unlogged_.add(what, size);
     }
-    // Whether a peer's run of that size may be logged. If not, the disk counts as full until it fits.
-    [[nodiscard]] bool admits(std::uint64_t size);
+    // Whether a peer's run may be logged. If not, the disk counts as full until it fits.
+    [[nodiscard]] bool admits(byte_view run);
+    // For own runs. On a low disk it is the strongest, so that the reserve holds more deletions.
+    [[nodiscard]] codec own_codec() const {
+        return options_.disk && options_.disk->is_low() ? codec::zstd : options_.packed;
+    }
     // The driver takes the claims over, with the runs.
     [[nodiscard]] disk_claim& claims() { return unlogged_; }
 

@@ -261,7 +261,7 @@ void history::seal() {
     (void)state();
     incarnation who = own_incarnation();
     known_origin& own = origins_[ids_.id()];
-    shared_bytes run(own_.seal(own.last, who, options_.packed));
+    shared_bytes run(own_.seal(own.last, who, durability_.own_codec()));
     auto header = read_run_header(run.view);
     WEFT_CHECK(header && header->end == own_.next_counter());
     own.who = who;
@@ -477,7 +477,9 @@ void history::retry_held_back(const retried& on_result) {
             shared_bytes run = head->run;
             auto header = read_run_header(run.view);
             WEFT_CHECK(header.has_value()); // it was read when the run came
-            auto taken = take_run(*header, run, false);
+            auto taken = durability_.admits(run.view)
+                             ? take_run(*header, run, false)
+                             : fail(errc::disk_full, "no space for the run");
             if (taken && taken->what == run_outcome::missing_causes) {
                 held_back_.wait_for(origin_id, first, taken->missing);
                 continue;

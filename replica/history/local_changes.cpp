@@ -117,9 +117,8 @@ void find_counted(const object& here, type_id type, std::vector<std::string_view
 } // namespace
 
 local_changes::local_changes(const replica_options& options, member_formats& formats,
-                             const own_ids& ids, durability& durability,
-                             const arbiter& arbiter, history& history,
-                             const initial_sync& initial_sync,
+                             const own_ids& ids, durability& durability, const arbiter& arbiter,
+                             history& history, const initial_sync& initial_sync,
                              std::function<std::string()> unmet_peer)
     : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
       history_(history), initial_sync_(initial_sync), unmet_peer_(std::move(unmet_peer)),

@@ -190,17 +190,12 @@ private:
         std::uint64_t taken_bytes = 0;
         bool is_full = false;
     };
-    // What the open change takes of a tight disk.
-    struct disk_share {
-        std::size_t begun_bytes = 0; // of the open run
-        disk_use use = disk_use::deletion;
-    };
     // Only a device, a state with packed keys and a tight disk have them. One test saves time in each other
     // write.
     struct further_checks {
         bool are_due = false;
         unpacked_blocks unpacked = {};
-        std::optional<disk_share> disk = {};
+        std::optional<disk_use> disk = {}; // on a tight disk: what the open change is so far
     };
     further_checks further_checks_;
     struct {

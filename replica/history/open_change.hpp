@@ -92,6 +92,7 @@ public:
     [[nodiscard]] bool is_sealed() const { return run_.empty(); }
     [[nodiscard]] bool is_full() const; // the run is to be sealed
     [[nodiscard]] std::size_t run_bytes() const { return run_.body_bytes(); }
+    [[nodiscard]] const run_encoder& run() const { return run_; }
     void join(joint_part with) { run_.join(with); } // as in run_encoder
     [[nodiscard]] bytes seal(run_hash previous, const incarnation& who, codec wanted);
     // The dependencies of the newest change.

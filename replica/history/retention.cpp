@@ -122,14 +122,14 @@ void retention::release(log_hold which) {
     if (holds_.erase(which) > 0) cut_wanted_ = true;
 }
 
-std::optional<log_index> retention::search_cut(instant now) {
+std::optional<log_index> retention::search_cut(instant now, bool is_urgent) {
     if (searches_cut_ || now < next_cut_) return std::nullopt;
     next_cut_ = now.after_ms(limits::log_cut_ms);
     cut_wanted_ = false;
     if (full_ && !is_newest_unread_ && snapshots_.size() < limits::snapshots_kept)
         only_newest_ = true;
     if (compaction_ == compaction_phase::keeps_all && !full_) return std::nullopt;
-    if (snapshots_.size() < kept()) {
+    if (snapshots_.size() < (is_urgent && !joins_ ? 1 : kept())) {
         has_cut_ = true; // there is nothing to cut
         return std::nullopt;
     }

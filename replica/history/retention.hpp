@@ -88,8 +88,8 @@ public:
     // Whether the log may be cut at the newest snapshot, however small its segments are.
     [[nodiscard]] bool keeps_only_newest() const { return kept() == 1; }
     // If it is time to look for log that may be dropped: the run before which to look. `cut` takes the
-    // answer.
-    [[nodiscard]] std::optional<log_index> search_cut(instant now);
+    // answer. If writes wait for it (`is_urgent`), one snapshot is enough.
+    [[nodiscard]] std::optional<log_index> search_cut(instant now, bool is_urgent = false);
     // True if the log begins later from here on.
     [[nodiscard]] bool cut(const run_log::droppable& found);
     // What the last answer says of the log that stays only because it is not confirmed.

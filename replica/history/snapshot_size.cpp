@@ -1,5 +1,7 @@
 #include "replica/history/snapshot_size.hpp"
 
+#include "base/compress.hpp"
+#include "base/limits.hpp"
 #include "base/random.hpp"
 
 #include <algorithm>
@@ -7,21 +9,31 @@
 namespace weft {
 namespace {
 
-// Compression leaves of a key about what it does not share with its neighbour.
-std::uint64_t sampled_key_bytes(const keyspace& state, bool is_compressed) {
-    constexpr std::uint64_t samples = 32;
-    constexpr std::uint64_t removal_bytes = 8; // beside the key, with its share of the run's header
+// Of a hundred keys. A removal is little more than its key, and a full disk has it compressed by Zstd.
+std::uint64_t sampled_deletion_bytes(const keyspace& state) {
+    constexpr std::uint64_t samples = 8;
+    constexpr std::uint64_t change_bytes = 150; // its headers in the log
+    constexpr std::uint64_t counted_bytes = 6;  // a counter's removal also says what it has seen
     random_generator random(state.stored_objects());
+    std::uint64_t keys = 0;
     std::uint64_t sum = 0;
     for (std::uint64_t i = 0; i < samples; ++i) {
-        const auto pair = state.keys_from(state.any_key(random.next()), 2);
-        if (pair.empty()) continue;
-        const std::string& key = pair.front();
-        const auto differs =
-            pair.size() == 1 || !is_compressed ? key.begin() : std::ranges::mismatch(key, pair.back()).in1;
-        sum += static_cast<std::uint64_t>(key.end() - differs);
+        const auto batch =
+            state.keys_from(state.any_key(random.next()), limits::large_deletion_keys);
+        if (batch.empty()) continue;
+        byte_writer removals;
+        for (const std::string& key : batch) {
+            removals.u32(0);
+            removals.text(key);
+        }
+        const std::string_view first = batch.front();
+        const auto types = state.types_at({&first, 1});
+        const bool is_plain = !types.empty() && is_register(types.front().kind);
+        keys += batch.size();
+        sum += compress(codec::zstd, removals.view()).size() +
+               (is_plain ? 0 : counted_bytes * batch.size());
     }
-    return removal_bytes + sum / samples;
+    return change_bytes + (keys == 0 ? 0 : sum * limits::large_deletion_keys / keys * 9 / 8);
 }
 
 } // namespace
@@ -38,13 +50,13 @@ std::uint64_t snapshot_size::of(const keyspace& state, std::uint64_t stored_byte
     return static_cast<std::uint64_t>(per_state_byte_ * static_cast<double>(state.state_bytes()));
 }
 
-std::uint64_t snapshot_size::deletion_bytes(const keyspace& state, bool is_compressed) {
+std::uint64_t snapshot_size::deletion_bytes(const keyspace& state) {
     const std::uint64_t keys = state.stored_objects();
     if (keys > sampled_keys_ + sampled_keys_ / 8 || keys < sampled_keys_ / 2) {
-        key_bytes_ = sampled_key_bytes(state, is_compressed);
+        batch_bytes_ = sampled_deletion_bytes(state);
         sampled_keys_ = keys;
     }
-    return keys * key_bytes_;
+    return keys * batch_bytes_ / limits::large_deletion_keys;
 }
 
 } // namespace weft

@@ -12,12 +12,12 @@ public:
     [[nodiscard]] std::uint64_t of(const keyspace& state, std::uint64_t stored_bytes) const;
     // The log that deleting all keys in large changes takes. It reads a few keys, whenever their number has
     // changed much.
-    [[nodiscard]] std::uint64_t deletion_bytes(const keyspace& state, bool is_compressed);
+    [[nodiscard]] std::uint64_t deletion_bytes(const keyspace& state);
 
 private:
     double per_state_byte_ = 0;
     std::uint64_t sampled_keys_ = 0; // how many the state had
-    std::uint64_t key_bytes_ = 0;    // of deleting one
+    std::uint64_t batch_bytes_ = 0;  // of one large deletion
 };
 
 } // namespace weft

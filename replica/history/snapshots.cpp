@@ -16,7 +16,8 @@ void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
     at_newest_ = history_.loaded();
     restart_interval();
     if (options_.was_checked_lately) retention_.trust_older();
-    if (const auto& all = retention_.snapshots(); !all.empty() && all.back().at == history_.loaded_at())
+    if (const auto& all = retention_.snapshots();
+        !all.empty() && all.back().at == history_.loaded_at())
         size_.note(history_.loaded_state_bytes(), all.back().size_bytes);
     is_overdue_ = is_due_by_size();
     // The interval counts across starts: a program may never run that long at a time.
@@ -111,7 +112,8 @@ void snapshots::want_snapshot() {
         bool asked = !next_waiters_.empty();
         if (asked && !grew_since_newest()) {
             const auto& all = retention_.snapshots();
-            if (retention_.compaction() != compaction_phase::none) end_segment(history_.tail().end());
+            if (retention_.compaction() != compaction_phase::none)
+                end_segment(history_.tail().end());
             answer_all(next_waiters_, all.empty() ? snapshot_info{} : all.back());
             return;
         }
@@ -294,7 +296,7 @@ void snapshots::disk_has_space() {
 
 void snapshots::want_log_cut(log_index needed,
                              const std::function<void(find_log_cut&)>& name_seen) {
-    auto before = retention_.search_cut(step_.now);
+    auto before = retention_.search_cut(step_.now, is_log_full());
     if (!before) return;
     find_log_cut asked{std::min(*before, needed), {}, retention_.is_disk_full()};
     asked.is_exact = retention_.keeps_only_newest();

@@ -2,11 +2,11 @@
 #include "replica/history/durability.hpp"
 #include "replica/history/history.hpp"
 #include "replica/history/retention.hpp"
+#include "replica/history/snapshot_size.hpp"
 #include "replica/step/event.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
-#include "replica/history/snapshot_size.hpp"
 
 #include <functional>
 #include <optional>
@@ -141,8 +141,8 @@ private:
     std::vector<callback> next_waiters_;      // wait for the next snapshot
     snapshot_size size_;
     std::uint64_t taken_state_bytes_ = 0;
-    bool is_overdue_ = false;  // one was due at the start, and none was written since
-    bool lacked_room_ = false; // the last one did not fit
+    bool is_overdue_ = false;             // one was due at the start, and none was written since
+    bool lacked_room_ = false;            // the last one did not fit
     std::optional<instant> low_disk_due_; // while the disk is low: when more is given up
 };
 

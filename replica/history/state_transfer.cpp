@@ -65,7 +65,7 @@ void state_transfer::drop_needless(const std::function<bool(replica_id)>& log_re
 
 bool state_transfer::may_fetch() const {
     if (incoming_ && incoming_->at != transfer_phase::receiving) return false;
-    return step_.now >= not_before_ && !durability_.disk_full();
+    return step_.now >= not_before_ && !durability_.is_stuck();
 }
 
 void state_transfer::fetch(session_id link, replica_id from, const std::string& member) {

@@ -240,7 +240,11 @@ std::optional<error> device_intake::why_no_room(const session& s, const run_dema
     }
     if (account.commons->why_all_wait && (demand.adds || !account.commons->takes_removals))
         return account.commons->why_all_wait;
-    if (durability_.disk_full()) return error{errc::disk_full, "the member's disk is full"};
+    const bool has_room =
+        demand.adds ? !durability_.disk_full()
+                    : !durability_.is_stuck() &&
+                          (!options_.disk || options_.disk->fits(disk_use::small_deletion, 0));
+    if (!has_room) return error{errc::disk_full, "the member's disk is full"};
     if (!account.commons->has_room_for_areas && history_.applied().empty())
         return error{errc::over_limit,
                      "the member has too many areas to begin another one for a device"};

@@ -344,8 +344,8 @@ void expiry::poll() {
     bool may_write = has_what_peers_have() && membership_.knows_members() && !holders_.empty();
     const expiry_index& all = history_.objects().expiries();
     // Reports and removals for a few objects at a time would use up the reserve of a full disk.
-    may_write = may_write &&
-                !changes_.is_too_small_to_delete(all.hidden_objects(), all.hidden_bytes());
+    may_write =
+        may_write && !changes_.is_too_small_to_delete(all.hidden_objects(), all.hidden_bytes());
     if (may_write) report();
     const auto first = history_.objects().expiries().first_hidden(holds_.kept_upto());
     outlook_.keeps_moved = holds_.kept_upto().has_value();

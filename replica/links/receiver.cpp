@@ -33,7 +33,7 @@ void receiver::on_runs(session& s, const runs_message& runs) {
         // Events for subscribers carry whole paths, which a run does not repeat. So a small frame may need
         // much memory.
         if (history_.has_many_events() || s.stands_still() || forks_.mends() ||
-            !durability_.admits(run.view.size())) {
+            !durability_.admits(run.view)) {
             s.interest.ask_resend = true;
             continue;
         }
@@ -101,6 +101,10 @@ void receiver::retry_held_back() {
             if (taken && taken->ahead) notify_clock_ahead(header.origin);
             session* s = sessions_.find(from);
             if (s == nullptr) return;
+            if (!taken && taken.error().code == errc::disk_full) {
+                s->interest.ask_resend = true;
+                return;
+            }
             if (!taken) return (void)on_refused_run(*s, header.origin, taken.error());
             peer_entry* entry = sessions_.entry_of(*s);
             if (entry != nullptr && taken->what == run_outcome::applied)

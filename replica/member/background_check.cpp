@@ -17,7 +17,8 @@ constexpr std::size_t checked_at_once_bytes = 256U << 10U;
 
 constexpr std::string_view checked_file = "checked.weft";
 constexpr std::uint64_t check_holds_ms = 86'400'000;
-constexpr std::uint64_t large_directory_bytes = 32U << 20U; // a smaller one is checked at each start
+constexpr std::uint64_t large_directory_bytes = 32U
+                                                << 20U; // a smaller one is checked at each start
 
 } // namespace
 
@@ -57,7 +58,8 @@ void background_check::note_end() {
     if (!is_over) return plan(check_begins_ms);
     byte_writer out;
     out.u64(environment_.time.wall_ms());
-    (void)write_whole(environment_.files, checked_file, out.view()); // or the next start checks again
+    (void)write_whole(environment_.files, checked_file,
+                      out.view()); // or the next start checks again
 }
 
 void background_check::tick() {

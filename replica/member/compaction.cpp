@@ -12,15 +12,16 @@
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/storage/block_store.hpp"
 #include "replica/state/paging/block_source.hpp"
+#include "replica/storage/block_store.hpp"
 
 #include <algorithm>
 
 namespace weft {
 namespace {
 
-constexpr std::int64_t compaction_wait_ms = 3'000; // for confirmations, and for readers of old blocks
+constexpr std::int64_t compaction_wait_ms =
+    3'000; // for confirmations, and for readers of old blocks
 
 // What the common area knows of the other members.
 struct member_presence {
@@ -114,7 +115,8 @@ private:
         if (!areas_->is_running()) return finish(fail(why_closed()));
         if (!opened) {
             if (opened.error().code == errc::forbidden) { // a device has lost its grant
-                report_.kept.push_back({name, "files", areas_->store().size_bytes(name), opened.error().detail});
+                report_.kept.push_back(
+                    {name, "files", areas_->store().size_bytes(name), opened.error().detail});
             } else if (opened.error().code != errc::not_held) {
                 note_failure(opened.error());
             }
@@ -132,23 +134,27 @@ private:
     }
 
     void await_confirmations() {
-        const version_vector here = engine_->with_core([](core& c) {
+        const version_vector here = engine_->with_core([this](core& c) {
             c.data.durability.ask_for_sync();
             for (auto& [id, s] : c.links.sessions) {
                 if (s.open) c.links.acks.ask_for_durable(s);
             }
             c.basics.step.again();
+            engine_->see_time();
             return c.data.history.seen();
         });
         auto is_confirmed = [here](core& c) {
+            auto has_all = [&](const auto& e) {
+                return !e.second.open || e.second.their_durable.covers(here);
+            };
             const auto& archived = c.data.marks.archived();
-            return std::ranges::all_of(c.links.sessions,
-                                       [&](const auto& e) {
-                                           return !e.second.open ||
-                                                  e.second.their_durable.covers(here);
-                                       }) &&
-                   (c.basics.options.archive.url.empty() ||
-                    (archived && archived->upto.covers(here)));
+            const bool is_archived =
+                c.basics.options.archive.url.empty() || (archived && archived->upto.covers(here));
+            const bool removes_expired = c.state().expiries().hidden_objects() > 0 &&
+                                         !c.basics.options.is_device() &&
+                                         c.links.expiry.outlook().why.empty();
+            return std::ranges::all_of(c.links.sessions, has_all) && is_archived &&
+                   !removes_expired;
         };
         wait([this, is_confirmed] { return engine_->with_core(is_confirmed); },
              &compaction::take_snapshot, areas_->now().after_ms(compaction_wait_ms));
@@ -162,10 +168,12 @@ private:
                 engine_->with_core([&](core& c) {
                     c.data.snapshots.set_compaction(compaction_phase::keeps_all);
                     c.data.snapshots.doubt_newest();
-                    c.data.snapshots.take([weak = weak_from_this(), answer](const result<snapshot_info>& taken) {
-                        if (auto self = weak.lock(); self && taken) self->newest_ = taken->at;
-                        answer(taken);
-                    });
+                    expired_bytes_ = c.state().expiries().hidden_bytes();
+                    c.data.snapshots.take(
+                        [weak = weak_from_this(), answer](const result<snapshot_info>& taken) {
+                            if (auto self = weak.lock(); self && taken) self->newest_ = taken->at;
+                            answer(taken);
+                        });
                 });
             },
             &compaction::read_back);
@@ -260,6 +268,8 @@ private:
     void note_kept_files() {
         const run_log& log = engine_->log();
         log_index explained = log.first();
+        if (expired_bytes_ > 0)
+            keep("expired objects", expired_bytes_, "they are hidden, and not removed yet");
         engine_->with_core([&](core& c) {
             const retention& kept = c.data.snapshots.kept();
             for (const snapshot_info& one : kept.snapshots()) {
@@ -375,7 +385,8 @@ private:
     std::shared_ptr<driver> engine_;
     int tries_ = 0; // of a snapshot
     std::optional<error> lacked_room_;
-    log_index newest_{}; // of the snapshot that was taken
+    log_index newest_{};              // of the snapshot that was taken
+    std::uint64_t expired_bytes_ = 0; // in that snapshot
     block_purge purge_;
 };
 

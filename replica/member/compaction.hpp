@@ -8,7 +8,7 @@
 
 namespace weft {
 
-// As replica::compact, for these areas; the empty name is the common one. On the loop of a running member.
+// As weft::compact, for these areas; the empty name is the common one. On the loop of a running member.
 // `done` is called once.
 void compact_areas(area_set& areas, std::vector<std::string> names,
                    std::function<void(result<compaction_report>)> done);

@@ -3,6 +3,7 @@
 #include "replica/areas/area_report.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/status_report.hpp"
 #include "replica/storage/block_store.hpp"
 
 #include <algorithm>
@@ -84,24 +85,29 @@ void disk_guard::tick() {
 
 void disk_guard::count_demand() {
     disk_demand all;
-    auto add = [&all](const std::string& area, std::uint64_t snapshot, std::uint64_t deletion) {
+    auto add = [&all](const std::string& area, std::uint64_t snapshot, std::uint64_t deletion,
+                      std::uint64_t keys) {
         all.deletion_bytes += deletion;
         if (snapshot <= all.snapshot_bytes) return;
         all.snapshot_bytes = snapshot;
         all.largest_area = area;
+        all.has_keys = keys > 0;
     };
     auto add_open = [&](driver& engine, core& c) {
         if (engine.closed()) return;
         snapshot_size& size = c.data.snapshots.size();
-        add(engine.area(), c.data.snapshots.expected_bytes(), size.deletion_bytes(c.state(), engine.options().packed != codec::none));
+        add(engine.area(), c.data.snapshots.expected_bytes(), size.deletion_bytes(c.state()),
+            users_objects(c.state()));
     };
     auto add_closed = [&](const std::string& name, const area_summary& closed) {
         const std::uint64_t snapshot = snapshot_bytes_of(closed);
-        add(name, snapshot, std::min(snapshot, closed.objects * closed_key_bytes));
+        add(name, snapshot, std::min(snapshot, closed.objects * closed_key_bytes), closed.objects);
     };
     if (!run_replica_task([&] { for_each_area(areas_, areas_.member(), add_open, add_closed); }))
         return;
     all.cleaning_bytes = areas_.store().cleaning_bytes();
+    all.blocked_copies_bytes = areas_.store().blocked_copies_bytes();
+    all.is_read_only = areas_.member().options().read_only;
     budget_.set_demand(std::move(all));
 }
 

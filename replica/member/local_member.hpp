@@ -6,12 +6,12 @@
 #include "replica/devices/device_door.hpp"
 #include "replica/member/background_check.hpp"
 #include "replica/member/contact_file.hpp"
+#include "replica/member/disk_guard.hpp"
 #include "replica/member/endpoints.hpp"
 #include "replica/member/pending_watch.hpp"
 #include "replica/member/pending_work.hpp"
 #include "replica/member/rules_file.hpp"
 #include "replica/storage/vote_store.hpp"
-#include "replica/member/disk_guard.hpp"
 
 #include <functional>
 #include <memory>

@@ -462,7 +462,7 @@ result<void> fresh_start::commit() {
     auto at_end = read_log([this](const shared_bytes& run) { return sorter_->take(run); });
     if (!at_end) return fail(at_end.error());
     if (!*at_end) return {};
-    if (engine_.with_core([](core& c) { return c.data.durability.disk_full(); }))
+    if (engine_.with_core([](core& c) { return c.data.durability.is_stuck(); }))
         return fail(errc::disk_full, "no space to start afresh; free some");
     engine_.with_core([](core& c) { c.data.durability.hold_syncs(true); });
     waits_ = !store_.may_commit() || !engine_.storage().has_written_all();

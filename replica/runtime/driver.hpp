@@ -14,8 +14,8 @@
 #include "replica/runtime/storage_effects.hpp"
 #include "replica/runtime/waited_for.hpp"
 #include "replica/runtime/write_order.hpp"
-#include "replica/types/bundle.hpp"
 #include "replica/storage/disk_budget.hpp"
+#include "replica/types/bundle.hpp"
 
 #include <atomic>
 #include <functional>

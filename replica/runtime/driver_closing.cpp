@@ -1,8 +1,8 @@
 // How a driver ends: cleanly, as if killed, or because its disk failed.
+#include "base/bytes_text.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/area_paging.hpp"
 #include "replica/runtime/driver.hpp"
-#include "base/bytes_text.hpp"
 
 #include <utility>
 
@@ -127,7 +127,8 @@ result<void> driver::end() {
     auto written = has_failed() ? fail(why_closed()) : writes_.write_all_now();
     stop();
     if (!written) return written; // also where no space was left for the identity
-    if (core_->data.history.objects().is_paged()) parts_.log->end_segment_at(parts_.log->end(), false);
+    if (core_->data.history.objects().is_paged())
+        parts_.log->end_segment_at(parts_.log->end(), false);
     if (auto done = parts_.log->close_clean(); !done) return done;
     return parts_.identities->store_last(who, core_->data.ids.is_unsent_only_here());
 }

@@ -10,7 +10,8 @@ bool shutdown_state::request(waiter done) {
 }
 
 std::shared_ptr<void> shutdown_state::begin_work(loop& run, instant limit,
-std::function<void()> at_limit, const std::function<void()>& close) {
+                                                 std::function<void()> at_limit,
+                                                 const std::function<void()>& close) {
     time_limit_ = run.make_timer(std::move(at_limit));
     time_limit_->set(limit);
     // Each piece of work holds this pointer until it is done. The last one to release it closes the driver.

@@ -40,7 +40,8 @@ public:
     [[nodiscard]] bool request(waiter done);
     // Begins all work. Calls `close` once all of it is over and the result is released, and `at_limit` at
     // `limit`.
-    [[nodiscard]] std::shared_ptr<void> begin_work(loop& run, instant limit, std::function<void()> at_limit,
+    [[nodiscard]] std::shared_ptr<void> begin_work(loop& run, instant limit,
+                                                   std::function<void()> at_limit,
                                                    const std::function<void()>& close);
     void cancel_work();
 

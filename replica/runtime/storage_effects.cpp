@@ -53,14 +53,17 @@ void storage_effects::on_unreadable_log(session_id of, const error& why) {
     });
 }
 
-void storage_effects::perform(end_log_segment& what) { parts_.log->end_segment_at(what.at, what.is_forced); }
+void storage_effects::perform(end_log_segment& what) {
+    parts_.log->end_segment_at(what.at, what.is_forced);
+}
 
 void storage_effects::perform(find_log_cut& what) {
     std::uint64_t most = log_bytes_allowed();
     if (what.disk_full) most = std::min(most, parts_.log->size_bytes() / 2);
     const run_log& log = *parts_.log;
     if (!driver_.options().is_device())
-        return driver_.happened(log_cut_found{log.find_cut(what.before, what.seen, most, what.is_exact)});
+        return driver_.happened(
+            log_cut_found{log.find_cut(what.before, what.seen, most, what.is_exact)});
     // A device cannot give its state in place of its runs. So unconfirmed runs stay in any case, and
     // confirmed ones stay while there is room, because a restored member may need them again.
     most = std::min(most, driver_.host().confirmed_bytes_max());
@@ -157,8 +160,11 @@ void storage_effects::perform(read_state& what) {
 }
 
 void storage_effects::perform(stage_state& what) {
+    // A small state may use the reserve, with the snapshot that it becomes: it may bring the deletions.
+    const std::uint64_t whole = what.what.snapshot.size;
     if (const auto& budget = driver_.options().disk;
-        budget && !budget->fits(disk_use::growth, what.data.view.size()))
+        budget && !budget->fits(disk_use::growth, what.data.view.size()) &&
+        !budget->fits(disk_use::small_deletion, 2 * whole - std::min(whole, what.offset)))
         return driver_.happened(staging_failed{{errc::disk_full, "the disk has no space for it"}});
     auto staged = parts_.transfers->append(what.what, what.offset, what.data.view);
     if (!staged) driver_.happened(staging_failed{staged.error()});

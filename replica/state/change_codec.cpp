@@ -426,6 +426,11 @@ void run_encoder::set_moment(std::int64_t moment) {
     change_at_ = body_.size();
 }
 
+std::size_t run_encoder::packed_change_bytes(codec by) const {
+    if (by == codec::none || change_bytes() < compress_from_bytes) return change_bytes();
+    return std::min(change_bytes(), compress(by, body_.view().subspan(change_at_)).size());
+}
+
 void run_encoder::roll_back_change() {
     body_.shrink_to(change_at_);
     if (wide_at_ >= change_at_) wide_at_ = SIZE_MAX;

@@ -67,6 +67,8 @@ public:
     [[nodiscard]] std::size_t body_bytes() const { return body_.size(); }
     // The encoded size of the open change.
     [[nodiscard]] std::size_t change_bytes() const { return body_.size() - change_at_; }
+    // The same after compression.
+    [[nodiscard]] std::size_t packed_change_bytes(codec by) const;
     // The number of operations in the open change.
     [[nodiscard]] std::uint64_t change_operations() const { return change_operations_; }
     [[nodiscard]] std::uint64_t operations() const { return operations_; } // of ended changes

@@ -55,7 +55,7 @@ struct contested {
 
 struct undo_step; // replica/state/undo_log.hpp
 struct undo_log;
-class cold_keys; // replica/state/paging/cold_keys.hpp
+class cold_keys;    // replica/state/paging/cold_keys.hpp
 struct block_purge; // replica/state/paging/block_source.hpp
 class key_cache;
 class block_sink;

@@ -57,7 +57,7 @@ struct log_read { // answers read_log
     bool for_check = false;
     log_rest rest = {};
 };
-struct snapshot_written { // answers write_snapshot
+struct snapshot_written {        // answers write_snapshot
     snapshot_info what;          // after a failure: the size that did not fit, or else 0
     std::optional<error> failed; // then nothing is left of it
 };

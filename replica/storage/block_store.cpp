@@ -287,7 +287,8 @@ void block_store::retire_files() {
 std::uint64_t block_store::retired_bytes() const {
     const std::lock_guard hold(mutex_);
     std::uint64_t out = 0;
-    for (const open_block_file& one : files_) out += one.content->is_doubtful ? one.content->size.load() : 0;
+    for (const open_block_file& one : files_)
+        out += one.content->is_doubtful ? one.content->size.load() : 0;
     return out;
 }
 

@@ -1,8 +1,8 @@
 #include "replica/storage/disk_budget.hpp"
 
+#include "base/bytes_text.hpp"
 #include "base/check.hpp"
 #include "base/limits.hpp"
-#include "base/bytes_text.hpp"
 
 #include <algorithm>
 
@@ -17,7 +17,8 @@ std::uint64_t less_by(std::uint64_t whole, std::uint64_t part) {
 
 void raise_to(std::atomic<std::uint64_t>& number, std::uint64_t least) {
     std::uint64_t before = number;
-    while (before < least && !number.compare_exchange_weak(before, least)) {}
+    while (before < least && !number.compare_exchange_weak(before, least)) {
+    }
 }
 
 } // namespace
@@ -73,7 +74,10 @@ bool disk_budget::refuses_writes() const {
     return is_short() || !fits(disk_use::growth, refused_bytes_);
 }
 
-void disk_budget::note_refusal(std::uint64_t size) { raise_to(refused_bytes_, size); }
+// If even a usual change does not fit, the disk is full. After a huge one, the usual ones go on.
+void disk_budget::note_refusal(std::uint64_t size) {
+    raise_to(size <= base_bytes() / 2 ? awaited_bytes_ : refused_bytes_, size);
+}
 
 void disk_budget::await(std::uint64_t size) { raise_to(awaited_bytes_, size); }
 
@@ -98,22 +102,39 @@ std::string disk_budget::remedy_without_deleting() const {
 
 std::string disk_budget::remedy() const {
     const std::uint64_t available = available_bytes();
-    if (available < base_bytes() / 3 + deletion_bytes_) return remedy_without_deleting();
+    if (available < base_bytes() / 3 + deletion_bytes_ / 2) return remedy_without_deleting();
     const std::lock_guard hold(mutex_);
-    const std::uint64_t snapshot = snapshot_bytes_;
-    const disk_use use = largest_area_.empty() ? disk_use::snapshot : disk_use::area_snapshot;
-    const std::uint64_t room = less_by(available, floor_bytes(use, UINT64_MAX));
+    const std::string& area = demand_.largest_area;
+    const std::string where = area.empty() ? "the common area" : "area '" + area + "'";
+    const std::uint64_t snapshot = demand_.snapshot_bytes;
+    const disk_use use = area.empty() ? disk_use::snapshot : disk_use::area_snapshot;
+    const std::uint64_t excess =
+        less_by(snapshot, less_by(available, floor_bytes(use, UINT64_MAX)));
+    const std::uint64_t of_copies = less_by(demand_.blocked_copies_bytes, available);
     const std::uint64_t lacking = less_by(low_bytes(), available);
-    const std::string where =
-        largest_area_.empty() ? "the common area" : "area '" + largest_area_ + "'";
-    if (snapshot > room) {
-        return "Deletions work: delete about " + rounded_bytes(snapshot - room) + " of the " +
-               rounded_bytes(snapshot) + " of data in " + where +
-               ", so that a new snapshot fits beside the old one. Or add " +
-               rounded_bytes(std::max(snapshot - room, lacking)) + " to the disk";
+    const std::string add =
+        "add " + rounded_bytes(std::max({excess, of_copies, lacking})) + " to the disk";
+    if (demand_.is_read_only) {
+        return "This member is read-only: " + add +
+               ", or delete data at another member, and then run 'weft reset --from MEMBER' here";
     }
-    return "Deletions work: delete about " + rounded_bytes(lacking) +
-           " of data or of other files, or add that much to the disk";
+    if (excess > 0 && !demand_.has_keys) {
+        return "Nothing is left to delete in " + where + ", but deleted counters and texts keep " +
+               rounded_bytes(snapshot) + " there: " + add;
+    }
+    if (of_copies > excess) {
+        return "Deletions work: delete about " + rounded_bytes(of_copies) +
+               " of the oldest data in named areas, so that the rest of their file can be copied. "
+               "Or " +
+               add;
+    }
+    if (excess == 0) {
+        return "Deletions work: delete about " + rounded_bytes(lacking) +
+               " of this node's data or of other files, or " + add;
+    }
+    return "Deletions work: delete about " + rounded_bytes(excess) + " of the " +
+           rounded_bytes(snapshot) + " of data in " + where +
+           " at this node, so that a new snapshot fits beside the old one. Or " + add;
 }
 
 void disk_budget::follow(std::function<disk_space()> gauge, std::function<void()> on_measured) {
@@ -138,12 +159,12 @@ void disk_budget::poll_now(instant now, disk_claim& written) {
 }
 
 void disk_budget::set_demand(disk_demand what) {
-    // A sample of keys may be far off, and must not take the disk from the data.
-    deletion_bytes_ = std::min(what.deletion_bytes, size_ / 4);
+    // No deletion takes more log than the writes did, so the sample would be wrong.
+    deletion_bytes_ = std::min(what.deletion_bytes, size_ / 2);
     cleaning_bytes_ = std::min(what.cleaning_bytes, size_ / 8);
     snapshot_bytes_ = what.snapshot_bytes;
     const std::lock_guard hold(mutex_);
-    largest_area_ = std::move(what.largest_area);
+    demand_ = std::move(what);
 }
 
 // Claims first and checks afterwards, so that two threads cannot both get the last bytes.

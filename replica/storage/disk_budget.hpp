@@ -25,7 +25,11 @@ struct disk_demand {
     std::uint64_t deletion_bytes = 0; // of log, to delete every key in large changes
     std::uint64_t cleaning_bytes = 0; // to free one segment of the areas' store
     std::uint64_t snapshot_bytes = 0; // of the largest area
+    // The rest is only for the remedy.
     std::string largest_area = {};
+    bool has_keys = true;                   // that area
+    std::uint64_t blocked_copies_bytes = 0; // as in area_store
+    bool is_read_only = false;
 };
 
 // Owns the account of a member's free disk space, and decides what may still be written.
@@ -97,7 +101,7 @@ private:
     std::atomic<bool> is_tight_{false};
     std::atomic<bool> is_low_{false};
     mutable std::mutex mutex_; // for the next
-    std::string largest_area_;
+    disk_demand demand_;
 
     std::function<disk_space()> gauge_;
     std::function<void()> on_measured_;

@@ -17,7 +17,8 @@ struct disk_status {
     // The size of the next snapshot of the largest area. It has to fit beside the present one.
     std::uint64_t snapshot_bytes = 0;
     std::string largest_area; // that area; empty for the common one
-    std::string remedy;       // for people: how to get out of a full disk; empty unless writes are refused
+    std::string
+        remedy; // for people: how to get out of a full disk; empty unless writes are refused
     // While a compaction runs: how many areas it has done, and how many there are. Else both are 0.
     std::uint64_t compacted_areas = 0;
     std::uint64_t areas_to_compact = 0;
@@ -26,12 +27,12 @@ struct disk_status {
 // Files that a compaction could not remove.
 struct kept_files {
     std::string area;        // empty for the common area, and for files that all areas share
-    std::string what;        // "log", "snapshot" or "blocks", or the name of a file
+    std::string what;        // such as "log", "snapshot" or "blocks", or the name of a file
     std::uint64_t bytes = 0; // their size
     std::string why;         // for people: who still needs them
 };
 
-// What replica::compact has done. The sizes are those of logs, snapshots and blocks.
+// What weft::compact has done. The sizes are those of logs, snapshots and blocks.
 struct compaction_report {
     std::uint64_t areas = 0;        // that were compacted, with the common one
     std::uint64_t before_bytes = 0; // when it began

@@ -6,13 +6,13 @@
 #include "replica/types/area_status.hpp"
 #include "replica/types/cache_status.hpp"
 #include "replica/types/devices.hpp"
+#include "replica/types/disk_status.hpp"
 #include "replica/types/options.hpp"
 #include "replica/types/pending.hpp"
 #include "replica/types/snapshot_info.hpp"
 #include "replica/types/state_digest.hpp"
 #include "topology/members.hpp"
 #include "topology/shape.hpp"
-#include "replica/types/disk_status.hpp"
 
 #include <optional>
 #include <string>

@@ -6,6 +6,7 @@
 #include "json/places.hpp"
 #include "json/text.hpp"
 #include "json/values.hpp"
+#include "replica/api/compact.hpp"
 #include "replica/api/verification.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
@@ -185,7 +186,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
         return reply(refusal(
             404, {errc::not_found,
                   "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                  "watch, yjs/KEY, sql, tables, indexes, import, snapshot, compact, backup, revert, verify, "
+                  "watch, yjs/KEY, sql, tables, indexes, import, snapshot, compact, backup, "
+                  "revert, verify, "
                   "claim, reset, void, pending, pending/keys, conflicts, "
                   "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                   "members, members/NAME, topology, primary, health, rights, dr, tokens, "
@@ -528,7 +530,7 @@ void api::snapshot(const http_request& request, const reply_function& reply) {
 }
 
 void api::compact(const http_request& request, const reply_function& reply) {
-    area_of(request).compact([reply](const result<compaction_report>& report) {
+    weft::compact(area_of(request), [reply](const result<compaction_report>& report) {
         reply(report ? ok(json_of(*report)) : refusal(report.error()));
     });
 }

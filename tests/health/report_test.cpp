@@ -110,7 +110,8 @@ BOOST_AUTO_TEST_CASE(a_lone_node_hears_the_true_reason_for_its_long_log) {
     now.status.log_held = {{0, 9, 100, "until there are two snapshots"}};
     now.status.disk.snapshot_bytes = 40ULL << 30U;
     const std::vector<health_finding> found = findings_of(now);
-    BOOST_TEST(found.at(0).text.starts_with("the next snapshot of the common area needs about 40.0 GiB"));
+    BOOST_TEST(
+        found.at(0).text.starts_with("the next snapshot of the common area needs about 40.0 GiB"));
     BOOST_TEST(found.at(1).text.find("other members") == std::string::npos);
     now.status.disk.spare_bytes = 11ULL << 30U;
     now.status.log_held = {{0, 9, 100, "not confirmed by 'b'"}};

@@ -91,7 +91,8 @@ class SmallVolume(Case):
         node = self.open(16 << 20, "--snapshot-log-bytes", "0")
         count, _ = self.fill(node)
         self.assertGreater(count * READING_BYTES, 0.9 * (16 << 20))
-        advice = eventually("advice", lambda: re.search(r"delete about ([\d.]+) (\w+) of the", disk_check(node)["output"]))
+        amount = re.compile(r"delete about ([\d.]+) (\w+) of the")
+        advice = eventually("advice", lambda: amount.search(disk_check(node)["output"]))
         wanted = min(count, int(1.01 * float(advice[1]) * UNITS[advice[2]] / READING_BYTES))
         self.assertEqual(node.ops(*deletions(0, wanted))[0], 200)
         eventually("room", lambda: node.ops(*readings(20_000, 500))[0] == 200)
@@ -123,7 +124,8 @@ class SmallVolume(Case):
         self.assertEqual(refused.returncode, DATA)
         added = int(re.search(r"add (\d+) bytes to this disk", refused.err)[1])
         self.assertLess(added, 1 << 20)
-        subprocess.run([*self.inside, "mount", "-o", f"remount,size={(16 << 20) + added}", self.place / "a"], check=True)
+        larger = f"remount,size={(16 << 20) + added}"
+        subprocess.run([*self.inside, "mount", "-o", larger, self.place / "a"], check=True)
         eventually("deleted", lambda: node.weft("delete", "--prefix", "r:", "--yes").returncode == 0)
         eventually("room", lambda: node.ops(*readings(0, 1_000))[0] == 200)
 

@@ -1,5 +1,6 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/revert.hpp"
+#include "replica/api/compact.hpp"
 #include "tests/sim/area_world.hpp"
 
 #include <algorithm>
@@ -25,7 +26,7 @@ void area_world::compact(std::size_t index, std::uint64_t seed) {
     if (devices_ && random.chance(0.3)) one = &devices_->any(random);
     if (!one->active()) return;
     note(one->name() + " compacts");
-    (*one)->compact([this, one](const result<compaction_report>& done) {
+    weft::compact(**one, [this, one](const result<compaction_report>& done) {
         if (done) return (void)++counts_["compacted"];
         const errc code = done.error().code;
         if (code != errc::closed && code != errc::outdated && code != errc::disk_full &&

@@ -121,7 +121,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_lost_where_features_meet) {
 }
 
 BOOST_AUTO_TEST_CASE(absent_members_devices_and_the_archive_get_everything_despite_compactions) {
-    run_area_worlds({.areas = true, .features = *parse_features("expiry,archive,devices,compaction")}, 16, 4);
+    run_area_worlds(
+        {.areas = true, .features = *parse_features("expiry,archive,devices,compaction")}, 16, 4);
 }
 
 // Without steps the common area has no text, which would show that no member is of an old release.

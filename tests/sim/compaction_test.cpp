@@ -1,6 +1,6 @@
-#include "tests/sim/crash_images.hpp"
 #include "tests/sanitized.hpp"
 #include "tests/sim/archiving_office.hpp"
+#include "tests/sim/crash_images.hpp"
 #include "tests/sim/device_story.hpp"
 #include "tests/sim/readings.hpp"
 
@@ -37,14 +37,16 @@ void expect_readings(host& at, std::string_view area, std::uint64_t count) {
 
 std::string file_with(host& at, const std::string& text) {
     for (const std::string& name : at.directory().names()) {
-        if (as_text(at.directory().contents(name)).find(text) != std::string_view::npos) return name;
+        if (as_text(at.directory().contents(name)).find(text) != std::string_view::npos)
+            return name;
     }
     return "";
 }
 
 std::string reasons_of(const compaction_report& report) {
     std::string out;
-    for (const kept_files& one : report.kept) out += one.area + " " + one.what + ": " + one.why + "\n";
+    for (const kept_files& one : report.kept)
+        out += one.area + " " + one.what + ": " + one.why + "\n";
     return out;
 }
 
@@ -129,8 +131,8 @@ BOOST_AUTO_TEST_CASE(nothing_goes_unasked_and_an_area_can_be_compacted_alone) {
     BOOST_TEST(a->area("site").status()->log_first > 0U);
 
     std::optional<error> second;
-    a->compact([](const result<compaction_report>&) {});
-    a->compact([&](const result<compaction_report>& done) { second = done.error(); });
+    compact(*a, [](const result<compaction_report>&) {});
+    compact(*a, [&](const result<compaction_report>& done) { second = done.error(); });
     s.wait_until([&] { return second.has_value(); });
     BOOST_TEST((second->code == errc::outdated));
     BOOST_REQUIRE(a.stop());
@@ -156,7 +158,8 @@ BOOST_AUTO_TEST_CASE(a_power_cut_at_any_operation_loses_nothing) {
                 opened.options().cache_bytes = cache_bytes;
                 opened.replace_directory(std::move(image));
                 story::start(opened);
-                for (const std::string_view area : compacted_areas) expect_readings(opened, area, 60);
+                for (const std::string_view area : compacted_areas)
+                    expect_readings(opened, area, 60);
                 BOOST_REQUIRE(!reported(opened, "file.missing"));
                 BOOST_REQUIRE_EQUAL(reasons_of(must_be(compact_at(aside, opened))), "");
                 BOOST_REQUIRE_EQUAL(file_with(opened, letters_of(200, 7).substr(50, 24)), "");
@@ -179,7 +182,9 @@ BOOST_AUTO_TEST_CASE(a_snapshot_that_does_not_read_back_costs_no_other_file) {
     a.on_event = [&](const log_event& event) {
         if (event.what != "snapshot.written") return;
         auto names = a.directory().names();
-        std::erase_if(names, [](const std::string& name) { return !name.starts_with("snapshot-") || !name.ends_with(".weft"); });
+        std::erase_if(names, [](const std::string& name) {
+            return !name.starts_with("snapshot-") || !name.ends_with(".weft");
+        });
         bytes content = a.directory().contents(names.back());
         content[content.size() / 2] ^= std::byte{1};
         a.directory().alter(names.back(), std::move(content));
@@ -210,7 +215,8 @@ BOOST_AUTO_TEST_CASE(the_log_stays_for_an_absent_member_until_it_has_it) {
             BOOST_REQUIRE(a.stop());
             s.start(a);
         }
-        const std::string why = restarts ? " log: not confirmed by 'sim:b'\n" : " log: not confirmed by 'b'\n";
+        const std::string why =
+            restarts ? " log: not confirmed by 'sim:b'\n" : " log: not confirmed by 'b'\n";
         BOOST_TEST(reasons_of(must_be(compact_at(s, a))) == why + "site" + why);
         s.start(b);
         s.run_ms(10'000);
@@ -269,7 +275,8 @@ BOOST_AUTO_TEST_CASE(a_device_keeps_its_changes_and_gets_those_of_a_compacted_me
     s.add_in(tab, "site");
     s.expect_count(s.hub, "site", 2);
     s.run_ms(3'000);
-    BOOST_TEST(reasons_of(must_be(compact_at(s, tab))) == "site log: in case a member is restored\n");
+    BOOST_TEST(reasons_of(must_be(compact_at(s, tab))) ==
+               "site log: in case a member is restored\n");
 
     BOOST_REQUIRE(tab.stop());
     write_readings(s, s.hub, "site", 100);
@@ -285,6 +292,32 @@ BOOST_AUTO_TEST_CASE(a_device_keeps_its_changes_and_gets_those_of_a_compacted_me
     s.expect_count(s.hub, "site", 7, 120'000);
     s.run_ms(10'000);
     expect_readings(tab, "site", 100);
+}
+
+BOOST_AUTO_TEST_CASE(a_device_with_a_full_log_writes_again_after_a_compaction_and_an_upload) {
+    device_story s;
+    host& tab = s.machine_for("tab", s.invite("tab", {.grants = {.write = {"site"}}}));
+    tab.options().log_bytes_max = 10'000;
+    s.start(tab);
+    s.add_in(s.hub, "site");
+    s.expect_count(tab, "site", 1);
+    for (host* one : {&s.hub, &s.other}) one->kill(false);
+    write_readings(s, tab, "site", 100);
+    must_be(compact_at(s, tab));
+    BOOST_TEST((tab->area("site").counter("n").increment().error().code == errc::over_budget));
+    for (host* one : {&s.hub, &s.other}) s.start(*one);
+    s.wait_until([&] { return tab->area("site").counter("n").increment().has_value(); }, 120'000);
+}
+
+BOOST_AUTO_TEST_CASE(a_value_that_has_just_expired_goes_too) {
+    story s;
+    host& a = open_recorder(s, unlimited_cache);
+    const std::string secret = letters_of(24, 1);
+    must_be(a->lww_register<std::string>("k").set(secret));
+    must_be(a->lww_register<std::string>("k").expire_after(std::chrono::milliseconds(1'500)));
+    s.run_ms(1'501);
+    BOOST_TEST(reasons_of(must_be(compact_at(s, a))) == "");
+    BOOST_TEST(file_with(a, secret) == "");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

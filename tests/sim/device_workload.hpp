@@ -29,7 +29,9 @@ public:
     // With `is_whole`, it must have all that the offices have.
     void check_restore(host& copy, bool is_whole);
     [[nodiscard]] std::vector<host*> holders(const std::string& area) const; // that do not wait
-    [[nodiscard]] host& any(random_generator& random) const { return *devices_[random.below(devices_.size())].machine; }
+    [[nodiscard]] host& any(random_generator& random) const {
+        return *devices_[random.below(devices_.size())].machine;
+    }
     [[nodiscard]] bool waits_in(const std::string& area) const; // then members keep it open
     // Whether one keeps asking, because the archive has its changes behind a hole.
     [[nodiscard]] bool asks_for_holders() const;

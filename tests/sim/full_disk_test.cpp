@@ -1,5 +1,5 @@
-#include "tests/sim/readings.hpp"
 #include "replica/runtime/driver.hpp"
+#include "tests/sim/readings.hpp"
 
 // Disks that are small, or full of something else.
 namespace weft::sim {
@@ -21,7 +21,7 @@ host& on_small_disk(story& s, const std::string& name, const std::vector<std::st
 int rewrite(story& s, host& where, int times, int pause_ms = 100) {
     int refused = 0;
     for (int i = 0; i < times; ++i) {
-        std::string content(1'000, static_cast<char>('a' + i % 26));
+        const std::string content = letters_of(1'000, static_cast<std::uint64_t>(s.now_ms()));
         auto done = where->lww_register<std::string>("k" + std::to_string(i % 10)).set(content);
         if (!done) BOOST_TEST((done.error().code == errc::disk_full), to_string(done.error()));
         refused += done ? 0 : 1;
@@ -83,7 +83,8 @@ BOOST_AUTO_TEST_CASE(a_peers_changes_leave_the_reserve_and_come_after_a_deletion
     s.start(a);
     auto& b = s.open("b", {"a"});
     for (std::uint64_t i = 0; i < 200; ++i) {
-        BOOST_REQUIRE(b->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(1'000, i)));
+        BOOST_REQUIRE(
+            b->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(1'000, i)));
         s.run_ms(50);
     }
     s.run_ms(10'000);
@@ -98,7 +99,55 @@ BOOST_AUTO_TEST_CASE(a_peers_changes_leave_the_reserve_and_come_after_a_deletion
     BOOST_TEST(b->keys("k")->size() == 200 - keys.size());
 }
 
-BOOST_AUTO_TEST_CASE(a_brief_program_is_warned_and_finishes_a_snapshot_before_its_log_is_too_large) {
+BOOST_AUTO_TEST_CASE(runs_that_were_held_back_leave_the_reserve_too) {
+    story s;
+    const std::vector<std::string> names{"a", "b", "c"};
+    for (const std::string& name : names) {
+        std::vector<std::string> others = names;
+        std::erase(others, name);
+        s.start(on_small_disk(s, name, others, 10'000));
+    }
+    s.run_ms(2'000);
+    for (std::uint64_t i = 0; i < 3'000; ++i) {
+        auto key = (*s.all()[i % 3])->lww_register<std::string>("k" + std::to_string(i));
+        (void)key.set(letters_of(i % 7 == 0 ? 8'000 : 500, i));
+        s.run_ms(5);
+    }
+    s.run_ms(20'000);
+    for (const auto& one : s.all()) {
+        const std::string remedy = (*one)->status()->disk.remedy;
+        BOOST_TEST(remedy.starts_with("Deletions work"), remedy);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_full_member_gets_out_by_the_deletions_of_its_peer) {
+    story s;
+    auto& a = s.open("a", {"b"});
+    auto& b = on_small_disk(s, "b", {"a"}, 10'000);
+    s.start(b);
+    for (std::uint64_t i = 0; i < 300; ++i) {
+        (void)b->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(1'000, i));
+        s.run_ms(50);
+    }
+    BOOST_TEST(b->status()->disk.remedy != "");
+    const std::vector<std::string> keys = a->keys("k").value();
+    BOOST_REQUIRE(a->transact([&](transaction& t) {
+        for (const std::string& key : keys) (void)t.remove(key);
+    }));
+    s.expect_equal(120'000);
+    s.wait_until([&] { return b->status()->disk.remedy.empty(); });
+}
+
+BOOST_AUTO_TEST_CASE(a_write_counts_by_its_compressed_size) {
+    story s;
+    auto& a = on_small_disk(s, "a", {}, 0);
+    a.options().packed = codec::lz4;
+    s.start(a);
+    BOOST_TEST(a->lww_register<std::string>("k").set(std::string(2 * disk_bytes, 'x')).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(
+    a_brief_program_is_warned_and_finishes_a_snapshot_before_its_log_is_too_large) {
     story s;
     auto& a = s.add("a", {});
     a.options().snapshot_log_bytes = 5'000;
@@ -122,9 +171,11 @@ BOOST_AUTO_TEST_CASE(a_large_directory_is_checked_once_a_day_across_starts) {
     story s;
     auto& a = s.open("a", {});
     for (std::uint64_t i = 0; i < 14; ++i) {
-        BOOST_REQUIRE(a->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(900'000, i)));
+        BOOST_REQUIRE(
+            a->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(900'000, i)));
         s.run_ms(100);
-        if (i >= 12) BOOST_REQUIRE(outcome_in<snapshot_info>(s, [&](auto done) { a->snapshot(done); }));
+        if (i >= 12)
+            BOOST_REQUIRE(outcome_in<snapshot_info>(s, [&](auto done) { a->snapshot(done); }));
     }
     auto reads_after_a_start = [&] {
         BOOST_REQUIRE(a.stop());

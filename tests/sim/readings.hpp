@@ -1,4 +1,5 @@
 #pragma once
+#include "replica/api/compact.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/story.hpp"
 
@@ -21,7 +22,8 @@ inline std::uint64_t used_bytes(host& of) {
 }
 
 inline result<compaction_report> compact_at(simulation& s, host& at, std::string_view area = "") {
-    return outcome_in<compaction_report>(s, [&](auto done) { at->area(area).compact(done); });
+    replica opened = at->area(area);
+    return outcome_in<compaction_report>(s, [&](auto done) { compact(opened, done); });
 }
 
 } // namespace weft::sim

@@ -28,13 +28,14 @@ enum class feature : std::uint8_t {
     newcomers, // members join a cluster that has data, and clients write defaults at once; needs guards
     attachments,
     devices,
-    revert, // of one area to a backup, in the end; needs the archive
-    outage, // in the end all members fail, and a restored office runs alone; needs the archive
+    revert,     // of one area to a backup, in the end; needs the archive
+    outage,     // in the end all members fail, and a restored office runs alone; needs the archive
     compaction, // members and devices compact, beside all other steps
 };
 inline constexpr std::array<std::string_view, 15> feature_names = {
-    "documents", "expiry",  "archive",   "replace",     "rollback", "majority", "guards",
-    "messages",  "metered", "newcomers", "attachments", "devices",  "revert",   "outage", "compaction"};
+    "documents",   "expiry",  "archive",  "replace", "rollback",
+    "majority",    "guards",  "messages", "metered", "newcomers",
+    "attachments", "devices", "revert",   "outage",  "compaction"};
 using feature_set = std::set<feature>;
 
 // "expiry,archive" or "all"; nothing if a name is unknown.

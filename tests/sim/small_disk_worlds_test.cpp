@@ -11,24 +11,27 @@ class small_disk_world : story {
 public:
     explicit small_disk_world(std::uint64_t seed) : random_(seed), a_(add("a", peers())) {
         size_ = 500'000 + random_.below(2'500'000);
-        value_bytes_ = std::array{8U, 100U, 1'000U, 4'000U}[random_.below(4)];
+        value_bytes_ = std::array{1U, 100U, 1'000U, 4'000U}[random_.below(4)];
         has_random_keys_ = random_.chance(0.4);
         // Beyond 1, the data grows until the disk is full.
         share_ = std::array{0.2, 0.4, 0.55, 0.7, 2.0}[random_.below(5)];
         if (random_.chance(0.6)) areas_.clear();
-        for (std::uint64_t left = random_.below(4); left > 0 || areas_.empty(); left -= left > 0 ? 1 : 0)
+        for (std::uint64_t left = random_.below(4); left > 0 || areas_.empty();
+             left -= left > 0 ? 1 : 0)
             areas_.push_back("site" + std::to_string(areas_.size()));
         a_.options().packed = static_cast<codec>(random_.below(3));
         if (random_.chance(0.5)) a_.options().cache_bytes = size_ / 8;
-        if (random_.chance(0.2)) a_.options().dir_key = encryption_key::of_bytes(noise_of(32, seed));
+        if (random_.chance(0.2))
+            a_.options().dir_key = encryption_key::of_bytes(noise_of(32, seed));
         a_.options().keep_snapshot_room = random_.chance(0.2);
         a_.options().new_cluster = true;
         a_.directory().limit_to(size_);
         start(a_);
         BOOST_TEST_MESSAGE("seed " << seed << ": disk " << size_ << ", values " << value_bytes_
-                                   << ", share " << share_ << ", areas " << areas_.size() << " from '"
-                                   << areas_[0] << "', cache " << a_.options().cache_bytes.value_or(0)
-                                   << ", room " << a_.options().keep_snapshot_room);
+                                   << ", share " << share_ << ", areas " << areas_.size()
+                                   << " from '" << areas_[0] << "', cache "
+                                   << a_.options().cache_bytes.value_or(0) << ", room "
+                                   << a_.options().keep_snapshot_room);
     }
 
     // True if the disk was full for good.
@@ -68,9 +71,8 @@ private:
             BOOST_REQUIRE_MESSAGE(made.error().code == errc::disk_full, to_string(made.error()));
             return fail(made.error());
         }
-        auto durable = outcome_in<void>(*this, [&](auto done) {
-            made->when(ack_level::disk(), 20'000, done);
-        });
+        auto durable = outcome_in<void>(
+            *this, [&](auto done) { made->when(ack_level::disk(), 20'000, done); });
         BOOST_REQUIRE_MESSAGE(durable, "a write was taken, and found no space");
         if (random_.chance(0.003)) crash();
         return {};
@@ -88,19 +90,21 @@ private:
     }
 
     std::string describe_disk() {
-        std::string out = "\n  reserve " + std::to_string(a_->status()->disk.reserve_bytes) + ", free " +
-                          std::to_string(a_.directory().space().free) + "\n ";
+        std::string out = "\n  reserve " + std::to_string(a_->status()->disk.reserve_bytes) +
+                          ", free " + std::to_string(a_.directory().space().free) + "\n ";
         for (const std::string& name : a_.directory().names())
             out += " " + name + " " + std::to_string(a_.directory().contents(name).size());
         for (const std::string& area : areas_) {
             const replica_status now = a_->area(area).status().value();
             out += "\n  '" + area + "': log " + std::to_string(now.log_bytes) + ", " +
                    std::to_string(now.log_bytes_since_snapshot) + " of it since the snapshots";
-            for (const held_snapshot& one : now.snapshots) out += " " + std::to_string(one.what.size_bytes);
+            for (const held_snapshot& one : now.snapshots)
+                out += " " + std::to_string(one.what.size_bytes);
             if (now.snapshot_under_way) out += ", and one under way";
         }
         const std::vector<log_event>& events = a_.events();
-        for (std::size_t at = events.size() - std::min<std::size_t>(events.size(), 4); at < events.size(); ++at)
+        for (std::size_t at = events.size() - std::min<std::size_t>(events.size(), 4);
+             at < events.size(); ++at)
             out += "\n  " + events[at].what + ": " + events[at].text;
         return out;
     }
@@ -117,7 +121,8 @@ private:
         }
         auto done = change(area, [&](transaction& t) {
             for (const reading& one : fresh)
-                (void)t.lww_register<std::string>(one.key).set(letters_of(value_bytes_, one.number));
+                (void)t.lww_register<std::string>(one.key).set(
+                    letters_of(value_bytes_, one.number));
         });
         if (done) model_.insert(model_.end(), fresh.begin(), fresh.end());
         return done;
@@ -140,7 +145,8 @@ private:
     // True if three times the disk went through, and nothing was refused for long.
     bool record_until_refused() {
         const std::uint64_t reading_bytes = value_bytes_ + (has_random_keys_ ? 50 : 25);
-        const auto kept = static_cast<std::size_t>(share_ * static_cast<double>(size_ / reading_bytes));
+        const auto kept =
+            static_cast<std::size_t>(share_ * static_cast<double>(size_ / reading_bytes));
         for (const std::uint64_t last = written_ + 3 * size_ / reading_bytes; written_ < last;) {
             const auto added = patiently([this] { return add_readings(); });
             if (!added) {
@@ -159,7 +165,8 @@ private:
     }
 
     void delete_until_there_is_room() {
-        for (std::uint64_t left = random_.chance(0.5) ? 3'000 : 0; left > 0 && !model_.empty(); --left) {
+        for (std::uint64_t left = random_.chance(0.5) ? 3'000 : 0; left > 0 && !model_.empty();
+             --left) {
             if (!delete_readings(1)) break;
         }
         if (random_.chance(0.5)) crash();
@@ -204,14 +211,17 @@ BOOST_AUTO_TEST_SUITE(small_disks)
 BOOST_AUTO_TEST_CASE(worlds_always_recover_by_deleting) {
     const char* count = std::getenv("WEFT_DISK_SEEDS");
     const char* only = std::getenv("WEFT_DISK_SEED");
-    const std::uint64_t first = only != nullptr ? std::stoull(only) : 1 + tests::this_turn() % 100'000;
+    const std::uint64_t first =
+        only != nullptr ? std::stoull(only) : 1 + tests::this_turn() % 100'000;
     const std::uint64_t seeds_run = only != nullptr    ? 1
                                     : count != nullptr ? std::stoull(count)
                                     : tests::in_parts  ? 3
                                                        : 16;
     std::uint64_t filled = 0;
     for (std::uint64_t seed = first; seed < first + seeds_run; ++seed) {
-        BOOST_TEST_CONTEXT("WEFT_DISK_SEED=" << seed) { filled += small_disk_world(seed).run() ? 1 : 0; }
+        BOOST_TEST_CONTEXT("WEFT_DISK_SEED=" << seed) {
+            filled += small_disk_world(seed).run() ? 1 : 0;
+        }
     }
     BOOST_TEST_MESSAGE(filled << " of " << seeds_run << " disks were full");
     BOOST_TEST(filled >= seeds_run / 8);

@@ -21,6 +21,7 @@
 #include "replica/api/relayed_members.cpp"
 #include "replica/api/replica.cpp"
 #include "replica/api/commit.cpp"
+#include "replica/api/compact.cpp"
 #include "replica/api/device_calls.cpp"
 #include "replica/api/replica_probe.cpp"
 #include "replica/api/reset_calls.cpp"

@@ -1,0 +1,26 @@
+#include "replica/api/compact.hpp"
+
+#include "replica/api/member_loop.hpp"
+#include "replica/member/compaction.hpp"
+
+namespace weft {
+
+void compact(replica& area, std::function<void(result<compaction_report>)> done) {
+    driver& engine = area.engine();
+    const std::shared_ptr<driver> common = engine.closed() ? nullptr : common_driver_of(engine);
+    if (!common) return done(fail(engine.why_closed()));
+    auto begin = [name = area.area_name()](const auto& member, const auto& answer) {
+        area_set& all = *ties_of(*member).all;
+        std::vector<std::string> names = name.empty() ? all.names() : std::vector<std::string>();
+        names.insert(names.begin(), name);
+        compact_areas(all, std::move(names), answer);
+    };
+    common->post_while_open(std::move(done), begin);
+}
+
+result<compaction_report> compact(replica& area) {
+    return blocking_call<compaction_report>(area.engine(),
+                                            [&](auto answer) { compact(area, std::move(answer)); });
+}
+
+} // namespace weft
