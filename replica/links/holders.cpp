@@ -95,7 +95,7 @@ std::string holders::behind(const version_vector& floor) const {
         out += (out.empty() ? "" : ", ") + std::string("the archive");
     if (members_may_return())
         out += (out.empty() ? "" : ", ") + std::string("members that did not come back yet");
-    return out.empty() ? "a member" : out; // one that dials this replica
+    return out.empty() && absent_ ? "a member" : out; // one that dials this replica
 }
 
 std::string holders::fetchers_of(log_index snapshot) const {

@@ -12,6 +12,7 @@ namespace weft {
 namespace {
 
 constexpr std::int64_t disk_tick_ms = 500;
+constexpr std::int64_t refusing_tick_ms = 100; // nobody tells of a file that was removed
 constexpr std::uint64_t closed_key_bytes = 16; // to delete a key of an area that is not sampled
 constexpr std::uint64_t spilled_bytes_max = 256U << 20U;
 
@@ -62,7 +63,9 @@ void disk_guard::on_measured() {
         budget_.is_low() != was_low_ || budget_.is_short() != was_short_ ||
         std::max(available, counted_at_bytes_) - std::min(available, counted_at_bytes_) >
             std::max(budget_.base_bytes() / 4, available / 8);
-    const instant when = areas_.now().after_ms(has_news ? 0 : disk_tick_ms);
+    const instant when = areas_.now().after_ms(has_news                   ? 0
+                                               : budget_.refuses_writes() ? refusing_tick_ms
+                                                                          : disk_tick_ms);
     if (when < due_) timer_->set(due_ = when);
 }
 

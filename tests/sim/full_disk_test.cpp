@@ -68,8 +68,9 @@ BOOST_AUTO_TEST_CASE(a_replica_gets_out_of_a_full_disk_by_itself) {
             a.kill(false);
             s.start(a);
         }
-        s.wait_until([&] { return a.directory().space().free > disk_bytes / 3; }, 2'000);
-        BOOST_TEST(!a->status()->disk_full);
+        s.wait_until(
+            [&] { return a.directory().space().free > disk_bytes / 3 && !a->status()->disk_full; },
+            2'000);
         BOOST_TEST(rewrite(s, a, 20) == 0);
         a.kill(true);
         s.start(a);
