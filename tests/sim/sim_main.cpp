@@ -161,7 +161,7 @@ int usage(const char* wrong) {
         "documents,expiry,archive,replace,rollback,\n"
         "                   "
         "majority,guards,messages,metered,newcomers,attachments,devices,revert,\n"
-        "                   outage\n"
+        "                   outage,compaction\n"
         "  --values         increments of registers, documents and expiry\n"
         "  --devices        honest devices and a liar, with changing grants\n"
         "  --reach          a sparse network under all plans; 4 to 24 members, or --replicas\n"
