@@ -76,7 +76,9 @@ def test_three_languages_read_the_same(contested, chance):
     assert [a[key]["claim"] for key in bids] == wanted
     assert a.collection(Task, "task:")["task:000"].claim.metres == wanted[0]["metres"]
     a.close()
-    in_cpp, in_c = (subprocess.check_output([BUILD / f"tests/resolver_in_{name}", "a"]) for name in ("cpp", "c"))
+    plain = {**os.environ, "LD_PRELOAD": ""}  # a sanitized program brings its own runtime
+    in_cpp, in_c = (subprocess.check_output([BUILD / f"tests/resolver_in_{name}", "a"], env=plain)
+                    for name in ("cpp", "c"))
     assert in_cpp == in_c
     assert [json.loads(line) for line in in_c.splitlines()] == wanted
 
