@@ -20,7 +20,7 @@ void compact(replica& area, std::function<void(result<compaction_report>)> done)
 
 result<compaction_report> compact(replica& area) {
     return blocking_call<compaction_report>(area.engine(),
-                                            [&](auto answer) { compact(area, std::move(answer)); });
+                                            [&](const auto& answer) { compact(area, answer); });
 }
 
 } // namespace weft

@@ -127,7 +127,7 @@ private:
         tries_ = 0;
         if (name.empty()) return await_confirmations();
         call(
-            [&](auto answer) {
+            [&](const auto& answer) {
                 areas_->links().when_linked(name, [answer] { answer(result<void>()); });
             },
             &compaction::await_confirmations);
@@ -164,7 +164,7 @@ private:
         ++tries_;
         newest_ = {};
         call(
-            [this](auto answer) {
+            [this](const auto& answer) {
                 engine_->with_core([&](core& c) {
                     c.data.snapshots.set_compaction(compaction_phase::keeps_all);
                     c.data.snapshots.doubt_newest();
@@ -323,7 +323,7 @@ private:
 
     // Removals are durable only after this.
     void end() {
-        call([this](auto answer) { areas_->member().files().sync_directory_later(answer); },
+        call([this](const auto& answer) { areas_->member().files().sync_directory_later(answer); },
              &compaction::after_sync);
     }
 

@@ -31,7 +31,7 @@ void expect_readings(host& at, std::string_view area, std::uint64_t count) {
     BOOST_REQUIRE_EQUAL(must_be(at->area(area).keys("r:")).size(), count / 10);
     for (std::uint64_t i = 0; i < count; i += 10) {
         auto field = at->area(area).map(reading_key(i)).lww_register<std::string>("v").get();
-        BOOST_REQUIRE(must_be(std::move(field)) == letters_of(200, i));
+        BOOST_REQUIRE(must_be(field) == letters_of(200, i));
     }
 }
 
@@ -81,7 +81,7 @@ BOOST_AUTO_TEST_CASE(no_file_of_a_lone_member_keeps_a_deleted_value) {
                 must_be(in.map("m:" + std::to_string(i)).put("name", letters_of(24, 5'000 + i)));
             must_be(in.map("m:150").put("name", secret()));
             write_readings(s, a, area, 400);
-            must_be(outcome_in<snapshot_info>(s, [&](auto done) { in.snapshot(done); }));
+            must_be(outcome_in<snapshot_info>(s, [&](const auto& done) { in.snapshot(done); }));
         }
         s.run_ms(12'000); // for a checkpoint
         secrets.push_back(letters_of(200, 7).substr(50, 24));
@@ -145,7 +145,8 @@ BOOST_AUTO_TEST_CASE(a_power_cut_at_any_operation_loses_nothing) {
         host& a = open_recorder(s, cache_bytes);
         for (const std::string_view area : compacted_areas) {
             write_readings(s, a, area, 60);
-            must_be(outcome_in<snapshot_info>(s, [&](auto done) { a->area(area).snapshot(done); }));
+            must_be(outcome_in<snapshot_info>(
+                s, [&](const auto& done) { a->area(area).snapshot(done); }));
             s.run_ms(6'000);
             delete_readings(s, a, area, 60);
         }
@@ -176,7 +177,7 @@ BOOST_AUTO_TEST_CASE(a_snapshot_that_does_not_read_back_costs_no_other_file) {
     story s;
     host& a = open_recorder(s, unlimited_cache);
     write_readings(s, a, "", 100);
-    must_be(outcome_in<snapshot_info>(s, [&](auto done) { a->snapshot(done); }));
+    must_be(outcome_in<snapshot_info>(s, [&](const auto& done) { a->snapshot(done); }));
     delete_readings(s, a, "", 100);
     const std::vector<std::string> before = a.directory().names();
     a.on_event = [&](const log_event& event) {
@@ -233,9 +234,9 @@ BOOST_AUTO_TEST_CASE(the_log_stays_for_a_member_that_gets_only_bundles) {
     host& ship = s.open("ship", {});
     auto carry = [&](host& from, host& to) {
         const auto made = must_be(outcome_in<bundle_content>(
-            s, [&](auto done) { from->make_bundle(to.applied(), done); }));
+            s, [&](const auto& done) { from->make_bundle(to.applied(), done); }));
         must_be(outcome_in<bundle_outcome>(
-            s, [&](auto done) { to->take_bundle(encode_bundle(made), done); }));
+            s, [&](const auto& done) { to->take_bundle(encode_bundle(made), done); }));
     };
     add_to(ship, "visits");
     s.run_ms(100);

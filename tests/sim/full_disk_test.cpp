@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(
         s.start(a);
         BOOST_REQUIRE(a->lww_register<std::string>("k").set(letters_of(6'000, run)));
         largest_log_bytes = std::max(largest_log_bytes, a->status()->log_bytes_since_snapshot);
-        BOOST_REQUIRE(outcome_in<void>(s, [&](auto done) { a->engine().finish(done); }));
+        BOOST_REQUIRE(outcome_in<void>(s, [&](const auto& done) { a->engine().finish(done); }));
         a.kill(false);
     }
     BOOST_TEST(reported(a, "snapshot.given_up", "keeps growing"));
@@ -177,7 +177,8 @@ BOOST_AUTO_TEST_CASE(a_large_directory_is_checked_once_a_day_across_starts) {
             a->lww_register<std::string>("k" + std::to_string(i)).set(letters_of(900'000, i)));
         s.run_ms(100);
         if (i >= 12)
-            BOOST_REQUIRE(outcome_in<snapshot_info>(s, [&](auto done) { a->snapshot(done); }));
+            BOOST_REQUIRE(
+                outcome_in<snapshot_info>(s, [&](const auto& done) { a->snapshot(done); }));
     }
     auto reads_after_a_start = [&] {
         BOOST_REQUIRE(a.stop());

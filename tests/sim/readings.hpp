@@ -23,7 +23,7 @@ inline std::uint64_t used_bytes(host& of) {
 
 inline result<compaction_report> compact_at(simulation& s, host& at, std::string_view area = "") {
     replica opened = at->area(area);
-    return outcome_in<compaction_report>(s, [&](auto done) { compact(opened, done); });
+    return outcome_in<compaction_report>(s, [&](const auto& done) { compact(opened, done); });
 }
 
 } // namespace weft::sim

@@ -72,7 +72,7 @@ private:
             return fail(made.error());
         }
         auto durable = outcome_in<void>(
-            *this, [&](auto done) { made->when(ack_level::disk(), 20'000, done); });
+            *this, [&](const auto& done) { made->when(ack_level::disk(), 20'000, done); });
         BOOST_REQUIRE_MESSAGE(durable, "a write was taken, and found no space");
         if (random_.chance(0.003)) crash();
         return {};
@@ -146,7 +146,7 @@ private:
     bool record_until_refused() {
         const std::uint64_t reading_bytes = value_bytes_ + (has_random_keys_ ? 50 : 25);
         const auto kept =
-            static_cast<std::size_t>(share_ * static_cast<double>(size_ / reading_bytes));
+            static_cast<std::size_t>(share_ * static_cast<double>(size_)) / reading_bytes;
         for (const std::uint64_t last = written_ + 3 * size_ / reading_bytes; written_ < last;) {
             const auto added = patiently([this] { return add_readings(); });
             if (!added) {
