@@ -1,3 +1,4 @@
+#include "base/system/process.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/progress_line.hpp"

@@ -1,7 +1,9 @@
 #include "replica/api/compact.hpp"
 
-#include "replica/api/member_loop.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/member/compaction.hpp"
+#include "replica/runtime/driver.hpp"
+#include "replica/runtime/waited_for.hpp"
 
 namespace weft {
 

@@ -75,7 +75,8 @@ private:
     using stage = void (compaction::*)();
 
     // Goes on with `next` once `is_over` holds, or at `until`. Any area may close at any time.
-    void wait(std::function<bool()> is_over, stage next, instant until = instant::never()) {
+    template <class Test>
+    void wait(Test is_over, stage next, instant until = instant::never()) {
         auto self = shared_from_this();
         auto is_ended = [this, is_over = std::move(is_over)] {
             bool out = true;

@@ -1,5 +1,6 @@
 #include "replica/runtime/driver.hpp"
 #include "tests/sim/readings.hpp"
+#include "tests/sim/story.hpp"
 
 // Disks that are small, or full of something else.
 namespace weft::sim {

@@ -1,7 +1,6 @@
 #pragma once
 #include "replica/api/compact.hpp"
 #include "tests/sim/attaching.hpp"
-#include "tests/sim/story.hpp"
 
 // What the tests of compaction and of small disks write.
 namespace weft::sim {

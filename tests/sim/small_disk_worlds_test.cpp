@@ -1,5 +1,6 @@
 #include "tests/sanitized.hpp"
 #include "tests/sim/readings.hpp"
+#include "tests/sim/story.hpp"
 
 #include <deque>
 
