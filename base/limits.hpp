@@ -318,10 +318,10 @@ inline constexpr std::uint64_t disk_reserve_bytes = 256U << 20U;
 // Writes that add data leave a 32nd of the disk free, within these bounds, so that deletions still work.
 inline constexpr std::uint64_t disk_per_deletion_reserve = 32;
 inline constexpr std::uint64_t deletion_reserve_bytes_min = 256U << 10U; // or an 8th of the disk
-inline constexpr std::uint64_t deletion_reserve_bytes_max = 64U << 20U;
+inline constexpr std::uint64_t deletion_reserve_bytes_max = 64U << 20U;  // on large disks
 // When half of that reserve is used, a change has to delete at least so many keys, or so many bytes.
 inline constexpr std::uint64_t large_deletion_keys = 100;
-inline constexpr std::uint64_t large_deletion_bytes = 64U << 10U;
+inline constexpr std::uint64_t large_deletion_bytes = 64U << 10U; // of the state
 // With less free space than this beside the reserve, each change is checked against the disk.
 inline constexpr std::uint64_t disk_tight_bytes = 256U << 20U;
 
