@@ -143,7 +143,9 @@ BOOST_AUTO_TEST_CASE(another_secret_and_plain_text_are_refused_in_both_direction
     const auto stranger =
         start("stranger", {.peers = {"tls+own:safe"}, .tls = secret("other"), .transports = lines});
     wait_for_warning("stranger peer.unreachable tls+own:safe: ");
-    BOOST_TEST(warned().find("another secret") != std::string::npos, warned());
+    BOOST_TEST(warned().find("need the same secret") != std::string::npos, warned());
+    // The office learns the reason from the stranger's alert, so its warning can come later.
+    wait_for_warning("another secret");
     const auto plain = start("plain", {.peers = {"own:safe"}, .transports = lines});
     wait_for_warning("office connections.refused tls+own:safe: a connection is refused: no answer");
     const auto careful = start("careful", {.peers = {"tls+own:open"}, .transports = lines});
