@@ -1,3 +1,4 @@
+#include "bench/support/sqlite_orders.hpp"
 #include "bench/support/support.hpp"
 #include "find/collection.hpp"
 #include "find/sql.hpp" // IWYU pragma: keep
@@ -213,6 +214,70 @@ void late_page(benchmark::State& state, const char* field, std::int64_t job::* m
 }
 BENCHMARK_CAPTURE(late_page, distinct, "due", &job::due)->Iterations(1);
 BENCHMARK_CAPTURE(late_page, ties, "seen", &job::seen)->Iterations(1);
+
+// What do a range and a count cost among a million packed orders? Each customer has 20 orders, placed one after
+// the other, so that the range and the equality read the same ones. Half of all orders are open.
+void packed_orders(benchmark::State& state) {
+    using bench::order;
+    const std::size_t count = bench::sized(1'000'000);
+    bench::scratch place;
+    replica_options options = bench::plain();
+    options.cache_bytes = 32U << 20U;
+    durable_replica r = bench::open(place, "a", options);
+    (void)r->sql("select 1").value();
+    bench::sqlite_orders own(":memory:");
+    for (const char* field : {"customer", "state", "placed"}) {
+        r->add_index("order:", field).value();
+        bench::statement(own.db(), fmt::format("create index by_{0} on o({0})", field).c_str())
+            .run();
+    }
+    auto customer_of = [](std::size_t number) { return "customer " + std::to_string(number / 20); };
+    const auto orders = r->collection<order>("order:");
+    for (std::size_t number = 0; number < count; ++number) {
+        order one = bench::order_of(number);
+        one.customer = customer_of(number);
+        if (number % 2 == 0) one.state = "sent";
+        orders.put(bench::order_key(number), one).value();
+        own.put(bench::order_key(number), one);
+    }
+    random_generator random(1);
+    auto twenty = [&](bool is_range) {
+        const std::size_t number = random.below(count / 20) * 20;
+        const std::int64_t from = bench::order_of(number).placed;
+        const auto placed = where(&order::placed);
+        const auto found = orders.find(is_range ? placed >= from && placed < from + 20
+                                                : where(&order::customer) == customer_of(number));
+        WEFT_CHECK(found->size() == 20);
+        return found->size();
+    };
+    auto compare_counts = [&](const std::string& name, const char* rest, auto... conditions) {
+        bench::statement native(own.db(), fmt::format("select count(*) from o {}", rest).c_str());
+        std::int64_t wanted = 0;
+        auto by_sqlite = [&] {
+            native.ask([&] { wanted = native.number(0); });
+            return wanted;
+        };
+        auto by_collection = [&] { return orders.count(conditions...).value(); };
+        auto by_sql = [&] {
+            return r->sql(fmt::format(R"(select count(*) from "order" {})", rest))
+                ->rows.at(0)
+                .at(0);
+        };
+        WEFT_CHECK(std::cmp_equal(by_collection(), by_sqlite()) && by_sql() == value(wanted));
+        compare_times(state, name, 1, by_collection, by_sqlite);
+        compare_times(state, name + "_sql", 1, by_sql, by_sqlite);
+    };
+    for (auto _ : state) {
+        compare_times(
+            state, "range", 300, [&] { return twenty(true); }, [&] { return twenty(false); });
+        const std::int64_t middle = bench::order_of(count / 2).placed;
+        compare_counts("all", "");
+        compare_counts("equal", "where state = 'open'", where(&order::state) == "open");
+        compare_counts("since", fmt::format("where placed >= {}", middle).c_str(),
+                       where(&order::placed) >= middle);
+    }
+}
+BENCHMARK(packed_orders)->Iterations(1);
 
 // Each question is about another owner, and follows a write.
 void indexed_question(benchmark::State& state) {

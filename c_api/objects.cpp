@@ -57,11 +57,10 @@ finding visit_object(const untyped_handle& at,
 }
 
 void for_each_key(const state_view& now, std::string_view prefix, const member_visitor& visit) {
-    for (key_cursor at(now.objects, prefix); at && at->key.name().starts_with(prefix);
-         at.next_key()) {
-        if (first_shown(at, &now.conflicts) != nullptr)
-            visit(value::lent(value_kind::text, as_bytes(at->key.name())));
-    }
+    for_each_shown_key(now, prefix, {}, [&](std::string_view key) {
+        visit(value::lent(value_kind::text, as_bytes(key)));
+        return true;
+    });
 }
 
 void for_each_member(const found_object& of, std::string_view prefix, const member_visitor& visit) {

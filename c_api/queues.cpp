@@ -52,6 +52,12 @@ public:
         signal();
         return true;
     }
+    // For a queue whose events are made when they are taken. One empty line stands for any number of them.
+    void wake() {
+        std::lock_guard hold(mutex_);
+        if (!end_ && events_.empty()) events_.emplace_back();
+        signal();
+    }
     void put_first(const std::vector<std::string>& lines) {
         std::lock_guard hold(mutex_);
         for (auto line = lines.rbegin(); line != lines.rend(); ++line)
@@ -123,12 +129,20 @@ struct queue_handle final : owned {
         }
         return out;
     }
+    [[nodiscard]] const weft_value* made_event() const try {
+        const member::use open = use();
+        return make();
+    } catch (const error& why) {
+        events->end(why);
+        throw;
+    }
 
     const std::shared_ptr<event_queue> events = std::make_shared<event_queue>();
     std::mutex taking; // keeps the events in order while a change becomes lines
     // Of a watch. A queue keeps no replica open.
     std::weak_ptr<member> of;
     std::weak_ptr<change_feed> feed;
+    std::function<const weft_value*()> make; // as in queue_on_touch
 };
 
 // The queue of weft_log. Never destroyed: a program may exit with open replicas.
@@ -154,6 +168,22 @@ std::function<bool(const log_event&)> queue_of_log(std::string directory) {
                          {"text", is_utf8(event.text) ? event.text : one_line(event.text)},
                          {"directory", directory}}));
     };
+}
+
+weft_queue* queue_on_touch(replica_call& call, const std::string& prefix,
+                           std::function<const weft_value*()> make) {
+    auto queue = std::make_shared<queue_handle>();
+    queue->of = call.handle->of;
+    queue->make = std::move(make);
+    queue->events->wake();
+    auto touches = std::make_shared<std::optional<scoped_subscription>>(
+        must(call.area().on_touch(prefix, [to = queue->events] { to->wake(); })));
+    std::lock_guard hold(call.open->mutex);
+    call.open->watches[queue->events.get()] = [touches, to = queue->events] {
+        touches->reset();
+        to->end({errc::closed, "the replica is closed"});
+    };
+    return static_cast<weft_queue*>(hand_out(queue));
 }
 
 extern "C" weft_code weft_log(weft_queue** out) {
@@ -211,11 +241,15 @@ extern "C" weft_code weft_next(weft_queue* queue, int64_t timeout_ms, const weft
         auto last =
             std::chrono::steady_clock::now() + std::chrono::milliseconds(wait_ms(timeout_ms));
         const weft_value* taken = nullptr;
-        while (taken == nullptr && from->events->wait_until(last)) {
+        for (bool has_time = true;
+             taken == nullptr && has_time && from->events->wait_until(last);) {
             std::lock_guard hold(from->taking);
             std::optional<queued_event> next = from->events->take();
             if (!next) continue;
-            if (const auto* line = std::get_if<std::string>(&*next)) {
+            if (from->make) {
+                taken = from->made_event();
+                has_time = std::chrono::steady_clock::now() < last; // touches may never end
+            } else if (const auto* line = std::get_if<std::string>(&*next)) {
                 taken = hand_out_json(*line);
             } else {
                 from->events->put_first(from->lines_of(std::get<change_event>(*next)));

@@ -103,10 +103,18 @@ public:
         visit_known(found.at, visitor);
     }
     void visit_keys(std::string_view prefix, const member_visitor& visitor) {
+        visit_state([&](const state_view& now) { for_each_key(now, prefix, visitor); });
+    }
+    [[nodiscard]] std::size_t count_keys(std::string_view prefix) {
+        std::size_t out = 0;
+        visit_state([&](const state_view& now) { out = count_shown_keys(now, prefix, false); });
+        return out;
+    }
+    void visit_state(const std::function<void(const state_view&)>& visitor) {
         bool awaits_state = false;
         must(scope().untyped("").inspect([&](const state_view& now, auto) {
             awaits_state = now.awaits_state;
-            for_each_key(now, prefix, visitor);
+            visitor(now);
         }));
         if (awaits_state) refuse_early("not all keys are known");
     }
@@ -221,7 +229,7 @@ extern "C" weft_code weft_count(weft_replica* replica, weft_names path, uint64_t
         std::uint64_t count = 0;
         auto take = [&](const value&) { ++count; };
         if (read.is_of_area()) {
-            read.visit_keys("", take);
+            count = read.count_keys("");
         } else {
             read.visit([&](const found_object& one) {
                 if (one.type.kind == type_kind::list) {
@@ -236,6 +244,13 @@ extern "C" weft_code weft_count(weft_replica* replica, weft_names path, uint64_t
             });
         }
         *out = count;
+    });
+}
+
+extern "C" weft_code weft_count_keys(weft_replica* replica, const char* prefix, uint64_t* out) {
+    return guarded([&] {
+        given(out, "out");
+        *out = reading(replica, nullptr).count_keys(given(prefix, "the prefix"));
     });
 }
 

@@ -1,4 +1,4 @@
-// Records, which are read, written and found by a shape.
+// Records, which are read and written by a shape.
 #include "c_api/records.hpp"
 
 #include "base/limits.hpp"
@@ -9,9 +9,8 @@
 #include "c_api/transactions.hpp"
 #include "c_api/values.hpp"
 #include "crdt/sequence/object_name.hpp"
-#include "find/collection.hpp"
+#include "find/last_write.hpp"
 #include "find/shape_member_path.hpp"
-#include "find/shape_query.hpp"
 #include "json/shapes.hpp"
 
 #include <ranges>
@@ -72,12 +71,16 @@ private:
     std::vector<weft_value> containers_; // that members of the kind `any` hold
 };
 
+} // namespace
+
 weft_value object_of(value_tree& tree,
                      const std::vector<std::pair<std::string_view, weft_value>>& parts) {
     return tree.fields(parts, [](std::string_view, const weft_value& part) { return part; });
 }
 
-} // namespace
+weft_value record_of(value_tree& into, const stored_fields& from, const whole_shape& shape) {
+    return record_reader(into).read(from, shape);
+}
 
 member_tree plain_data_of(const weft_value& from, std::size_t depth) {
     member_tree out;
@@ -171,58 +174,6 @@ extern "C" weft_code weft_read(weft_replica* replica, weft_names path, weft_shap
         weft_value* address = &tree->root;
         *out =
             is_there ? static_cast<const weft_value*>(hand_out(std::move(tree), address)) : nullptr;
-    });
-}
-
-extern "C" weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape,
-                               const char* query, const weft_value** out) {
-    return guarded([&] {
-        given(out, "out");
-        auto by = find<shape_handle>(shape)->shape;
-        replica_call call(replica);
-        shape_query asked = must(
-            parse_query(given(prefix, "the prefix"), by->top, query == nullptr ? "{}" : query));
-        *out = hand_out_value([&](value_tree& tree) {
-            const weak_replica area(call.area());
-            result_gaps gaps;
-            if (asked.only_counts) {
-                const std::size_t count = must(count_objects(area, asked, &gaps));
-                return object_of(tree, {{"count", tree.scalar(count)},
-                                        {"is_complete", tree.scalar(gaps.is_complete)}});
-            }
-            std::vector<std::pair<std::string, weft_value>> records;
-            asked.check = [&, left_out = asked.left_out](const frozen_object& one) {
-                weft_value record{};
-                auto failure = one.with_fields(
-                    [&](const stored_fields& fields) {
-                        record = record_reader(tree).read(fields, *by);
-                    },
-                    left_out.get());
-                if (!failure) records.emplace_back(one.borrowed_key(), record);
-                return failure;
-            };
-            std::optional<page_end> end;
-            if (asked.is_page) {
-                end = must(find_page(area, std::move(asked), {}, &gaps));
-            } else {
-                must(find_objects(area, std::move(asked), {}, &gaps));
-            }
-            auto unreadable = [&](const unreadable_object& one) {
-                return object_of(tree, {{"key", tree.text(one.key)},
-                                        {"field", tree.text(one.field)},
-                                        {"why", tree.text(one.why().detail)}});
-            };
-            std::vector<std::pair<std::string_view, weft_value>> answer{
-                {"records",
-                 tree.fields(records, [](const std::string&, weft_value one) { return one; })},
-                {"unreadable", tree.array(gaps.unreadable, unreadable)},
-                {"is_complete", tree.scalar(gaps.is_complete)}};
-            if (end) {
-                answer.emplace_back("cursor", tree.text(end->cursor));
-                answer.emplace_back("has_more", tree.scalar(end->has_more));
-            }
-            return object_of(tree, answer);
-        });
     });
 }
 

@@ -14,6 +14,12 @@ struct shape_handle final : owned {
     std::shared_ptr<const whole_shape> shape;
 };
 
+// An object with these fields, for the application.
+[[nodiscard]] weft_value
+object_of(value_tree& tree, const std::vector<std::pair<std::string_view, weft_value>>& parts);
+// A map as its shape reads it.
+[[nodiscard]] weft_value record_of(value_tree& into, const stored_fields& from,
+                                   const whole_shape& shape);
 // An argument as fit_to_shape takes it.
 [[nodiscard]] member_tree plain_data_of(const weft_value& from, std::size_t depth = 0);
 // What read_by_shape gave, for the application.

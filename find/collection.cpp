@@ -75,9 +75,7 @@ result<std::size_t> count_objects(const weak_replica& in, const object_query& as
     if (!open) return fail(open.error());
     auto state = state_for_query(**open, asked.prefix, gaps);
     if (!state) return fail(state.error());
-    std::size_t count = 0;
-    matches::each_key(*state, asked, [&count](std::string_view) { ++count; });
-    return count;
+    return matches::count(*state, asked);
 } catch (const unreadable_block& why) {
     return fail(why.error());
 }
@@ -215,6 +213,24 @@ live_objects::on_count(std::function<void(std::size_t)> callback) const {
             callback(*now);
     };
     return (*open)->on_touch(state_->prefix(), std::move(deliver));
+}
+
+result<std::optional<result_gaps>> live_objects::take_changes(std::shared_ptr<const void>& seen,
+                                                              const live_callback& visit) const
+    try {
+    const auto* before = static_cast<const shown_rows*>(seen.get());
+    auto now = state_->now(before);
+    if (!now) return fail(now.error());
+    if (!*now || (*now)->rows.get() == before) return std::nullopt;
+    const shown_rows nothing_yet;
+    for (live_change& one : differences(before != nullptr ? *before : nothing_yet, *(*now)->rows)) {
+        if (one.what != live_change::kind::removed) one.object = (*now)->objects.find_map(one.key);
+        visit(one);
+    }
+    seen = (*now)->rows;
+    return std::move((*now)->gaps);
+} catch (const unreadable_block& why) {
+    return fail(why.error());
 }
 
 result<result_gaps> live_objects::gaps() const {

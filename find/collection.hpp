@@ -41,6 +41,10 @@ public:
     // The same. If the result is empty at first, `begins_empty` is called.
     [[nodiscard]] result<scoped_subscription> on_change(live_callback callback,
                                                         std::function<void()> begins_empty) const;
+    // Gives the differences since the last call with this `seen`, in the caller's thread, and then the gaps.
+    // `seen` is null at first. The gaps are left out if nothing has changed.
+    [[nodiscard]] result<std::optional<result_gaps>> take_changes(std::shared_ptr<const void>& seen,
+                                                                  const live_callback& visit) const;
     // As live_result::gaps.
     [[nodiscard]] result<result_gaps> gaps() const;
     // As live_result::on_gaps.

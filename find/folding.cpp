@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <optional>
 #include <span>
 #include <utility>
 
@@ -213,6 +214,144 @@ bool ends_before_voicing(std::string_view rest) {
     return rest.starts_with("\u3099") || rest.starts_with("\u309A");
 }
 
+const utf8proc_property_t& property_of(char32_t code) {
+    return *utf8proc_get_property(static_cast<utf8proc_int32_t>(code));
+}
+
+// Calls `visit` with the place, the code and the size of each character whose first byte `may_begin` it.
+template <class Filter, class Visit>
+void each_character(std::string_view text, Filter may_begin, Visit visit) {
+    bool has_any = false;
+    for (const char one : text) has_any |= may_begin(static_cast<unsigned char>(one)); // vectorized
+    for (std::size_t at = 0; has_any && at < text.size(); ++at) {
+        if (!may_begin(static_cast<unsigned char>(text[at]))) continue;
+        if (const auto [code, size] = first_character(text.substr(at)); size > 0)
+            visit(at, code, size);
+    }
+}
+
+// Puts the marks behind each letter of a folded text into their canonical order (UAX 15). Folding has taken
+// all letters apart, and has dropped the marks below U+0700.
+void order_marks(std::span<char> folded) {
+    const std::string_view text(folded.data(), folded.size());
+    std::vector<std::pair<int, std::string>> run; // by combining class
+    std::size_t begin = 0;
+    std::size_t end = 0;
+    auto end_run = [&] {
+        if (run.size() > 1) {
+            std::ranges::stable_sort(run, {}, &std::pair<int, std::string>::first);
+            for (const auto& [order, mark] : run) begin += mark.copy(&folded[begin], mark.size());
+        }
+        run.clear();
+    };
+    each_character(
+        text, [](unsigned char lead) { return lead >= 0xDC; },
+        [&](std::size_t at, char32_t code, std::size_t size) {
+            const int order = property_of(code).combining_class;
+            if (order == 0) return;
+            if (at != end) end_run();
+            if (run.empty()) begin = at;
+            run.emplace_back(order, text.substr(at, size));
+            end = at + size;
+        });
+    end_run();
+}
+
+bool ends_with_mark(std::string_view text) {
+    std::size_t last = text.size() - 1;
+    while (last > 0 && is_continuation_byte(text[last])) --last;
+    const auto [code, size] = first_character(text.substr(last));
+    return size > 0 && property_of(code).combining_class != 0;
+}
+
+// Makes fold_for_order of fold_text.
+void finish_for_order(std::string& folded) {
+    order_marks(folded);
+    if (folded.find('\xE2') == std::string::npos) return;
+    std::size_t end = 0;
+    for (std::string_view left = folded; !left.empty();) {
+        const bool is_curly = left.starts_with("\u2018") || left.starts_with("\u2019");
+        folded[end++] = is_curly ? '\'' : left.front();
+        left.remove_prefix(is_curly ? 3 : 1);
+    }
+    folded.resize(end);
+}
+
+// A sort of SQLite cannot be interrupted, so the texts are folded only up to their first difference.
+int compare_in_pieces(std::string_view a, std::string_view b, bool is_for_order) {
+    struct side {
+        std::string_view left;
+        std::string folded = {};
+
+        void fold_more(bool finishes) {
+            if (!folded.empty()) return;
+            while (!left.empty() && (folded.empty() || (finishes && ends_with_mark(folded)))) {
+                std::size_t size = std::min<std::size_t>(8, left.size());
+                while (size < left.size() && is_continuation_byte(left[size])) ++size;
+                append_folded(folded, left.substr(0, size));
+                left.remove_prefix(size);
+            }
+            if (finishes) finish_for_order(folded);
+        }
+    };
+    if (a == b) return 0;
+    for (side one{a}, other{b};;) {
+        one.fold_more(is_for_order);
+        other.fold_more(is_for_order);
+        const std::size_t size = std::min(one.folded.size(), other.folded.size());
+        if (size == 0 || one.folded.compare(0, size, other.folded, 0, size) != 0)
+            return one.folded.compare(other.folded);
+        one.folded.erase(0, size);
+        other.folded.erase(0, size);
+    }
+}
+
+// With the accents that people type for one.
+bool is_apostrophe(char32_t code) {
+    return std::u32string_view(U"'`\u00B4\u02BB\u02BC\u2018\u2019\uFF07\u1FEF\u1FFD").find(code) !=
+           std::u32string_view::npos;
+}
+
+// The other way to type a text, folded: without apostrophes, with symbols such as № and ™ as words of their
+// own, and with ordered marks. Nothing if that is `folded`, the fold_text of it.
+std::optional<std::string> respelled(std::string_view text, std::string_view folded) {
+    std::string plain;
+    std::size_t done = 0;
+    each_character(
+        text,
+        [](unsigned char lead) {
+            return lead == '\'' || lead == '`' || lead == 0xC2 || lead == 0xCA || lead >= 0xE1;
+        },
+        [&](std::size_t at, char32_t code, std::size_t size) {
+            const utf8proc_property_t& about = property_of(code);
+            const bool is_symbol = about.category == UTF8PROC_CATEGORY_SO && about.decomp_type != 0;
+            if (!is_symbol && !is_apostrophe(code)) return;
+            plain += text.substr(done, at - done);
+            if (is_symbol) plain.append(" ").append(text.substr(at, size)).append(" ");
+            done = at + size;
+        });
+    auto may_be_mark = [](char one) { return static_cast<unsigned char>(one) >= 0xDC; };
+    if (done == 0 && std::ranges::count_if(folded, may_be_mark) < 2) return std::nullopt;
+    std::string out = done == 0 ? std::string(folded) : fold_text(plain.append(text.substr(done)));
+    order_marks(out);
+    return out == folded ? std::nullopt : std::optional(std::move(out));
+}
+
+// The longest word comes first, because it rules out most texts.
+std::vector<std::string> words_in(std::string_view folded) {
+    std::vector<std::string> out;
+    bool is_in_word = false;
+    for (std::string_view left = folded; !left.empty();) {
+        const std::string_view one =
+            left.substr(0, std::max<std::size_t>(first_character(left).size, 1));
+        left.remove_prefix(one.size());
+        const bool goes_on = std::exchange(is_in_word, role_of_first(one) != word_role::divider);
+        if (is_in_word) (goes_on ? out.back() : out.emplace_back()) += one;
+    }
+    std::ranges::sort(out, std::greater<>(), &std::string::size);
+    return out;
+}
+
 } // namespace
 
 // `to` always has room for the rest of the text, and for one more short_fold.
@@ -238,53 +377,43 @@ std::string fold_text(std::string_view text) {
 }
 
 int compare_folded(std::string_view a, std::string_view b) {
-    struct side {
-        std::string_view left;
-        std::string folded = {};
+    return compare_in_pieces(a, b, false);
+}
 
-        void fold_more() {
-            while (folded.empty() && !left.empty()) {
-                std::size_t size = std::min<std::size_t>(8, left.size());
-                while (size < left.size() && is_continuation_byte(left[size])) ++size;
-                append_folded(folded, left.substr(0, size));
-                left.remove_prefix(size);
-            }
-        }
-    };
-    if (a == b) return 0;
-    for (side one{a}, other{b};;) {
-        one.fold_more();
-        other.fold_more();
-        const std::size_t size = std::min(one.folded.size(), other.folded.size());
-        if (size == 0 || one.folded.compare(0, size, other.folded, 0, size) != 0)
-            return one.folded.compare(other.folded);
-        one.folded.erase(0, size);
-        other.folded.erase(0, size);
-    }
+std::string fold_for_order(std::string_view text) {
+    std::string out = fold_text(text);
+    finish_for_order(out);
+    return out;
+}
+
+int compare_for_order(std::string_view a, std::string_view b) {
+    return compare_in_pieces(a, b, true);
+}
+
+void append_searchable(std::string& to, std::string_view text) {
+    const std::size_t begin = to.size();
+    append_folded(to, text);
+    const auto other = respelled(text, std::string_view(to).substr(begin));
+    to += ' ';
+    if (other) to.append(*other) += ' ';
 }
 
 search_words::search_words(std::string_view typed) {
     const std::string folded = fold_text(typed);
-    bool is_in_word = false;
-    for (std::string_view left = folded; !left.empty();) {
-        const std::string_view one =
-            left.substr(0, std::max<std::size_t>(first_character(left).size, 1));
-        left.remove_prefix(one.size());
-        const bool goes_on = std::exchange(is_in_word, role_of_first(one) != word_role::divider);
-        if (is_in_word) (goes_on ? words_.back() : words_.emplace_back()) += one;
-    }
-    // The longest word rules out most texts.
-    std::ranges::sort(words_, std::greater<>(), &std::string::size);
+    words_ = words_in(folded);
+    if (const auto other = respelled(typed, folded)) respelled_ = words_in(*other);
 }
 
 bool search_words::are_in(std::string_view folded) const {
-    return std::ranges::all_of(words_, [folded](const std::string& word) {
+    auto begins_some_word = [folded](const std::string& word) {
         std::size_t at = find_word(folded, word, 0);
         while (at != std::string_view::npos &&
                (!begins_word(folded, at) || ends_before_voicing(folded.substr(at + word.size()))))
             at = find_word(folded, word, at + 1);
         return at != std::string_view::npos;
-    });
+    };
+    return std::ranges::all_of(words_, begins_some_word) ||
+           (!respelled_.empty() && std::ranges::all_of(respelled_, begins_some_word));
 }
 
 } // namespace weft

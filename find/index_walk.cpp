@@ -51,9 +51,10 @@ void index_walk::ranks(const rank_probe& first, const std::optional<rank_probe>&
 void index_walk::ranks_from_start(const rank_probe& first, const std::optional<rank_probe>& end,
                                   const member_order& by) {
     const value member = first_member_in(start_->rank, by);
-    const rank_probe split = std::is_lt(compare_as_sql(member, first.rank))
-                                 ? first
-                                 : rank_probe{member, {}, by.descends};
+    const rank_probe at{member, {}, by.descends};
+    const rank_probe& split = rank_less()(at, first)         ? first
+                              : end && rank_less()(*end, at) ? *end
+                                                             : at;
     if (by.descends) {
         ranks(split, end, false, walk_on::before_start);
         ranks(first, split, true, walk_on::stop);
@@ -69,7 +70,7 @@ bool index_walk::with_values(std::span<const value> wanted) {
     return !has_given_up_;
 }
 
-bool index_walk::in_order(const member_order& by) {
+bool index_walk::in_order(const member_order& by, const index_ranges* within) {
     const value& like = by.member.ordered_like;
     const value numbers = -HUGE_VAL;
     const value texts = "";
@@ -87,13 +88,20 @@ bool index_walk::in_order(const member_order& by) {
     // Objects without the field have the member's default. But a NaN has their rank, and reads as null.
     const bool are_nulls_alike =
         (like.kind() != value_kind::real && !like.is_absent()) || by.member.absent == value();
-    if (!by.descends) rank(value(), are_nulls_alike);
-    if (start_ != nullptr) {
-        ranks_from_start(first, end, by);
-    } else {
-        ranks(first, end, by.descends, walk_on::stop);
+    const bool has_nulls = within == nullptr || within->has_null_rank();
+    auto walk_between = [&](const rank_probe& from, const std::optional<rank_probe>& to) {
+        if (start_ != nullptr) return ranks_from_start(from, to, by);
+        ranks(from, to, by.descends, walk_on::stop);
+    };
+    if (has_nulls && !by.descends) rank(value(), are_nulls_alike);
+    if (within == nullptr) {
+        walk_between(first, end);
+    } else if (const rank_range hull = within->hull(); !hull.is_empty()) {
+        std::optional<rank_probe> behind;
+        if (hull.high) behind.emplace(rank_probe{hull.high->rank, {}, hull.high->is_in});
+        walk_between({hull.low.rank, {}, !hull.low.is_in}, behind);
     }
-    if (by.descends) rank(value(), are_nulls_alike);
+    if (has_nulls && by.descends) rank(value(), are_nulls_alike);
     return !has_given_up_;
 }
 

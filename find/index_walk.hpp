@@ -1,4 +1,5 @@
 #pragma once
+#include "find/index_ranges.hpp"
 #include "find/query.hpp"
 #include "replica/state/index_cursor.hpp"
 
@@ -31,7 +32,8 @@ public:
     // Both give false if they have given up. The keys whose field may have one of these values.
     [[nodiscard]] bool with_values(std::span<const value> wanted);
     // All keys that may come before the one that stops it. The member needs struct_member::ordered_like.
-    [[nodiscard]] bool in_order(const member_order& by);
+    // `within`, if not null, are the query's conditions on that member.
+    [[nodiscard]] bool in_order(const member_order& by, const index_ranges* within);
 
 private:
     // It ignores what `take_` says unless the keys are `in_order`.

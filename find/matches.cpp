@@ -13,46 +13,53 @@ constexpr type_id of_map{type_kind::map};
 constexpr std::size_t spare_matches = 1'000;
 constexpr std::size_t cached_matches = 256;
 
-// An index, and the values of which each match has one.
-struct index_lookup {
-    const field_index* index = nullptr;
-    std::span<const value> values = {};
-};
-
-index_lookup lookup_for(const object_query& asked, const keyspace& state) {
-    for (const auto& [field, wanted] : asked.test.equal) {
-        if (const auto* index = index_for(state.indexes(), asked.prefix, field))
-            return {index, {&wanted, 1}};
-    }
-    for (const auto& [field, wanted] : asked.test.among) {
-        if (const auto* index = index_for(state.indexes(), asked.prefix, field))
-            return {index, wanted};
-    }
-    return {};
-}
-
 std::string_view bytes_of_rank(const value& rank) { return as_text(rank.as_binary().value()); }
 
 std::size_t capped_sum(std::size_t a, std::size_t b) { return a + std::min(b, SIZE_MAX - a); }
 
 } // namespace
 
+bool matches::surely_holds(const frozen_state& state, const object_query& asked,
+                           std::string_view key) {
+    const state_view now = state.view();
+    scanned_object found = map_or_first(now.objects, key, &now.conflicts);
+    return found && asked.test.surely_holds({state.part(), std::move(found)});
+}
+
 void matches::each_key(const frozen_state& state, const object_query& asked,
                        const std::function<void(std::string_view key)>& visit) {
-    const state_view now = state.view();
-    const index_lookup by_value = lookup_for(asked, now.objects);
-    if (by_value.index == nullptr) {
+    const query_indexes indexes(asked, state.view().objects);
+    auto take = [&](std::string_view key) {
+        if (surely_holds(state, asked, key)) visit(key);
+        return walk_on::next_key;
+    };
+    const index_ranges* deciding = indexes.deciding();
+    if (const auto unsure = deciding != nullptr ? deciding->unsure_keys() : std::nullopt) {
+        deciding->for_each_sure_key(visit);
+        std::ranges::for_each(*unsure, take);
+    } else if (const auto keys = indexes.keys_in_ranges([](std::size_t) { return true; })) {
+        std::ranges::for_each(*keys, take);
+    } else if (const field_index* index = indexes.by_value()) {
+        (void)index_walk(*index, asked.prefix, SIZE_MAX, take).with_values(indexes.values());
+    } else {
         for (const frozen_object& one : state.objects(asked.prefix)) {
             if (asked.test.surely_holds(one)) visit(one.borrowed_key());
         }
-        return;
     }
-    auto take = [&, part = state.part()](std::string_view key) {
-        scanned_object found = map_or_first(now.objects, key, &now.conflicts);
-        if (found && asked.test.surely_holds({part, std::move(found)})) visit(key);
-        return walk_on::next_key;
-    };
-    (void)index_walk(*by_value.index, asked.prefix, SIZE_MAX, take).with_values(by_value.values);
+}
+
+std::size_t matches::count(const frozen_state& state, const object_query& asked) {
+    if (!asked.test.holds && !asked.test.fails)
+        return count_shown_keys(state.view(), asked.prefix, true);
+    const query_indexes indexes(asked, state.view().objects);
+    const index_ranges* deciding = indexes.deciding();
+    std::size_t out = 0;
+    if (const auto unsure = deciding != nullptr ? deciding->unsure_keys() : std::nullopt) {
+        for (const std::string& key : *unsure) out += surely_holds(state, asked, key) ? 1 : 0;
+        return out + deciding->count_sure_keys();
+    }
+    each_key(state, asked, [&out](std::string_view) { ++out; });
+    return out;
 }
 
 // For an object that does not come behind the start.
@@ -107,7 +114,10 @@ void matches::read_more(const frozen_state& state) {
     const std::string known(horizon_ ? horizon_->key.name() : start_ ? start_->key.name() : "");
     const std::size_t wanted =
         capped_sum(order_.size() + (is_page_ ? 1 : 0), std::max(order_.size(), asked_.count));
-    if (!read_by_index(state, wanted)) read_by_scan(state, wanted, known);
+    const query_indexes indexes(asked_, state.view().objects);
+    if (!read_in_order(state, indexes, wanted) && !read_by_ranges(state, indexes, wanted, known) &&
+        !read_by_values(state, indexes, wanted))
+        read_by_scan(state, wanted, known);
     kept_max_ = SIZE_MAX;
 }
 
@@ -123,63 +133,84 @@ void matches::read_by_scan(const frozen_state& state, std::size_t wanted, std::s
     for (const frozen_object& one : state.objects(asked_.prefix)) add(one);
 }
 
-bool matches::read_by_index(const frozen_state& state, std::size_t wanted) {
-    const state_view now = state.view();
-    const ranked_key* start = start_ ? &*start_ : nullptr;
-    const auto part = state.part();
-    bool is_mostly_shown = asked_.test.fields.empty();
-    auto take = [&](std::string_view key) {
-        // `show` finds such an object in the cache, and so its block is read once.
-        if (is_mostly_shown && order_.size() < cached_matches) {
-            const auto found = state.find_map(key);
-            return found ? add(*found) : walk_on::next_key;
-        }
-        scanned_object found = map_or_first(now.objects, key, &now.conflicts);
-        return found ? add({part, std::move(found)}) : walk_on::next_key;
-    };
-    const index_lookup by_value = lookup_for(asked_, now.objects);
-    const field_index* by_order =
-        asked_.order.empty() || asked_.order[0].is_folded ||
-                asked_.order[0].member.ordered_like == value()
-            ? nullptr
-            : index_for(now.objects.indexes(), asked_.prefix, asked_.order[0].member.field);
-
-    // Whether another way reads at most so many objects.
-    auto is_few = [&](std::size_t count) {
-        if (by_value.index != nullptr &&
-            index_walk(*by_value.index, asked_.prefix, count, [](std::string_view) {
-                return walk_on::next_key;
-            }).with_values(by_value.values))
-            return true;
-        if (asked_.prefix == by_order->prefix()) return by_order->entries().size() <= count;
-        scan_cursor at(now.objects, asked_.prefix, asked_.prefix + '\xFF');
-        for (; at && count > 0; --count) ++at;
-        return !at;
-    };
-    if (by_order != nullptr && wanted < by_order->entries().size()) {
-        // Nobody knows how many entries the prefix and the condition reject. So both ways get a growing
-        // number of steps in turn. A live result must not pay for a long walk again and again.
-        const std::size_t steps_max =
-            8 * wanted + 1'000 + (is_live_ ? 0 : by_order->entries().size() / 8);
-        keep_at_most(wanted);
-        for (std::size_t steps = 2 * wanted + (start_ ? 16 : 8);
-             steps <= steps_max && !is_few(steps / 2); steps *= 4) {
-            if (index_walk(*by_order, asked_.prefix, steps, take, start).in_order(asked_.order[0]))
-                return true;
-        }
+walk_on matches::add_key(const frozen_state& state, std::string_view key, bool is_mostly_shown) {
+    // `show` finds such an object in the cache, and so its block is read once.
+    if (is_mostly_shown && order_.size() < cached_matches) {
+        const auto found = state.find_map(key);
+        return found ? add(*found) : walk_on::next_key;
     }
-    if (by_value.index == nullptr) return false;
-    is_mostly_shown = asked_.test.fields.size() == 1;
+    const state_view now = state.view();
+    scanned_object found = map_or_first(now.objects, key, &now.conflicts);
+    return found ? add({state.part(), std::move(found)}) : walk_on::next_key;
+}
+
+bool matches::read_in_order(const frozen_state& state, const query_indexes& indexes,
+                            std::size_t wanted) {
+    if (asked_.order.empty()) return false;
+    const member_order& by = asked_.order.front();
+    if (by.is_folded || by.key.of || by.member.ordered_like == value()) return false;
+    const field_index* index =
+        index_for(state.view().objects.indexes(), asked_.prefix, by.member.field);
+    if (index == nullptr || wanted >= index->entries().size()) return false;
+    const index_ranges* within = indexes.ranges_in(*index);
+    auto take = [&, is_mostly_shown = asked_.test.fields.empty() ||
+                                      (within != nullptr && within == indexes.deciding())](
+                    std::string_view key) { return add_key(state, key, is_mostly_shown); };
+    // Nobody knows how many entries the prefix and the condition reject. So both ways get a growing number of
+    // steps in turn. A live result must not pay for a long walk again and again.
+    const std::size_t steps_max = 8 * wanted + 1'000 + (is_live_ ? 0 : index->entries().size() / 8);
+    keep_at_most(wanted);
+    for (std::size_t steps = 2 * wanted + (start_ ? 16 : 8);
+         steps <= steps_max && !indexes.reads_few(steps / 2, *index); steps *= 4) {
+        if (index_walk(*index, asked_.prefix, steps, take, start_ ? &*start_ : nullptr)
+                .in_order(by, within))
+            return true;
+    }
+    return false;
+}
+
+bool matches::read_by_ranges(const frozen_state& state, const query_indexes& indexes,
+                             std::size_t wanted, std::string known) {
+    const bool is_by_key = asked_.order.empty();
+    keep_at_most(is_by_key ? wanted : is_live_ ? SIZE_MAX : capped_sum(wanted, spare_matches));
+    // In the order of the keys, the other ways end with the last wanted match. If the range is wide, that
+    // comes soon. So a scan goes on beside the index, whose steps are cheaper.
+    bool has_scanned = false;
+    const auto keys = indexes.keys_in_ranges([&](std::size_t steps) {
+        if (!is_by_key || asked_.count == SIZE_MAX) return true;
+        if (indexes.by_value() != nullptr) return steps / 16 < wanted;
+        auto at = state.objects(asked_.prefix, known).begin();
+        for (std::size_t left = steps / 8; left > 0 && !horizon_ && at != frozen_range::end();
+             ++at) {
+            if ((*at).type() != of_map) continue; // the map of that key may still come
+            add(*at);
+            known = (*at).borrowed_key();
+            --left;
+        }
+        has_scanned = horizon_ || at == frozen_range::end();
+        return !has_scanned;
+    });
+    if (!keys) return has_scanned;
+    const bool is_mostly_shown = asked_.test.is_only_ranges && asked_.test.ranges.size() == 1 &&
+                                 (is_by_key || keys->size() <= wanted);
+    for (auto at = is_by_key ? std::ranges::upper_bound(*keys, known) : keys->begin();
+         at != keys->end() && !(is_by_key && horizon_); ++at)
+        add_key(state, *at, is_mostly_shown);
+    return true;
+}
+
+bool matches::read_by_values(const frozen_state& state, const query_indexes& indexes,
+                             std::size_t wanted) {
+    if (indexes.by_value() == nullptr) return false;
     keep_at_most(is_live_ ? SIZE_MAX
                           : capped_sum(wanted, asked_.order.empty() ? 0 : spare_matches));
-    return index_walk(
-               *by_value.index, asked_.prefix, SIZE_MAX,
-               [&](std::string_view key) {
-                   const walk_on next = take(key);
-                   return asked_.order.empty() ? next : walk_on::next_key;
-               },
-               start)
-        .with_values(by_value.values);
+    auto take = [&](std::string_view key) {
+        const walk_on next = add_key(state, key, asked_.test.fields.size() == 1);
+        return asked_.order.empty() ? next : walk_on::next_key;
+    };
+    return index_walk(*indexes.by_value(), asked_.prefix, SIZE_MAX, take,
+                      start_ ? &*start_ : nullptr)
+        .with_values(indexes.values());
 }
 
 bool matches::is_in_view(const rank_probe& place) const {

@@ -2,6 +2,7 @@
 #include "find/index_walk.hpp"
 #include "find/page_cursor.hpp"
 #include "find/query.hpp"
+#include "find/query_indexes.hpp"
 #include "find/shown_rows.hpp"
 
 #include <memory>
@@ -28,6 +29,8 @@ public:
     // Visits the keys of the objects for which the condition surely holds, in no order, and keeps nothing.
     static void each_key(const frozen_state& state, const object_query& asked,
                          const std::function<void(std::string_view key)>& visit);
+    // How many keys that gives. Where an index or the table of blocks knows it, no object is read.
+    [[nodiscard]] static std::size_t count(const frozen_state& state, const object_query& asked);
 
     [[nodiscard]] const object_query& asked() const { return asked_; }
     // Forgets all, and reads as much of the collection as the result needs.
@@ -46,10 +49,18 @@ public:
 
 private:
     [[nodiscard]] walk_on pass_to_start(const object_rank& rank) const;
+    [[nodiscard]] static bool surely_holds(const frozen_state& state, const object_query& asked,
+                                           std::string_view key);
     [[nodiscard]] ranked_keys::const_iterator behind(const std::optional<ranked_key>& last) const;
     walk_on add(const frozen_object& one);
     void read_more(const frozen_state& state);
-    [[nodiscard]] bool read_by_index(const frozen_state& state, std::size_t wanted);
+    walk_on add_key(const frozen_state& state, std::string_view key, bool is_mostly_shown);
+    [[nodiscard]] bool read_in_order(const frozen_state& state, const query_indexes& indexes,
+                                     std::size_t wanted);
+    [[nodiscard]] bool read_by_ranges(const frozen_state& state, const query_indexes& indexes,
+                                      std::size_t wanted, std::string known);
+    [[nodiscard]] bool read_by_values(const frozen_state& state, const query_indexes& indexes,
+                                      std::size_t wanted);
     void read_by_scan(const frozen_state& state, std::size_t wanted, std::string_view known);
     [[nodiscard]] ranked_keys::const_iterator read_on(const frozen_state& state,
                                                       const std::optional<ranked_key>& last);

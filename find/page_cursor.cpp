@@ -3,11 +3,20 @@
 #include "base/codec.hpp"
 #include "base/frame.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
 void invert_from(std::string& rank, std::size_t begin) {
     for (std::size_t at = begin; at < rank.size(); ++at) rank[at] = static_cast<char>(~rank[at]);
+}
+
+// The cursors of such an order have a zero behind their key, which tells them from those of 0.5.0. That is the
+// same place in the list, so members of 0.5.0 can use them, too.
+bool has_new_folding(const object_query& asked) {
+    return std::ranges::any_of(
+        asked.order, [](const member_order& by) { return by.is_folded && !by.keeps_old_folding; });
 }
 
 } // namespace
@@ -19,8 +28,11 @@ object_rank rank_by(const std::vector<member_order>& order, const frozen_object&
         std::size_t begin = out.size();
         value member = by.member.read(one);
         if (member.is_absent()) break; // unreadable: it might be the first
-        if (const auto text = member.as_text(); text && by.is_folded)
-            member = value(fold_text(*text));
+        if (const auto text = member.as_text(); text && by.key.of) {
+            member = value(by.key.of(*text));
+        } else if (text && by.is_folded) {
+            member = value(by.keeps_old_folding ? fold_text(*text) : fold_for_order(*text));
+        }
         append_in_order(out, member);
         if (begin == 0) first_bytes = out.size();
         if (by.descends) invert_from(out, begin);
@@ -42,21 +54,28 @@ std::string cursor_at(const ranked_key& place, const object_query& asked) {
     for (const member_order& by : asked.order) {
         list.text(by.member.field + by.member.inner);
         list.u8(by.descends ? 1 : 0);
-        list.u8(by.is_folded ? 1 : 0);
+        list.u8(by.key.of ? 2 : by.is_folded ? 1 : 0);
+        if (by.key.of) list.text(by.key.name);
     }
     byte_writer out;
     out.text(as_text(place.rank.as_binary().value_or(byte_view())));
-    out.text(place.key.name());
+    out.text(std::string(place.key.name()).append(has_new_folding(asked) ? 1 : 0, '\0'));
     out.u32(crc32c(out.view(), crc32c(list.view())));
     return to_hex(out.view());
 }
 
-result<std::optional<ranked_key>> start_of(const object_query& asked) {
+result<std::optional<ranked_key>> start_of(object_query& asked) {
     if (asked.cursor.empty()) return std::nullopt;
     const bytes data = parse_hex_bytes(asked.cursor).value_or(bytes());
     byte_reader in(data);
-    ranked_key place{value::of_bytes(in.raw(in.varint())),
-                     child_key({in.text(limits::key_bytes_max), {type_kind::map}})};
+    value rank = value::of_bytes(in.raw(in.varint()));
+    std::string_view key = as_text(in.raw(in.varint())).substr(0, limits::key_bytes_max + 1);
+    if (has_new_folding(asked) && key.ends_with('\0')) {
+        key.remove_suffix(1);
+    } else {
+        for (member_order& by : asked.order) by.keeps_old_folding = true;
+    }
+    ranked_key place{std::move(rank), child_key({key, {type_kind::map}})};
     if (cursor_at(place, asked) == asked.cursor) return place;
     return fail(errc::invalid_argument,
                 "the cursor is not that of a page of '" + asked.prefix +

@@ -46,6 +46,34 @@ bool can_index_find(const struct_member& member, const value& wanted) {
 
 bool is_less_as_sql(const value& a, const value& b) { return std::is_lt(compare_as_sql(a, b)); }
 
+// Empty if no value stands in that relation.
+std::vector<rank_range> ranges_of(object_test::relation how, const value& wanted) {
+    using relation = object_test::relation;
+    const rank_range::end at{wanted, how != relation::less && how != relation::greater};
+    if (how == relation::equal) return {{at, at}};
+    if (wanted.kind() == value_kind::null) return {};
+    if (how == relation::less || how == relation::at_most) return {{{value(), false}, at}};
+    return {{at}};
+}
+
+void note_ranges(object_test& in, struct_member member, std::vector<rank_range> ranges) {
+    if (member.ordered_like == value()) return;
+    in.ranges.push_back({std::move(member), std::move(ranges)});
+    in.is_only_ranges = true;
+}
+
+// Two conditions on one member become one, unless both are lists of values.
+void add_ranges(std::vector<member_ranges>& to, member_ranges more) {
+    const auto same = std::ranges::find_if(to, [&](const member_ranges& one) {
+        return one.member.field == more.member.field &&
+               (one.ranges.size() == 1 || more.ranges.size() == 1);
+    });
+    if (same == to.end()) return to.push_back(std::move(more));
+    if (more.ranges.size() != 1) same->ranges.swap(more.ranges);
+    for (rank_range& one : same->ranges) one.narrow_to(more.ranges.front());
+    std::erase_if(same->ranges, [](const rank_range& one) { return one.is_empty(); });
+}
+
 template <class Decide>
 object_test test_by(std::vector<std::string> fields, const Decide& decide) {
     auto may_be = [&](bool outcome) {
@@ -57,8 +85,7 @@ object_test test_by(std::vector<std::string> fields, const Decide& decide) {
 // False if the member is unreadable.
 bool append_folded_texts(std::string& to, const struct_member& member, const frozen_object& of) {
     auto append = [&to](const value& one) {
-        append_folded(to, one.as_text().value_or(""));
-        to += ' ';
+        append_searchable(to, one.as_text().value_or(""));
         return !one.is_absent();
     };
     if (!member.read_elements) return append(member.read(of));
@@ -69,13 +96,14 @@ bool append_folded_texts(std::string& to, const struct_member& member, const fro
 } // namespace
 
 object_test object_test::of(struct_member member, relation how, const value& wanted) {
-    object_test out = test_by(fields_of_member(member), [read = std::move(member.read), how,
-                                                         wanted](const frozen_object& one) {
-        const value has = read(one);
-        return has.is_absent() ? std::nullopt : std::optional(is_related(has, how, wanted));
-    });
+    object_test out = test_by(
+        fields_of_member(member), [read = member.read, how, wanted](const frozen_object& one) {
+            const value has = read(one);
+            return has.is_absent() ? std::nullopt : std::optional(is_related(has, how, wanted));
+        });
     if (how == relation::equal && can_index_find(member, wanted))
         out.equal.emplace_back(member.field, wanted);
+    if (how != relation::unequal) note_ranges(out, std::move(member), ranges_of(how, wanted));
     return out;
 }
 
@@ -91,6 +119,10 @@ object_test object_test::one_of(const struct_member& member, std::vector<value> 
                        ? std::nullopt
                        : std::optional(std::ranges::binary_search(wanted, has, is_less_as_sql));
         });
+    std::vector<rank_range> ranges;
+    ranges.reserve(wanted.size());
+    for (const value& one : wanted) ranges.push_back({{one}, rank_range::end{one}});
+    note_ranges(out, member, std::move(ranges));
     if (std::ranges::all_of(wanted, [&](const value& one) { return can_index_find(member, one); }))
         out.among.emplace_back(member.field, std::move(wanted));
     return out;
@@ -140,9 +172,14 @@ bool object_test::surely_holds(const frozen_object& one) const {
 object_test object_test::both(object_test a, object_test b) {
     if (!a.holds) return b;
     auto fails = any_of_two(failing(a), failing(b));
+    for (member_ranges& one : b.ranges) add_ranges(a.ranges, std::move(one));
     return {all_of_two(std::move(a.holds), std::move(b.holds)),
-            joined_lists(std::move(a.fields), b.fields), joined_lists(std::move(a.equal), b.equal),
-            std::move(fails), joined_lists(std::move(a.among), b.among)};
+            joined_lists(std::move(a.fields), b.fields),
+            joined_lists(std::move(a.equal), b.equal),
+            std::move(fails),
+            joined_lists(std::move(a.among), b.among),
+            std::move(a.ranges),
+            a.is_only_ranges && b.is_only_ranges};
 }
 
 object_test object_test::either(object_test a, object_test b) {

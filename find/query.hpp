@@ -1,5 +1,6 @@
 #pragma once
 #include "find/folding.hpp"       // IWYU pragma: export
+#include "find/sort_key.hpp"      // IWYU pragma: export
 #include "find/struct_member.hpp" // IWYU pragma: export
 #include "replica/api/frozen_state.hpp"
 #include "replica/state/field_value.hpp"
@@ -24,6 +25,12 @@
 // than a value, and comes first in an order.
 namespace weft {
 
+// Says that a member lies in one of some ranges, which are in order and do not overlap.
+struct member_ranges {
+    struct_member member;
+    std::vector<rank_range> ranges;
+};
+
 // The part of a condition that does not depend on the struct.
 struct object_test {
     std::function<bool(const frozen_object&)> holds; // empty: all objects pass
@@ -34,6 +41,10 @@ struct object_test {
     std::function<bool(const frozen_object&)> fails = {};
     // As `equal`, for fields that have one of several values.
     std::vector<std::pair<std::string, std::vector<value>>> among = {};
+    // Every object that passes has its members in these ranges.
+    std::vector<member_ranges> ranges = {};
+    // The test asks for nothing but `ranges`, so an index can count the objects.
+    bool is_only_ranges = false;
 
     // How a member is compared with a value.
     enum class relation : std::uint8_t { equal, unequal, less, at_most, greater, at_least };
@@ -194,16 +205,23 @@ template <class First, class... More>
 struct member_order {
     struct_member member;
     bool descends = false;
-    bool is_folded = false; // texts are compared as fold_text gives them
+    bool is_folded = false; // texts are compared as fold_for_order gives them
+    sort_key key = {};      // if it has a function, texts are compared by their keys instead
+    // A cursor of 0.5.0 sets this. The rest of its list is then ordered by fold_text, as its first pages were.
+    bool keeps_old_folding = false;
 };
 // What order_by gives: an ascending order by one member.
 template <class Struct>
 struct ordering {
     member_order by;
     // The same order, with the greatest first.
-    [[nodiscard]] ordering descending() const { return {{by.member, true, by.is_folded}}; }
+    [[nodiscard]] ordering descending() const { return {{by.member, true, by.is_folded, by.key}}; }
     // The same order, but it ignores the case and the accents of texts. No index gives such an order.
     [[nodiscard]] ordering folded() const { return {{by.member, by.descends, true}}; }
+    // The same order, but texts are compared by their sort keys. No index gives such an order.
+    [[nodiscard]] ordering collated(sort_key key) const {
+        return {{by.member, by.descends, false, std::move(key)}};
+    }
 };
 
 // With several orders, a later one breaks the ties of the earlier ones. The keys break the last ties.

@@ -20,6 +20,18 @@ value ordered_like_kind(const shape_type& type) {
     }
 }
 
+member_reading reading_of_kind(const shape_type& type) {
+    switch (type.holds) {
+        case shape_type::kind::boolean: return reading_of<bool>();
+        case shape_type::kind::integer: return reading_of<std::int64_t>();
+        case shape_type::kind::time: return {bit_of(value_kind::timestamp)};
+        case shape_type::kind::real: return reading_of<double>();
+        case shape_type::kind::string: return reading_of<std::string>();
+        case shape_type::kind::binary: return reading_of<bytes>();
+        default: return {~kind_bits{0}};
+    }
+}
+
 // As member_of does for a struct.
 struct_member top_level_reader(const shape_member& member) {
     struct_member out{.field = member.name,
@@ -28,6 +40,7 @@ struct_member top_level_reader(const shape_member& member) {
                       .read = {}};
     for (const former_field* one : member.former) out.former.emplace_back(one->name);
     if (member.former.empty()) out.ordered_like = ordered_like_kind(member.type);
+    out.reading = reading_of_kind(member.type);
     out.read = [&member, absent = out.absent](const frozen_object& of) {
         value found = absent;
         auto failure = of.with_field(member.name, member.former, [&](const stored_fields& all) {

@@ -13,7 +13,8 @@ class query_parser {
     using relation = object_test::relation;
 
 public:
-    explicit query_parser(const shape_type& record) : record_(record) {}
+    query_parser(const shape_type& record, const named_sort_keys& keys)
+        : record_(record), keys_(keys) {}
 
     void parse(const boost::json::value& from, shape_query& into) const {
         const boost::json::object* parts = from.if_object();
@@ -62,7 +63,28 @@ private:
         return out;
     }
 
+    [[nodiscard]] sort_key sort_key_of(const boost::json::object& order) const {
+        const boost::json::value* own = order.if_contains("sort_key");
+        const boost::json::value* named = own != nullptr ? own : order.if_contains("locale");
+        if (order.size() != 2 || named == nullptr || !named->is_string())
+            refuse(R"(a collated order is {"collated": MEMBER, "locale": "sv_SE"}, or has )"
+                   R"("sort_key": NAME instead of the locale)");
+        const std::string name(named->get_string());
+        if (own == nullptr) {
+            auto found = sort_key::of_locale(name);
+            if (!found) refuse(found.error().detail);
+            return std::move(*found);
+        }
+        if (!keys_)
+            refuse("\"sort_key\" needs a function: give it to weft_find_sorted or weft_live");
+        return {name, [name, keys = keys_](std::string_view text) { return keys(name, text); }};
+    }
+
     [[nodiscard]] member_order order_of(const boost::json::value& from) const {
+        if (const auto* parts = from.if_object(); parts != nullptr && parts->contains("collated")) {
+            const member_order plain = order_of(parts->at("collated"));
+            return {plain.member, plain.descends, false, sort_key_of(*parts)};
+        }
         const boost::json::value* folded = from.is_object() && from.get_object().size() == 1
                                                ? from.get_object().if_contains("folded")
                                                : nullptr;
@@ -149,16 +171,17 @@ private:
     }
 
     const shape_type& record_;
+    const named_sort_keys& keys_;
 };
 
 } // namespace
 
-result<shape_query> parse_query(std::string prefix, const shape_type& record,
-                                std::string_view text) try {
+result<shape_query> parse_query(std::string prefix, const shape_type& record, std::string_view text,
+                                const named_sort_keys& keys) try {
     auto parsed = parse_json(text);
     if (!parsed) return fail(errc::invalid_argument, "the query: " + parsed.error().detail);
     shape_query out{{std::move(prefix)}};
-    query_parser(record).parse(*parsed, out);
+    query_parser(record, keys).parse(*parsed, out);
     return out;
 } catch (const error& why) {
     return fail(why);

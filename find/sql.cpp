@@ -143,17 +143,24 @@ std::vector<std::string> table_names(const frozen_state& of, std::string_view pr
                                      std::size_t steps_max) {
     std::vector<std::string> out;
     const state_view state = of.view();
-    for (key_cursor at(state.objects, prefix);
-         steps_max > 0 && at && at->key.name().starts_with(prefix); --steps_max) {
-        std::string_view key = at->key.name();
-        std::size_t colon = key.find(':');
-        if (!is_shown(*at, {}, &state.conflicts) || colon == key.npos || colon == 0 ||
-            is_reserved(key)) {
-            ++at;
-            continue;
+    // Only names are listed, because a key without a ':' may be large. While no table comes, the lists grow.
+    constexpr std::size_t listed_max = 256;
+    std::string next(prefix);
+    for (std::size_t listed = 1; steps_max > 0; listed = std::min(2 * listed, listed_max)) {
+        const auto keys = state.objects.keys_from(next, std::min(listed, steps_max));
+        if (keys.empty()) break;
+        for (const std::string& key : keys) {
+            steps_max = key.starts_with(prefix) ? steps_max - 1 : 0;
+            if (!key.starts_with(prefix)) break;
+            next = key + '\0';
+            const std::size_t colon = key.find(':');
+            if (colon == key.npos || colon == 0 || is_reserved(key) ||
+                !map_or_first(state.objects, key, &state.conflicts))
+                continue;
+            next = out.emplace_back(key.substr(0, colon)) + ';'; // ';' follows ':'
+            listed = 1;
+            break;
         }
-        const std::string& name = out.emplace_back(key.substr(0, colon));
-        at = key_cursor(state.objects, name + ';'); // ';' follows ':'
     }
     std::ranges::sort(out);
     return out;

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/limits.hpp"
+#include "find/sort_key.hpp" // IWYU pragma: export
 #include "replica/api/replica.hpp"
 
 #include <algorithm>
@@ -71,6 +72,8 @@ struct sql_options {
     std::shared_ptr<sql_limiter> turns = {}; // for both, too; null: it starts at once
     // The query ends when the texts and binaries of its answer exceed this.
     std::size_t answer_bytes_max = SIZE_MAX;
+    // For `order by sort_key(name, 'swedish')`. Any other name there is that of a locale.
+    std::vector<sort_key> sort_keys = {};
 };
 
 // The whole result of a query. Each row has one value for each column.

@@ -2,8 +2,12 @@
 #include "replica/api/frozen_state.hpp"
 #include "replica/state/field_value.hpp"
 
+#include <algorithm>
+#include <cmath>
 #include <functional>
+#include <limits>
 #include <optional>
+#include <ratio>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -36,6 +40,53 @@ template <has_fields Struct, class T>
     return out;
 }
 
+// How a member reads the values of its field. With that, an index can find or count a range of them.
+struct member_reading {
+    // Values of these kinds read as their ranks within `readable`, unless they are rounded. Outside of that
+    // range they are unreadable.
+    kind_bits exact_kinds = 0;
+    rank_range readable = {};
+    // How far a member that reads as this number can be from its field at most. Null if it never rounds.
+    double (*error_at)(double number) = nullptr;
+};
+
+// Of a member that may read any number as any other.
+[[nodiscard]] inline member_reading unknown_reading() {
+    return {0, {}, [](double) { return HUGE_VAL; }};
+}
+
+// For a type that has an ordered_like.
+template <class T>
+[[nodiscard]] member_reading reading_of() {
+    if constexpr (is_optional<T>) {
+        return reading_of<typename T::value_type>();
+    } else if constexpr (std::is_enum_v<T>) {
+        return reading_of<std::underlying_type_t<T>>();
+    } else if constexpr (std::same_as<T, bool>) {
+        return {bit_of(value_kind::boolean)};
+    } else if constexpr (std::is_integral_v<T> && sizeof(T) <= sizeof(std::int64_t)) {
+        constexpr auto greatest = std::min<std::uint64_t>(std::numeric_limits<T>::max(), INT64_MAX);
+        return {bit_of(value_kind::integer),
+                {{std::int64_t{std::numeric_limits<T>::min()}},
+                 rank_range::end{static_cast<std::int64_t>(greatest)}}};
+    } else if constexpr (std::same_as<T, double>) { // it rounds large integers
+        return {bit_of(value_kind::real) | bit_of(value_kind::integer), {}, [](double number) {
+                    return std::abs(number) < 0x1p53 ? 0 : std::abs(number) * 0x1p-51;
+                }};
+    } else if constexpr (std::same_as<T, float>) {
+        return {0, {}, [](double number) { return (std::abs(number) * 0x1p-22) + 0x1p-148; }};
+    } else if constexpr (std::same_as<T, std::string> || std::same_as<T, bytes>) {
+        return {bit_of(value_traits<T>::kind)};
+    } else if constexpr (requires { requires std::integral<typename T::duration::rep>; }) {
+        using step_ms = std::ratio_divide<typename T::period, std::milli>;
+        if constexpr (step_ms::num == 1) return {bit_of(value_kind::timestamp)};
+        return {
+            0, {}, [](double) { return 1 + (static_cast<double>(step_ms::num) / step_ms::den); }};
+    } else {
+        return unknown_reading();
+    }
+}
+
 // One member of a struct with weft::fields.
 struct struct_member {
     std::string field;
@@ -50,6 +101,8 @@ struct struct_member {
     std::string inner = {}; // of a nested member: its path below `field`, such as ".city"
     // Of a set or list of values. It gives nothing if the field is unreadable.
     std::function<std::optional<std::vector<value>>(const frozen_object&)> read_elements = {};
+    // Of a member with an `ordered_like`.
+    member_reading reading = unknown_reading();
 };
 
 // Whether a member of that type reads exactly as its field is stored, so that an index can find it.
@@ -89,6 +142,7 @@ template <has_fields Struct, keepable T>
     out.absent = is_optional<T> ? value() : comparable(value_traits<T>::wrap(defaults.*member));
     out.is_exact = is_exact_member<T> && former.empty();
     if (former.empty()) out.ordered_like = ordered_like<T>();
+    out.reading = reading_of<T>();
     out.read = [name = out.field, absent = out.absent, former](const frozen_object& of) {
         value found = absent;
         auto failure = of.with_field(name, former, [&](const stored_fields& all) {

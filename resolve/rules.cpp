@@ -231,6 +231,20 @@ bool rules::keys::find(std::string_view key) const {
     return whole ? key == stem : key.starts_with(stem);
 }
 
+bool rules::bounds_many_keys() const {
+    return std::ranges::any_of(all_, [](const rule& one) { return one.bounded() && !exact(one); });
+}
+
+std::vector<std::pair<std::string, std::string>> rules::bounded_ranges() const {
+    std::vector<std::pair<std::string, std::string>> out;
+    for (const rule& one : all_) {
+        const std::string first(stem(one));
+        if (one.bounded()) out.emplace_back(first, first + (exact(one) ? '\0' : '\xFF'));
+    }
+    std::ranges::sort(out);
+    return out;
+}
+
 bool rules::bounds_field(std::span<const std::string_view> path) const {
     return path.size() > 1 &&
            std::binary_search(bounded_fields_.begin(), bounded_fields_.end(), path.back(),

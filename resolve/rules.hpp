@@ -81,6 +81,11 @@ public:
     [[nodiscard]] bool any_keeps_removes() const { return any_keeps_removes_; }
     // Whether any rule has a bound.
     [[nodiscard]] bool has_bounds() const { return bounded_kinds_ != 0; }
+    // Whether a rule with a bound is for a prefix, or for all keys.
+    [[nodiscard]] bool bounds_many_keys() const;
+    // The keys of the rules with a bound, each as its first key and the key behind its last. They are sorted,
+    // and may overlap.
+    [[nodiscard]] std::vector<std::pair<std::string, std::string>> bounded_ranges() const;
     // Whether any rule with a bound fits the object, even if another rule is more specific. Every change asks
     // this, so it is fast: O(log r), and mostly the first byte of the key already says no.
     [[nodiscard]] bool may_bound(std::span<const std::string_view> path, type_id type) const {

@@ -204,11 +204,10 @@ void call_guarded(sqlite3_context* context, int count, sqlite3_value** arguments
 
 // ---- text without case and accents
 
-// A sort cannot be interrupted, so the texts are folded only up to their first difference.
 int compare_folded_texts(void* /*own*/, int a_size, const void* a, int b_size,
                          const void* b) noexcept {
-    return compare_folded({static_cast<const char*>(a), static_cast<std::size_t>(a_size)},
-                          {static_cast<const char*>(b), static_cast<std::size_t>(b_size)});
+    return compare_for_order({static_cast<const char*>(a), static_cast<std::size_t>(a_size)},
+                             {static_cast<const char*>(b), static_cast<std::size_t>(b_size)});
 }
 
 // search(TYPED, TEXT, ...). SQLite keeps the words for as long as TYPED stays the same.
@@ -220,10 +219,11 @@ void search_texts(sqlite3_context* context, int count, sqlite3_value** arguments
     if (typed.size() > limits::sql_pattern_bytes_max)
         return sqlite3_result_error(context, "the text to search() for is too long", -1);
     std::string folded;
+    std::int64_t size = 0;
     for (sqlite3_value* one : std::span(arguments + 1, arguments + count)) {
-        append_folded(folded, argument_text(one));
-        folded += ' ';
-        if (!may_take(context, "search", std::ssize(folded) * (std::ssize(typed) + 4))) return;
+        size += std::ssize(argument_text(one)) + 1;
+        if (!may_take(context, "search", size * (std::ssize(typed) + 4))) return;
+        append_searchable(folded, argument_text(one));
     }
     if (const auto* known = static_cast<const search_words*>(sqlite3_get_auxdata(context, 0)))
         return sqlite3_result_int(context, known->are_in(folded) ? 1 : 0);
@@ -231,6 +231,44 @@ void search_texts(sqlite3_context* context, int count, sqlite3_value** arguments
     sqlite3_result_int(context, words->are_in(folded) ? 1 : 0);
     sqlite3_set_auxdata(context, 0, words.release(),
                         [](void* own) { delete static_cast<search_words*>(own); });
+}
+
+result<sort_key> sort_key_named(std::string_view name) {
+    const std::span<const sort_key> own = query_bounds::running_sort_keys();
+    const auto found = std::ranges::find(own, name, &sort_key::name);
+    return found != own.end() && found->of ? *found : sort_key::of_locale(name);
+}
+
+// sort_key(TEXT, NAME). Values that are no texts stay as they are.
+void make_sort_key(sqlite3_context* context, int /*count*/, sqlite3_value** arguments) {
+    // The key of a locale is many times as long as its text.
+    constexpr std::size_t text_bytes_max = 64U << 10U;
+    std::unique_ptr<sort_key> made;
+    const auto* order = static_cast<const sort_key*>(sqlite3_get_auxdata(context, 1));
+    if (order == nullptr) {
+        auto found = sort_key_named(argument_text(arguments[1]));
+        if (!found) return sqlite3_result_error(context, found.error().detail.c_str(), -1);
+        made = std::make_unique<sort_key>(std::move(*found));
+        order = made.get();
+    }
+    if (sqlite3_value_type(arguments[0]) != SQLITE_TEXT) {
+        sqlite3_result_value(context, arguments[0]);
+    } else if (const std::string_view text = argument_text(arguments[0]);
+               text.size() > text_bytes_max) {
+        sqlite3_result_error(
+            context, "sort_key() takes texts of up to 64 KiB; give it substr(TEXT, 1, 1000)", -1);
+    } else {
+        try {
+            const std::string key = order->of(text);
+            sqlite3_result_blob64(context, key.data(), key.size(), SQLITE_TRANSIENT);
+        } catch (const std::exception& why) {
+            const std::string said = "the sort key '" + order->name + "' failed: " + why.what();
+            sqlite3_result_error(context, said.c_str(), -1);
+        }
+    }
+    if (made)
+        sqlite3_set_auxdata(context, 1, made.release(),
+                            [](void* own) { delete static_cast<sort_key*>(own); });
 }
 
 // ---- documents of editors
@@ -313,6 +351,7 @@ bool replace_functions(sqlite3* database) {
     };
     return std::ranges::all_of(guarded, guard) && add_readers(1) && add_readers(2) &&
            replace("search", call_safely<search_texts>, -1) &&
+           replace("sort_key", call_safely<make_sort_key>, 2) &&
            sqlite3_create_collation(database, "folded", SQLITE_UTF8, nullptr,
                                     compare_folded_texts) == SQLITE_OK &&
            replace("upper", call_safely<change_case<letter_case::upper>>) &&

@@ -58,27 +58,17 @@ public:
 
     void note_comparison(const sql_comparison& asked, const std::vector<value>& parameters) {
         using with = sql_comparison::with;
-        bool with_number = asked.what == with::number;
-        bool with_text = asked.what == with::number_as_text;
-        if (asked.what == with::parameter && asked.parameter < parameters.size()) {
-            column_findings of_parameter;
-            of_parameter.note(parameters[asked.parameter]);
-            with_number = of_parameter.has_number;
-            with_text = !of_parameter.number_as_text.empty();
-        }
-        for (auto [at, end] = columns_.equal_range(asked.other); at != end; ++at) {
-            with_number = with_number || at->second.found->has_number;
-            with_text = with_text || !at->second.found->number_as_text.empty();
-        }
+        const other_side other = other_side_of(asked, parameters);
         for (auto [at, end] = columns_.equal_range(asked.column); at != end; ++at) {
             const auto& [name, found] = at->second;
+            note_times(*name, *found, other);
             if (!found->number_as_text.empty() &&
-                (with_number || asked.what == with::its_own_values)) {
+                (other.is_number || asked.what == with::its_own_values)) {
                 add(*name + " has texts such as '" + found->number_as_text +
                     "'. Texts are sorted by their letters, and each is greater than every "
                     "number; " +
                     *name + " + 0 compares them as numbers");
-            } else if (found->has_number && with_text) {
+            } else if (found->has_number && !found->has_time && other.is_number_as_text) {
                 add(*name + " has numbers, and is compared with a text that looks like one. No "
                             "number equals a text, and each is less; + 0 makes the text a number");
             }
@@ -112,6 +102,69 @@ private:
         const std::string* name;
         const column_findings* found;
     };
+
+    // What a column is compared with.
+    struct other_side {
+        bool is_number = false;
+        bool is_number_as_text = false;
+        bool is_seconds = false;
+        bool is_time = false;
+        bool is_text = false;
+        bool is_date = false;            // as text
+        std::string date = "2010-01-31"; // for the example
+
+        void add(const column_findings& of) {
+            is_number = is_number || of.has_number;
+            is_number_as_text = is_number_as_text || !of.number_as_text.empty();
+            is_time = is_time || of.has_time;
+            is_date = is_date || !of.date_as_text.empty();
+        }
+    };
+
+    [[nodiscard]] other_side other_side_of(const sql_comparison& asked,
+                                           const std::vector<value>& parameters) const {
+        using with = sql_comparison::with;
+        other_side out{.is_number = asked.what == with::number || asked.what == with::seconds,
+                       .is_seconds = asked.what == with::seconds,
+                       .is_date = asked.what == with::date};
+        if (asked.what == with::column) {
+            for (auto [at, end] = columns_.equal_range(asked.other); at != end; ++at)
+                out.add(*at->second.found);
+        } else if (asked.what == with::text ||
+                   (asked.what == with::parameter && asked.parameter < parameters.size())) {
+            const value given =
+                asked.what == with::text ? asked.other : parameters[asked.parameter];
+            column_findings of_value;
+            of_value.note(given);
+            out.add(of_value);
+            out.is_text = given.kind() == value_kind::text;
+            if (out.is_date) out.date = of_value.date_as_text;
+        }
+        return out;
+    }
+
+    void note_times(const std::string& name, const column_findings& found,
+                    const other_side& other) {
+        const std::string seconds = "unixepoch('" + other.date + "')";
+        if (found.has_time && (other.is_text || other.is_date || other.is_number_as_text)) {
+            add(name +
+                " has times, which are Unix milliseconds in SQL, and is compared with a "
+                "text. Each number is less than every text; " +
+                seconds + " * 1000 is that date as a time");
+        } else if (found.has_time && other.is_seconds) {
+            add(name + " has times, which are Unix milliseconds in SQL, and unixepoch() gives "
+                       "seconds; multiply them by 1000");
+        } else if (found.has_number && other.is_date) {
+            add(name +
+                " has numbers, and is compared with a date, which is a text. Each number is "
+                "less than every text; " +
+                seconds + " gives Unix seconds, and * 1000 makes them milliseconds");
+        } else if (!found.date_as_text.empty() && (other.is_time || other.is_seconds)) {
+            add(name + " has dates as texts, such as '" + found.date_as_text +
+                "', and each is greater than every number; unixepoch(" + name + ")" +
+                (other.is_time ? " * 1000" : "") + " can be compared with that time");
+        }
+    }
 
     void note_empty(const sql_table& table) {
         std::string out = "no key begins with '" + table.prefix + "'";

@@ -139,6 +139,11 @@ void query_bounds::running_has_hidden_edits() {
     if (running_query != nullptr) running_query->has_hidden_edits_ = true;
 }
 
+std::span<const sort_key> query_bounds::running_sort_keys() {
+    if (running_query == nullptr) return {};
+    return running_query->options_.sort_keys;
+}
+
 bool query_bounds::running_may_go_on() {
     return running_query == nullptr || running_query->may_go_on();
 }

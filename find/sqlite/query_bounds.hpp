@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 
 struct sqlite3;
 
@@ -41,6 +42,8 @@ public:
     [[nodiscard]] const std::optional<error>& crossed() const { return crossed_; }
     // A function of this thread's query has left out edits of a Yjs document.
     static void running_has_hidden_edits();
+    // The sql_options::sort_keys of this thread's query.
+    [[nodiscard]] static std::span<const sort_key> running_sort_keys();
     [[nodiscard]] bool has_hidden_edits() const { return has_hidden_edits_; }
 
 private:

@@ -189,15 +189,20 @@ private:
     void add(const std::string& column, std::ptrdiff_t at, bool is_computed) {
         const sql_token& other = all_[at];
         bool is_call = all_[at + 1].is("(");
-        if (is_computed || other.what == token_kind::number ||
-            (is_call && other.is_one_of({"avg", "sum", "count", "unixepoch", "round", "abs"}))) {
+        if (!is_computed && is_call && other.is("unixepoch")) {
+            found_.push_back({column, compared_with::seconds});
+        } else if (is_computed || other.what == token_kind::number ||
+                   (is_call && other.is_one_of({"avg", "sum", "count", "round", "abs"}))) {
             found_.push_back({column, compared_with::number});
         } else if (other.what == token_kind::parameter) {
             found_.push_back({column, compared_with::parameter, {}, numbers_[at]});
-        } else if (other.what == token_kind::text
-                       ? looks_like_number(other.content)
-                       : other.is("strftime") && all_[at + 2].content == "%s") {
-            found_.push_back({column, compared_with::number_as_text});
+        } else if (other.what == token_kind::text) {
+            found_.push_back({column, compared_with::text, other.content});
+        } else if (other.is("strftime") && all_[at + 2].content == "%s") {
+            found_.push_back({column, compared_with::text, "0"});
+        } else if ((is_call && other.is_one_of({"date", "datetime", "strftime"})) ||
+                   other.is_one_of({"current_date", "current_timestamp"})) {
+            found_.push_back({column, compared_with::date});
         } else if (auto name = plain_column(at)) {
             found_.push_back({column, compared_with::column, *name});
         }
@@ -307,6 +312,14 @@ std::string with_common_tables_quoted(std::string_view query,
         done = table.at + table.size;
     }
     return out.append(query.substr(done));
+}
+
+bool looks_like_date(std::string_view text) {
+    constexpr std::string_view form = "0000-00-00";
+    return text.size() >= form.size() &&
+           std::ranges::equal(text.substr(0, form.size()), form, [](char one, char wanted) {
+               return wanted == '-' ? one == '-' : is_sql_digit(one);
+           });
 }
 
 bool looks_like_number(std::string_view text) {

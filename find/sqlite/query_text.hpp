@@ -28,14 +28,16 @@ struct sql_token {
 struct sql_comparison {
     enum class with : std::uint8_t {
         number,
-        number_as_text,
+        seconds, // of unixepoch()
+        text,    // in `other`
+        date,    // of date() and the like
         parameter,
         column,
         its_own_values, // in a sort, min or max
     };
-    std::string column; // in lower case, like `other`
+    std::string column; // in lower case
     with what{};
-    std::string other = {};    // the column
+    std::string other = {};    // the column, or the text
     std::size_t parameter = 0; // from 0 on
 };
 
@@ -63,5 +65,7 @@ inline constexpr std::string_view common_table_prefix = "common.";
 
 // Whether all of the text is a decimal number.
 [[nodiscard]] bool looks_like_number(std::string_view text);
+// Whether it begins with a day, as in 2010-01-31.
+[[nodiscard]] bool looks_like_date(std::string_view text);
 
 } // namespace weft

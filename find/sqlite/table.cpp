@@ -217,9 +217,12 @@ void column_findings::note(const value& content) {
     has_field = true;
     if (content.kind() == value_kind::integer || content.kind() == value_kind::real) {
         has_number = true;
-    } else if (auto text = content.as_text();
-               text && number_as_text.empty() && looks_like_number(*text)) {
-        number_as_text = text->substr(0, 40);
+    } else if (const auto text = content.as_text()) {
+        if (number_as_text.empty() && looks_like_number(*text))
+            number_as_text = text->substr(0, 40);
+        if (date_as_text.empty() && looks_like_date(*text)) date_as_text = text->substr(0, 10);
+    } else if (content.kind() == value_kind::timestamp) {
+        has_time = true;
     }
 }
 

@@ -101,7 +101,9 @@ struct column_findings {
     bool is_read = false;
     bool has_field = false;
     bool has_number = false;
+    bool has_time = false;
     std::string number_as_text = {}; // an example
+    std::string date_as_text = {};   // the same
     std::string other_spelling = {}; // of the field, in a row that lacks it
 
     void note(const value& content);
@@ -112,6 +114,7 @@ struct query_context {
     struct field_order {
         int loops = 0;
         std::optional<index_entries> keys;
+        bool has_reals = false;
     };
     struct table_findings {
         std::vector<column_findings> fields;
@@ -132,6 +135,7 @@ struct query_context {
     std::optional<frozen_state> common_state;
     std::optional<table_part> common;
     bool shows_all_columns = false;
+    bool reads_all_rows = false; // it counts, and has no limit
     std::map<std::tuple<const sql_table*, const table_part*, int>, field_order> orders; // by column
     std::map<const sql_table*, table_findings> found;
     std::optional<error> unreadable; // a block that has ended the query

@@ -32,6 +32,7 @@ struct table_cursor : sqlite3_vtab_cursor {
     const table_access* access = nullptr;
     key_range keys = {};
     rank_range ranks = {};
+    bool has_reals = false; // among the values of the index, which keeps 5.0 as 5
 };
 
 // No exception may pass through SQLite.
@@ -163,20 +164,26 @@ const index_entries* order_for(table_cursor& at) {
     if (access.how == table_access::method::by_key) return nullptr;
     const table_part& part = at.parts.front();
     query_context::field_order& order = at.context.orders[{&at.table, &part, access.column}];
+    at.has_reals = order.has_reals;
     if (order.keys) return &*order.keys;
     const std::string& field = at.table.field_at(access.column);
     const cell_reader cells{part.state};
-    auto may_grow = [&bounds = at.context.bounds](const value& rank) {
+    auto may_grow = [&bounds = at.context.bounds, &order](const value& rank) {
+        order.has_reals = order.has_reals || rank.kind() == value_kind::real;
         return bounds.take(std::int64_t(field_index::entry_bytes + rank.allocated_bytes())) &&
                bounds.may_go_on();
     };
     if (access.how == table_access::method::by_index) {
-        order.keys = cells.complete(
-            *index_for(part.state.objects.indexes(), at.table.prefix, field), may_grow);
-        note_kinds(findings_of(at, access.column), *order.keys);
+        const field_index& index = *index_for(part.state.objects.indexes(), at.table.prefix, field);
+        order.has_reals = (index.kinds() & bit_of(value_kind::real)) != 0;
+        order.keys = cells.complete(index, may_grow);
+        column_findings& found = findings_of(at, access.column);
+        note_kinds(found, *order.keys);
+        found.has_time = found.has_time || (index.kinds() & bit_of(value_kind::timestamp)) != 0;
     } else if (++order.loops > loops_without_index) {
         order.keys = cells.order_by(all_keys(at), field, may_grow);
     }
+    at.has_reals = order.has_reals;
     return order.keys ? &*order.keys : nullptr;
 }
 
@@ -185,11 +192,12 @@ int begin_part(table_cursor& at) {
     for (; !at.parts.empty(); at.parts = at.parts.subspan(1)) {
         const state_view& state = at.parts.front().state;
         if (const index_entries* order = order_for(at)) {
-            at.rows.begin(state, at.keys, at.access->backwards, *order, at.ranks);
+            at.rows.begin(state, at.keys, at.access->backwards, *order, at.ranks,
+                          at.context.reads_all_rows);
         } else {
             at.rows.begin(state, at.keys, at.access->backwards, at.table.is_function());
         }
-        if (at.rows.row()) break;
+        if (at.rows.has_row()) break;
     }
     return at.context.bounds.may_go_on() ? SQLITE_OK : SQLITE_INTERRUPT;
 }
@@ -217,7 +225,7 @@ int begin_loop(table_cursor& at, const table_access& access, sqlite3_value** inp
 
 int next_row(table_cursor& at) {
     at.rows.next();
-    if (at.rows.row()) return SQLITE_OK;
+    if (at.rows.has_row()) return SQLITE_OK;
     at.parts = at.parts.subspan(1);
     return begin_part(at);
 }
@@ -293,7 +301,27 @@ const value* field_content(table_cursor& at, int column, std::optional<row_field
     return content;
 }
 
+// Gives the key or the indexed field without reading the row. False if the index does not tell it.
+bool give_from_index(table_cursor& at, sqlite3_context* to, int column) {
+    if (column == sql_table::key_column) {
+        const child_key* key = at.rows.key();
+        if (key != nullptr) give_text(to, key->name(), false);
+        return key != nullptr;
+    }
+    const value* rank = at.rows.rank();
+    if (rank == nullptr || column != at.access->column || rank->kind() == value_kind::real ||
+        (at.has_reals && rank->kind() == value_kind::integer))
+        return false;
+    column_findings& found = findings_of(at, column);
+    found.is_read = true;
+    found.note(*rank);
+    give(to, *rank, false);
+    return true;
+}
+
 int give_cell(table_cursor& at, sqlite3_context* to, int column) {
+    if (at.access->how == table_access::method::by_index && give_from_index(at, to, column))
+        return SQLITE_OK;
     const scanned_object& row = at.rows.row();
     const bool stays = !row.is_packed();
     std::optional<row_field> field;

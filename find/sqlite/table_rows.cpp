@@ -33,22 +33,19 @@ void key_range::only_prefix(std::string_view prefix) {
     only_before(std::string(prefix) + '\xFF');
 }
 
-void rank_range::only_above(end bound) {
-    auto order = compare_as_sql(bound.rank, low.rank);
-    if (std::is_gt(order) || (std::is_eq(order) && !bound.is_in)) low = std::move(bound);
-}
-void rank_range::only_below(end bound) {
-    auto order = high ? compare_as_sql(bound.rank, high->rank) : std::weak_ordering::less;
-    if (std::is_lt(order) || (std::is_eq(order) && !bound.is_in)) high = std::move(bound);
-}
-
 // ---- rows
 
-void row_reader::begin(const state_view& state, key_range keys, bool backwards, bool each_object) {
+void row_reader::reset(const state_view& state, key_range keys, bool backwards) {
     objects_ = &state.objects;
     rules_ = &state.conflicts;
     keys_ = std::move(keys);
     backwards_ = backwards;
+    is_unloaded_ = false;
+    unasked_ = ahead_ = behind_ = 0;
+}
+
+void row_reader::begin(const state_view& state, key_range keys, bool backwards, bool each_object) {
+    reset(state, std::move(keys), backwards);
     each_object_ = each_object;
     index_.reset();
     if (backwards) return key_before(keys_.end);
@@ -77,8 +74,8 @@ void row_reader::key_before(std::string key) {
 }
 
 // A packed key is decoded to another address each time, but its kept name stays where it is.
-std::uint64_t row_reader::row_id() const {
-    const void* place = row_.is_packed()
+std::uint64_t row_reader::row_id() {
+    const void* place = row().is_packed()
                             ? static_cast<const void*>(objects_->keep_name(row_.key()).data())
                             : &row_.entry();
     const type_id type = row_.type();
@@ -87,16 +84,14 @@ std::uint64_t row_reader::row_id() const {
 }
 
 void row_reader::begin(const state_view& state, key_range keys, bool backwards,
-                       const index_entries& index, rank_range ranks) {
-    objects_ = &state.objects;
-    rules_ = &state.conflicts;
-    keys_ = std::move(keys);
-    backwards_ = backwards;
+                       const index_entries& index, rank_range ranks, bool reads_all) {
+    reset(state, std::move(keys), backwards);
     if (!index_ || &index_->of() != &index) index_.emplace(index);
     ranks_ = std::move(ranks);
-    has_one_rank_ = ranks_.high && std::is_eq(compare_as_sql(ranks_.low.rank, ranks_.high->rank));
+    has_one_rank_ = ranks_.has_one_rank();
+    reads_all_ = reads_all;
     ranked_ = nullptr;
-    next();
+    step();
 }
 
 const ranked_key* row_reader::next_ranked() {
@@ -125,17 +120,65 @@ const ranked_key* row_reader::next_ranked() {
     return ranked_;
 }
 
-void row_reader::next() {
+void row_reader::step() {
     if (!index_) return backwards_ ? key_before(std::string(row_.key())) : next_key();
-    for (row_ = {}; !row_;) {
+    for (row_ = {}, is_unloaded_ = false; !row_ && !is_unloaded_;) {
         const ranked_key* found = next_ranked();
         if (found == nullptr) return;
         if (keys_.holds(found->key.name())) {
-            row_ = map_or_first(*objects_, found->key.name(), rules_);
+            is_unloaded_ = found->rank.kind() != value_kind::null &&
+                           shows_ranked_map(*objects_, found->key.name());
+            if (!is_unloaded_) row_ = map_or_first(*objects_, found->key.name(), rules_);
         } else if (has_one_rank_) {
             return;
         }
     }
+}
+
+void row_reader::next_uncounted() {
+    constexpr std::size_t unasked_before_counting = 8;
+    if (std::exchange(behind_, 0) > 0 && index_) { // the count went to the end of the rank
+        is_unloaded_ = false;
+        return;
+    }
+    if (++unasked_ >= unasked_before_counting && !backwards_) count_ahead();
+    if (ahead_ > 0) return next();
+    step();
+}
+
+void row_reader::count_ahead() {
+    constexpr std::size_t counted_at_once = 4'096; // `catch_up` may have to read them
+    if (!index_) {
+        scan_cursor& at = at_.value();
+        if (!at || !at->is_record()) return;
+        counted_from_ = at->key();
+        ahead_ = at.skip_records(counted_at_once);
+    } else if (reads_all_ && has_one_rank_ && is_unloaded_ && !objects_->expiries().hides_any()) {
+        const rank_probe end{ranked_->rank, keys_.end};
+        ahead_ = index_->of().count_between(rank_less::probe(*ranked_), &end) - 1;
+    }
+}
+
+void row_reader::catch_up() {
+    unasked_ = 0;
+    if (behind_ == 0) return;
+    if (!index_) at_.emplace(*objects_, counted_from_, keys_.end);
+    for (ahead_ = 0; behind_ > 0; --behind_) step();
+    reads_all_ = false; // or each further row that is asked for could cost a count
+}
+
+const scanned_object& row_reader::row() {
+    catch_up();
+    if (std::exchange(is_unloaded_, false)) {
+        row_ = map_or_first(*objects_, ranked_->key.name(), rules_);
+        WEFT_CHECK(row_);
+    }
+    return row_;
+}
+
+const child_key* row_reader::key() {
+    catch_up();
+    return is_unloaded_ ? &ranked_->key : nullptr;
 }
 
 // ---- cells

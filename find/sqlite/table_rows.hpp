@@ -23,34 +23,38 @@ struct key_range {
     [[nodiscard]] bool holds(std::string_view key) const { return key >= first && key < end; }
 };
 
-// The ranks between two ends. By default it covers all ranks that an index knows.
-struct rank_range {
-    struct end {
-        value rank;
-        bool is_in = true;
-    };
-    end low;
-    std::optional<end> high = {};
-
-    void only_above(end bound);
-    void only_below(end bound);
-};
-
 // Goes through the rows of a table. A row is the map of a key, or else the key's first object. Each is valid
 // until the next step.
+//
+// A row is read only when it is asked for. After some rows that nobody asked for, as in count(*), the reader
+// counts those that follow, and its steps only count down. If a row is asked for after all, it catches up.
 class row_reader {
 public:
     // In the order of the keys. With `each_object` each object of a key is a row; not backwards.
     void begin(const state_view& state, key_range keys, bool backwards, bool each_object = false);
-    // In the order of an index that knows all its ranks, and that outlives the reading.
+    // In the order of an index that knows all its ranks, and that outlives the reading. `reads_all`: the
+    // caller will not stop early, so all entries of one rank may be counted at once.
     void begin(const state_view& state, key_range keys, bool backwards, const index_entries& index,
-               rank_range ranks);
-    void next();
-    [[nodiscard]] const scanned_object& row() const { return row_; } // empty behind the last one
+               rank_range ranks, bool reads_all);
+    void next() {
+        if (ahead_ == 0) return next_uncounted();
+        --ahead_;
+        ++behind_;
+    }
+    [[nodiscard]] bool has_row() const { return behind_ > 0 || is_unloaded_ || row_; }
+    [[nodiscard]] const scanned_object& row(); // empty behind the last one
+    // These two read no object. They give null unless the row comes from an index, and has not been read.
+    [[nodiscard]] const value* rank() const { return is_unloaded_ ? &ranked_->rank : nullptr; }
+    [[nodiscard]] const child_key* key();
     // The same in each loop over this state, and another one for each row.
-    [[nodiscard]] std::uint64_t row_id() const;
+    [[nodiscard]] std::uint64_t row_id();
 
 private:
+    void reset(const state_view& state, key_range keys, bool backwards);
+    void next_uncounted();
+    void count_ahead();
+    void catch_up();
+    void step();
     void next_key();
     void key_before(std::string key);
     [[nodiscard]] const ranked_key* next_ranked();
@@ -65,8 +69,15 @@ private:
 
     std::optional<index_cursor> index_;
     rank_range ranks_;
-    bool has_one_rank_ = false;          // then the index has the keys in order, too
+    bool has_one_rank_ = false; // then the index has the keys in order, too
+    bool reads_all_ = false;
     const ranked_key* ranked_ = nullptr; // the newest one
+    bool is_unloaded_ = false;           // it has a row, which is not in `row_`
+
+    std::size_t unasked_ = 0;  // rows since the last one that was asked for
+    std::size_t ahead_ = 0;    // counted rows that are still to come
+    std::size_t behind_ = 0;   // counted rows that have come
+    std::string counted_from_; // the key of the first one, unless an index has them
 };
 
 // One field of a row, which it borrows. No other field of a packed row is decoded.

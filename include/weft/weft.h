@@ -218,6 +218,8 @@ weft_code weft_keys(weft_replica* replica, weft_names path, const char* prefix,
                     const weft_value** out);
 // Counts the keys, fields, elements or code points. An object that is not there has none.
 weft_code weft_count(weft_replica* replica, weft_names path, uint64_t* out);
+// Counts the keys that begin with `prefix`. It reads few of the records that lie on disk.
+weft_code weft_count_keys(weft_replica* replica, const char* prefix, uint64_t* out);
 // Whether a set has that element: 1 or 0.
 weft_code weft_contains(weft_replica* replica, weft_names path, weft_value element, int* out);
 // Gives an object with the arrays "columns", "rows" and "notes". Each ? takes one of `parameters`.
@@ -282,6 +284,15 @@ weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* shape,
 // A query with "start_after" also gets "cursor" and "has_more". One with "count" gets that, and no records.
 weft_code weft_find(weft_replica* replica, const char* prefix, weft_shape* shape, const char* query,
                     const weft_value** out);
+// Makes the sort key of a text for the order with that `name`, as strxfrm does: it writes at most `capacity`
+// bytes, and gives the size of the whole key. If that is not less than `capacity`, it is called again with
+// more room. A negative result fails the query with WEFT_ABORTED. `text` ends with a zero behind its `size`.
+typedef int64_t (*weft_sort_key)(void* context, const char* name, const char* text, size_t size,
+                                 char* key, size_t capacity);
+// As weft_find, for a query with orders such as {"collated": "name", "sort_key": "swedish"}.
+weft_code weft_find_sorted(weft_replica* replica, const char* prefix, weft_shape* shape,
+                           const char* query, weft_sort_key key_of, void* context,
+                           const weft_value** out);
 // Gives an object with the "member" or device that wrote the value of a record's member, and the "time"; or
 // null if it has no field. WEFT_WRONG_TYPE for counters, texts, sets, lists and maps, which do not record it.
 weft_code weft_last_write(weft_replica* replica, const char* key, weft_shape* shape,
@@ -338,6 +349,12 @@ typedef struct weft_queue weft_queue;
 // ("sql"), with the parameters of GET /v1/watch, but without "from" and "alive"; or messages ("topic"). Each
 // line there is an event here.
 weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out);
+// Follows the result of a query of weft_find_sorted. `key_of` may be null, and is called only inside this
+// function and weft_next. An event comes at first, and then when the result has changed: an object with
+// "unreadable", "is_complete" and the "changes" since the last event. Each change has "what", "key", "at",
+// "from" and, unless it is "removed", the "record". A query with "count" gets that instead.
+weft_code weft_live(weft_replica* replica, const char* prefix, weft_shape* shape, const char* query,
+                    weft_sort_key key_of, void* context, weft_queue** out);
 // The replicas that this process opens from now on put their log into this queue, and not on standard error,
 // until the queue ends. An event has "level", "event", "text" and "directory". Not with log_format = 'json'.
 weft_code weft_log(weft_queue** out);
@@ -346,7 +363,8 @@ weft_code weft_when(weft_change* change, const char* ack, int64_t timeout_ms, we
 // Takes the next event. If none comes in time, it gives WEFT_OK and null. An error ends the queue:
 // WEFT_CLOSED, WEFT_NOT_HELD, or WEFT_OVER_BUDGET after more than 16 MiB of events have waited.
 weft_code weft_next(weft_queue* queue, int64_t timeout_ms, const weft_value** out);
-// A descriptor that is readable while weft_next would not wait. Only poll it; it closes with the queue.
+// A descriptor that is readable while weft_next would not wait. Only poll it; it closes with the queue. That
+// of weft_live is also readable after a change that may turn out not to matter.
 weft_code weft_descriptor(weft_queue* queue, int* out);
 
 #ifdef __cplusplus

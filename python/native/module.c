@@ -47,6 +47,7 @@ static PyObject* raise_error; // errors.raise_error
 static bool keeps_handles;    // at exit, since a thread that never ends may hold a lock
 
 static PyObject* fail(weft_code code) {
+    if (code == WEFT_ABORTED && PyErr_Occurred() != NULL) return NULL; // of a sort key
     return PyObject_CallFunction(raise_error, "sy", weft_code_name(code), weft_why());
 }
 
@@ -366,6 +367,12 @@ FUNCTION(count, "hn") {
     return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
 }
 
+FUNCTION(count_keys, "ht") {
+    uint64_t out = 0;
+    weft_code code = SHORT(weft_count_keys(a->handle, a->texts[0], &out));
+    return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
+}
+
 FUNCTION(contains, "hnv") {
     int out = 0;
     weft_code code = SHORT(weft_contains(a->handle, a->names[0], a->value, &out));
@@ -385,9 +392,60 @@ FUNCTION(read, "hnsi") {
     return new_value(code, out);
 }
 
-FUNCTION(find, "htst") {
+typedef struct {
+    PyObject* function; // gives bytes for a name and a text
+    const char* name;
+    const char* text;
+    size_t size;
+    char* key;
+    size_t capacity;
+    int64_t key_size;
+} sort_key_call;
+
+// It keeps the GIL afterwards, as a short call does. Else each row would wait for other threads.
+static void call_sort_key(void* argument) {
+    sort_key_call* call = argument;
+    end_call(WEFT_OK);
+    PyObject* text = PyUnicode_DecodeUTF8(call->text, (Py_ssize_t)call->size, "replace");
+    PyObject* made =
+        text == NULL ? NULL : PyObject_CallFunction(call->function, "sO", call->name, text);
+    char* key = NULL;
+    Py_ssize_t size = 0;
+    if (made != NULL && PyBytes_AsStringAndSize(made, &key, &size) == 0) {
+        if ((size_t)size < call->capacity) memcpy(call->key, key, (size_t)size);
+        call->key_size = size;
+    }
+    Py_XDECREF(made);
+    Py_XDECREF(text);
+    begin_short_call();
+}
+
+// NOLINTNEXTLINE(readability-non-const-parameter): call_sort_key writes the key
+static int64_t sort_key(void* function, const char* name, const char* text, size_t size, char* key,
+                        size_t capacity) {
+    sort_key_call call = {function, name, text, size, key, capacity, -1};
+    call_without_unwinding(call_sort_key, &call);
+    return call.key_size;
+}
+
+FUNCTION(find, "htsto") {
     const weft_value* out = NULL;
-    weft_code code = LONG(weft_find(a->handle, a->texts[0], a->shape, a->texts[1], &out));
+    weft_code code = LONG(
+        weft_find_sorted(a->handle, a->texts[0], a->shape, a->texts[1], sort_key, a->all[4], &out));
+    return new_value(code, out);
+}
+
+// The caller keeps the function of the sort keys alive.
+FUNCTION(live, "htsto") {
+    weft_queue* out = NULL;
+    weft_code code =
+        LONG(weft_live(a->handle, a->texts[0], a->shape, a->texts[1], sort_key, a->all[4], &out));
+    return new_handle(code, out, free_queue);
+}
+
+FUNCTION(next_live, "hi") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_next(a->handle, a->numbers[0], &out));
     return new_value(code, out);
 }
 
@@ -465,7 +523,8 @@ static PyMethodDef functions[] = {
     LISTED(ask),           LISTED(watch),       LISTED(when),           LISTED(next),
     LISTED(descriptor),    LISTED(shape),       LISTED(read),           LISTED(find),
     LISTED(last_write),    LISTED(log),         LISTED(accept_tls),     LISTED(check_resolver),
-    LISTED(end_resolvers), LISTED(before_fork), LISTED(after_fork),     {NULL, NULL, 0, NULL},
+    LISTED(end_resolvers), LISTED(before_fork), LISTED(after_fork),     LISTED(count_keys),
+    LISTED(live),          LISTED(next_live),   {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

@@ -16,21 +16,23 @@ from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, Fo
                       InternalError, InvalidArgument, Locked, NotFound, NotHeld, NotHereYet, NotSupportedError,
                       OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongKey, WrongType)
 from ._fields import Formerly, Key, Whole
+from ._live import Difference, LiveResult
 from ._objects import Counter, List, Map, Set, Text
 from ._pending import Pending
-from ._query import Condition, Gaps, Page, WriteStamp, folded, search, where
+from ._query import Condition, Gaps, Page, WriteStamp, collated, folded, search, where
 from ._replica import Replica, connect, open
 from ._resolvers import Resolver, Written, check_resolver, resolver
 from ._sql import Connection, Cursor
 from ._waiting import Change, Watch
 
 __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict",
-           "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Error", "Forbidden", "Formerly",
-           "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument", "Key", "List", "Locked",
-           "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError", "OperationalError", "Outdated", "Page",
-           "Pending", "ProgrammingError", "Replica", "Resolver", "Set", "Sibling", "Text", "TimedOut", "VoidChange",
-           "Wait", "Warning", "Watch", "Whole", "WriteStamp", "Written", "WrongKey", "WrongType", "check_resolver",
-           "connect", "folded", "open", "register_converter", "resolver", "search", "where"]
+           "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Difference", "Error",
+           "Forbidden", "Formerly", "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument",
+           "Key", "List", "LiveResult", "Locked", "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError",
+           "OperationalError", "Outdated", "Page", "Pending", "ProgrammingError", "Replica", "Resolver", "Set",
+           "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning", "Watch", "Whole", "WriteStamp", "Written",
+           "WrongKey", "WrongType", "check_resolver", "collated", "connect", "folded", "open", "register_converter",
+           "resolver", "search", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

@@ -10,9 +10,11 @@ from typing import Any, TypeVar
 from . import _native
 from ._errors import InvalidArgument, NotHereYet, WrongType, warn
 from ._fields import Record, Records, record_for
+from ._live import LiveQuery, LiveResult
 from ._objects import MISSING, LiveMapping, Map
-from ._query import Condition, Gaps, Order, Page, WriteStamp, field_named, query_of
+from ._query import Condition, Gaps, Order, Page, Query, WriteStamp, field_named
 from ._store import DELETE, RECORD, Store, Write
+from ._waiting import Watch
 
 T = TypeVar("T")
 FOR_UPDATE, DOCUMENT, CHECK_FIRST, CREATE = 1, 2, 4, 8  # as in weft.h
@@ -116,8 +118,8 @@ class Collection(LiveMapping[T]):
         state raises NotHereYet. With `gaps`, both are noted there instead."""
         if start_after and first != 0:
             return self.page(*conditions, order_by=order_by, first=first, start_after=start_after, gaps=gaps).rows
-        query = query_of(self._record, conditions, order_by)
-        found, noted, _ = self._found(query if first is None else {**query, "first": first})
+        query = Query(self._record, conditions, order_by)
+        found, noted, _ = self._found(query, first=first)
         if first is not None and len(found) < first and noted.unreadable:  # these have taken places
             found, noted, _ = self._found(query)
             found = dict(list(found.items())[:first])
@@ -127,10 +129,10 @@ class Collection(LiveMapping[T]):
     def page(self, *conditions: Condition, order_by: Order = (), first: int | None, start_after: str | None = "",
              gaps: Gaps | None = None) -> Page[T]:
         """As `find`, with a cursor for the next page. An object that does not change is on exactly one page."""
-        query: dict[str, Any] = {**query_of(self._record, conditions, order_by), "start_after": start_after or ""}
+        query = Query(self._record, conditions, order_by)
         limit = first
         while True:  # again if unreadable objects have taken places
-            found, noted, answer = self._found(query if limit is None else {**query, "first": limit})
+            found, noted, answer = self._found(query, first=limit, start_after=start_after or "")
             if first is None or len(found) == first or (len(found) < first and not answer["has_more"]):
                 _report(noted, gaps)
                 return Page(found, answer["cursor"], answer["has_more"])
@@ -139,10 +141,26 @@ class Collection(LiveMapping[T]):
 
     def count(self, *conditions: Condition, gaps: Gaps | None = None) -> int:
         """How many objects meet all conditions. It builds none, so it can count one that `find` cannot read."""
-        query = json.dumps({**query_of(self._record, conditions), "count": True})
-        answer = _native.find(self._store.handle, self._prefix, _shape_of(self._record, True), query)
+        query = json.dumps({**Query(self._record, conditions).parts, "count": True})
+        answer = _native.find(self._store.handle, self._prefix, _shape_of(self._record, True), query, None)
         _report(Gaps({}, answer["is_complete"]), gaps)
         return int(answer["count"])
+
+    def live(self, *conditions: Condition, order_by: Order = (), first: int | None = None,
+             start_after: str | None = "") -> LiveResult[T]:
+        """The result of `find`, now and whenever it changes: `for rows in tasks.live(order_by="due", first=10)`.
+
+        Only changed objects are read again. Unreadable objects are left out, and named in its `gaps`."""
+        query = Query(self._record, conditions, order_by)
+        shape, text, computed = self._prepared(query, first=first, start_after=start_after or "")
+        return LiveResult(_native.live(self._store.handle, self._prefix, shape, text, query),
+                          partial(self._built, computed), (self._store, query))
+
+    def live_count(self, *conditions: Condition) -> Watch[int]:
+        """The result of `count`, now and whenever it changes."""
+        query = json.dumps({**Query(self._record, conditions).parts, "count": True})
+        return LiveQuery(_native.live(self._store.handle, self._prefix, _shape_of(self._record, True), query, None),
+                         lambda line: int(line["count"]), self._store)
 
     def last_write(self, key: str, field: str) -> WriteStamp | None:
         """Who wrote the value of a field, and when. None if the field is not stored.
@@ -170,20 +188,28 @@ class Collection(LiveMapping[T]):
         """Removes all objects with the prefix."""
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
-    def _found(self, query: dict[str, Any]) -> tuple[dict[str, T], Gaps, dict[str, Any]]:
-        text = json.dumps(query)
+    def _prepared(self, query: Query, **more: Any) -> tuple[object, str, set[str]]:
+        """The shape and the text for the C library, and the fields whose defaults that shape has."""
+        text = json.dumps(query.parts | {name: one for name, one in more.items() if one is not None})
         computed = {one.name for one in self._record.members if one.keeps_default()}
         if not any(json.dumps(name)[1:] in text for name in computed):  # only conditions and orders need defaults
             computed.clear()
-        shape = _shape_of(self._record, True) if computed else self._shape
-        answer = _native.find(self._store.handle, self._prefix, shape, text)
+        return _shape_of(self._record, True) if computed else self._shape, text, computed
+
+    def _built(self, computed: set[str], key: str, stored: Any) -> T:
+        if computed:  # the answer does not tell a stored value from a default
+            for name in computed.difference(_native.read(self._store.handle, (key,), self._shape, 0) or stored):
+                stored.pop(name, None)
+        one: T = self._record.read((key,), stored)
+        return one
+
+    def _found(self, query: Query, **more: Any) -> tuple[dict[str, T], Gaps, dict[str, Any]]:
+        shape, text, computed = self._prepared(query, **more)
+        answer = _native.find(self._store.handle, self._prefix, shape, text, query)
         found, gaps = {}, Gaps({one["key"]: one["why"] for one in answer["unreadable"]}, answer["is_complete"])
         for key, stored in answer["records"].items():
             try:
-                if computed:  # the answer does not tell a stored value from a default
-                    for name in computed.difference(_native.read(self._store.handle, (key,), self._shape, 0) or stored):
-                        stored.pop(name, None)
-                found[key] = self._record.read((key,), stored)
+                found[key] = self._built(computed, key, stored)
             except WrongType as why:
                 gaps.unreadable[key] = str(why)
         return found, gaps, answer
@@ -236,7 +262,7 @@ class Collection(LiveMapping[T]):
         return iter(self._area.names(self._prefix))
 
     def __len__(self) -> int:
-        return len(self._area.names(self._prefix))
+        return _native.count_keys(self._store.handle, self._prefix)
 
     def __repr__(self) -> str:
         return f"<Collection of {self._record.kind.__name__} under {self._prefix!r}>"

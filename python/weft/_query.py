@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from datetime import datetime
 from typing import Any, Generic, NoReturn, TypeVar
 
@@ -135,21 +135,56 @@ def folded(field: str) -> Folded:
     return Folded(field)
 
 
-Order = str | Folded | Iterable[str | Folded]
+@dataclasses.dataclass(frozen=True)
+class Collated:
+    field: str
+    by: str | Callable[[str], str | bytes]
+    name: str
 
 
-def query_of(record: Record, conditions: tuple[Condition, ...], order_by: Order = ()) -> dict[str, Any]:
-    """As the C library takes it."""
-    if not all(isinstance(one, Condition) for one in conditions):
-        raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
-    query: dict[str, Any] = {"order": []}
-    for one in [order_by] if isinstance(order_by, (str, Folded)) else order_by:
-        name = one.field if isinstance(one, Folded) else one
+def collated(field: str, by: str | Callable[[str], str | bytes], *, name: str = "") -> Collated:
+    """The order of a language: `order_by=weft.collated("name", "sv_SE")`. "-name" orders downwards.
+
+    `by` names a locale of this machine. Or it is a function that makes the sort key of a text, such as `locale.strxfrm`
+    or ICU's `getSortKey`. A cursor knows that order by `name`, or else by the function's name."""
+    if not isinstance(field, str) or not (isinstance(by, str) or callable(by)):
+        raise TypeError('collated takes a field, and a locale or a function: weft.collated("name", "sv_SE")')
+    return Collated(field, by, name or getattr(by, "__name__", ""))
+
+
+Order = str | Folded | Collated | Iterable[str | Folded | Collated]
+
+
+class Query:
+    """`parts` are as the C library takes them, which calls this object for sort keys."""
+
+    def __init__(self, record: Record, conditions: tuple[Condition, ...], order_by: Order = ()) -> None:
+        if not all(isinstance(one, Condition) for one in conditions):
+            raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
+        self._functions: dict[str, Callable[[str], str | bytes]] = {}
+        orders = [order_by] if isinstance(order_by, (str, Folded, Collated)) else order_by
+        self.parts: dict[str, Any] = {"order": [self._order(record, one) for one in orders]}
+        if conditions:
+            self.parts["where"] = Condition("all", *conditions)._query(record)
+
+    def _order(self, record: Record, by: str | Folded | Collated) -> object:
+        name = by.field if isinstance(by, (Folded, Collated)) else by
         comparable_field(record, name.removeprefix("-"), "<")
-        query["order"].append({"folded": name} if isinstance(one, Folded) else name)
-    if conditions:
-        query["where"] = Condition("all", *conditions)._query(record)
-    return query
+        if not isinstance(by, Collated):
+            return {"folded": name} if isinstance(by, Folded) else name
+        if isinstance(by.by, str):
+            return {"collated": name, "locale": by.by}
+        unique = f"{len(self._functions)}:{by.name}"
+        self._functions[unique] = by.by
+        return {"collated": name, "sort_key": unique}
+
+    def __call__(self, name: str, text: str) -> bytes:
+        key = self._functions[name](text)
+        if isinstance(key, str):  # UTF-8 keeps the order of the code points
+            return key.encode(errors="surrogatepass")
+        if not isinstance(key, bytes):
+            raise TypeError(f"a sort key must be a str or bytes, not {key!r:.80}")
+        return key
 
 
 def field_named(record: Record, name: str) -> Field:

@@ -37,6 +37,9 @@ class Watch(Generic[T]):
         self._queue, self._event = queue, event
         self._replica = replica  # keeps it open
 
+    def _take(self, queue: object, timeout_ms: int) -> Any:
+        return _native.next(queue, timeout_ms)
+
     def _call(self, function: Callable[..., Any], *arguments: int) -> Any:
         queue = self._queue
         try:
@@ -50,7 +53,7 @@ class Watch(Generic[T]):
     def next(self, timeout: float | None = None) -> T | None:
         """The next event, or None if none comes within `timeout` seconds."""
         end = math.inf if timeout is None else time.monotonic() + timeout
-        while (line := self._call(_native.next, milliseconds(min(end - time.monotonic(), SLICE_S)))) is None:
+        while (line := self._call(self._take, milliseconds(min(end - time.monotonic(), SLICE_S)))) is None:
             if time.monotonic() >= end:
                 return None
         return self._event(line)

@@ -39,6 +39,7 @@ python_sources = [
   '_events.py',
   '_fields.py',
   '_native.pyi',
+  '_live.py',
   '_objects.py',
   '_pending.py', '_query.py',
   '_replica.py',

@@ -273,8 +273,8 @@ private:
         look(from, [&](const state_view& state) {
             std::string_view first =
                 std::max<std::string_view>(what_.key ? *what_.key : what_.prefix, last);
-            for (key_cursor at(state.objects, first);
-                 at && !out && at->key.name().starts_with(what_.prefix); ++at) {
+            for (auto at = key_cursor::with_prefix(state.objects, what_.prefix, first); at && !out;
+                 ++at) {
                 std::string_view key = at->key.name();
                 if (what_.key && key != *what_.key) break;
                 if (is_shown(*at, {}, &state.conflicts) && !is_reserved(key) && key > last)

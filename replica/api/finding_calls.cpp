@@ -53,12 +53,10 @@ result<std::vector<std::string>> replica::keys(std::string_view prefix) const {
     if (auto whole = check_synced(); !whole) return fail(whole.error());
     std::vector<std::string> out;
     auto done = read([&](const state_view& now) {
-        for (key_cursor at(now.objects, prefix); at && at->key.name().starts_with(prefix); ++at) {
-            std::string_view name = at->key.name();
-            if (is_reserved(name)) continue;
-            if (is_shown(*at, {}, &now.conflicts) && (out.empty() || out.back() != name))
-                out.emplace_back(name);
-        }
+        for_each_shown_key(now, prefix, {}, [&out](std::string_view key) {
+            out.emplace_back(key);
+            return true;
+        });
     });
     if (!done) return fail(done.error());
     return out;

@@ -109,9 +109,10 @@ result<void> area_set::start(const std::shared_ptr<driver>& member) {
         if (open_.size() > limits::areas_open_max || excess_bytes() > 0) // as after a restore
             close_idle(now(), true);
         held_area& area = *find(name);
-        if (!area.summary.closed || (area.summary.state_bytes > limits::area_stays_bytes &&
-                                     (rules_.in_force.has_bounds() || area.summary.conflicts > 0 ||
-                                      !has_checkpoint(options, name)))) {
+        if (!area.summary.closed ||
+            (area.summary.state_bytes > limits::area_stays_bytes &&
+             (rules_.in_force.bounds_many_keys() || area.summary.conflicts > 0 ||
+              !has_checkpoint(options, name)))) {
             auto opened = open_area(area); // a damaged area stops alone
             if (member_ == nullptr) return opened;
         } else if (area.summary.archived_at != archive_.hash && archive_.hash != 0) {

@@ -24,8 +24,9 @@ bool has_any_channel(area_links& links, const std::string& area) {
 // area with conflicts stays, as it does if it is not packed: else other rules would end them unrecorded.
 bool opens_quickly(const core& of) {
     const keyspace& state = of.data.history.objects();
-    return state.is_paged() && !of.conflicts().rules().has_bounds() && of.conflicts().size() == 0 &&
-           state.cold()->table().is_on_disk() && state.memory_bytes() <= limits::area_stays_bytes;
+    return state.is_paged() && !of.conflicts().rules().bounds_many_keys() &&
+           of.conflicts().size() == 0 && state.cold()->table().is_on_disk() &&
+           state.memory_bytes() <= limits::area_stays_bytes;
 }
 
 // Of the small areas that cannot close. If they counted, each other area would be loaded for each use.

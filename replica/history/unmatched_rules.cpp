@@ -120,7 +120,7 @@ void unmatched_rules::sample(const keyspace& state) {
     for (const std::string_view prefix : prefixes) {
         std::size_t keys_left = sampled_keys_max;
         std::size_t objects_left = sampled_objects_max;
-        for (key_cursor at(state, prefix); at && at->key.name().starts_with(prefix); ++at) {
+        for (auto at = key_cursor::with_prefix(state, prefix); at; ++at) {
             if (is_reserved(at->key.name())) continue;
             std::vector<std::string_view> path{at->key.name()};
             note_all_in(at->value, at->key.type(), path, objects_left);

@@ -460,13 +460,26 @@ void conflict_index::walk_all(const keyspace& state, std::vector<std::string_vie
         walk(root, path, visit, key);
         if (&root != &state.resident()) after_key(key);
     };
-    if (!rules_.has_bounds())
-        return for_each_key_with_siblings(state, rules_.empty() ? mark_mv_siblings : mark_siblings,
-                                          walk_key);
-    for (key_cursor at(state); at; at.next_key()) {
-        const read_scope pins(state);
-        walk_key(at.around(), at->key.name());
-    }
+    // Both kinds of keys are merged, so that conflicts are found in the same order under every budget.
+    const auto bounded = rules_.bounded_ranges();
+    auto next = bounded.begin();
+    std::string walked_below;
+    auto walk_bounded_upto = [&](std::string_view last) {
+        for (; next != bounded.end() && next->first <= last; ++next) {
+            for (key_cursor at(state, std::max(next->first, walked_below), next->second); at;
+                 at.next_key()) {
+                const read_scope pins(state);
+                walk_key(at.around(), at->key.name());
+            }
+            walked_below = std::max(walked_below, next->second);
+        }
+    };
+    for_each_key_with_siblings(state, rules_.empty() ? mark_mv_siblings : mark_siblings,
+                               [&](const map_store& root, std::string_view key) {
+                                   walk_bounded_upto(key);
+                                   if (key >= walked_below) walk_key(root, key);
+                               });
+    walk_bounded_upto("\xFF");
 }
 
 std::vector<conflict_index::place> conflict_index::contested_in(const keyspace& state,

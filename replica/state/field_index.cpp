@@ -33,45 +33,65 @@ bool field_index::covers(std::string_view key) const {
     return key.starts_with(prefix_) && (!next_ || key < *next_) && !is_reserved(key);
 }
 
-value field_index::rank_in(const map_store& fields, std::string_view key) const {
-    const child_entry* field = first_live(fields, field_);
-    if (field == nullptr) return {};
-    type_id type = field->key.type();
-    const auto* writes = field->value.writes();
-    const std::array<std::string_view, 2> path{key, field_};
-    if (ruled_by_ && writes != nullptr && ruled_by_->may_decide(path, type, writes->size()))
-        return value::absent();
-    if (type.kind == type_kind::text &&
-        field->value.as<sequence_store>().items().size().points > ranked_characters_max)
-        return value::absent();
-    value made;
-    const value* content = single_value(field->value, type, made);
-    return content == nullptr ? value::absent() : comparable(*content);
+kind_bits field_index::kinds() const {
+    kind_bits out = 0;
+    for (std::size_t kind = 0; kind < entries_by_kind_.size(); ++kind)
+        out |= entries_by_kind_[kind] > 0 ? kind_bits{1} << kind : 0;
+    return out;
 }
 
-std::optional<ranked_key> field_index::entry_of(const map_store& root, std::string_view key) const {
+field_index::typed_entry field_index::entry_in(const map_store& fields, child_key key) const {
+    const child_entry* field = first_live(fields, field_);
+    if (field == nullptr) return {{{}, std::move(key)}};
+    type_id type = field->key.type();
+    const auto* writes = field->value.writes();
+    const std::array<std::string_view, 2> path{key.name(), field_};
+    const bool is_unknown =
+        (ruled_by_ && writes != nullptr && ruled_by_->may_decide(path, type, writes->size())) ||
+        (type.kind == type_kind::text &&
+         field->value.as<sequence_store>().items().size().points > ranked_characters_max);
+    value made;
+    const value* content = is_unknown ? nullptr : single_value(field->value, type, made);
+    if (content == nullptr) return {{value::absent(), std::move(key)}, value_kind::absent};
+    typed_entry out{{comparable(*content), std::move(key)}};
+    if (out.place.rank.kind() != value_kind::null) out.kind = content->kind();
+    return out;
+}
+
+std::optional<field_index::typed_entry> field_index::entry_of(const map_store& root,
+                                                              std::string_view key) const {
     const auto& all = root.children();
     const child_entry* map = all.find_entry(child_ref{key, {type_kind::map}});
     if (map != nullptr && map->value.unhidden().live())
-        return ranked_key{rank_in(map->value.unhidden().as<map_store>(), key), map->key};
+        return entry_in(map->value.unhidden().as<map_store>(), map->key);
     for (auto at = all.lower_bound(child_ref{key, before_all_types});
          at != all.end() && at->key.name() == key; ++at) {
-        if (at->value.unhidden().live()) return ranked_key{{}, at->key};
+        if (at->value.unhidden().live()) return typed_entry{{{}, at->key}};
     }
     return std::nullopt;
 }
 
+void field_index::tally(const std::optional<typed_entry>& one, bool is_added) {
+    if (!one || one->kind == value_kind::null) return;
+    std::size_t& entries = entries_by_kind_.at(static_cast<std::size_t>(one->kind));
+    entries = is_added ? entries + 1 : entries - 1;
+}
+
 void field_index::update(const map_store& root, std::string_view key) {
-    std::optional<ranked_key> now = entry_of(root, key);
-    std::optional<ranked_key> before = std::exchange(before_, std::nullopt);
+    const std::optional<typed_entry> now = entry_of(root, key);
+    const std::optional<typed_entry> before = std::exchange(before_, std::nullopt);
     whole_.is_current = false;
+    if (follows_) {
+        tally(before, false);
+        tally(now, true);
+    }
     if (!follows_) { // the field stayed as it was, so a key that went had none
         if (!now) entries_.erase({value(), key});
     } else if (before) {
-        if (now && std::is_eq(compare_as_sql(before->rank, now->rank))) return;
-        entries_.erase(rank_less::probe(*before));
+        if (now && std::is_eq(compare_as_sql(before->place.rank, now->place.rank))) return;
+        entries_.erase(rank_less::probe(before->place));
     }
-    if (now) entries_.insert(*now);
+    if (now) entries_.insert(now->place);
 }
 
 void field_index::build(const keyspace& state, std::size_t count) {
@@ -86,13 +106,13 @@ void field_index::build(const keyspace& state, std::size_t count) {
             next_ = key;
             return;
         }
-        if (at->is_record()) {
-            std::optional<object> made;
-            entries_.insert(
-                {rank_in(at->with(is_indexed, made).as<map_store>(), key), child_key({key, {}})});
-        } else if (const auto found = entry_of(at->around(), key)) {
-            entries_.insert(*found);
-        }
+        std::optional<object> made;
+        const std::optional<typed_entry> found =
+            at->is_record()
+                ? entry_in(at->with(is_indexed, made).as<map_store>(), child_key({key, {}}))
+                : entry_of(at->around(), key);
+        if (found) entries_.insert(found->place);
+        tally(found, true);
     }
     next_.reset();
 }
@@ -117,6 +137,7 @@ void field_index::check_invariants(const keyspace& state) const {
     entries_.check_invariants();
     field_index again(prefix_, field_, ruled_by_);
     again.build(state, SIZE_MAX);
+    WEFT_CHECK(!is_whole() || entries_by_kind_ == again.entries_by_kind_);
     ranked_keys wanted = again.keys();
     wanted.erase_if([this](const auto& one) { return !covers(one.key.key.name()); });
     WEFT_CHECK(std::ranges::equal(keys(), wanted, [](const auto& a, const auto& b) {

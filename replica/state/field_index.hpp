@@ -2,6 +2,7 @@
 #include "replica/state/index_entries.hpp"
 #include "resolve/rules.hpp"
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,13 @@
 namespace weft {
 
 class keyspace;
+
+// A set of value_kind, with one bit for each.
+using kind_bits = std::uint32_t;
+// The set of only that kind.
+[[nodiscard]] constexpr kind_bits bit_of(value_kind kind) {
+    return kind_bits{1} << static_cast<unsigned>(kind);
+}
 
 // The keys with a prefix, in the order of one field of their maps. A key without that field has the rank
 // null. Expired objects stay in the index until they are removed.
@@ -34,6 +42,10 @@ public:
     // The same, valid until the next write. If some entries are packed, this makes a whole copy in memory. So
     // weft itself uses index_cursor.
     [[nodiscard]] const ranked_keys& keys() const;
+
+    // The kinds of the values behind the ranks that are not null; `absent` if a rank is unknown. A rank alone
+    // does not tell 1 from 1.0, from true or from a time.
+    [[nodiscard]] kind_bits kinds() const;
 
     // Goes on under these rules, if the entries hold under them. If not, the index has to be built anew.
     [[nodiscard]] bool follow(const rules& in_force);
@@ -78,10 +90,16 @@ private:
         bool is_current = false;
     };
 
+    struct typed_entry {
+        ranked_key place;
+        value_kind kind = value_kind::null; // of the field's value; null if the rank is
+    };
+
     [[nodiscard]] bool covers(std::string_view key) const;
-    [[nodiscard]] std::optional<ranked_key> entry_of(const map_store& root,
-                                                     std::string_view key) const;
-    [[nodiscard]] value rank_in(const map_store& fields, std::string_view key) const;
+    [[nodiscard]] std::optional<typed_entry> entry_of(const map_store& root,
+                                                      std::string_view key) const;
+    [[nodiscard]] typed_entry entry_in(const map_store& fields, child_key key) const;
+    void tally(const std::optional<typed_entry>& one, bool is_added);
     void update(const map_store& root, std::string_view key);
 
     std::string prefix_;
@@ -91,7 +109,8 @@ private:
     mutable whole_copy whole_;
     std::optional<std::string> next_; // the first key that `build` has not passed
     bool follows_ = false;            // the change in progress may change the field
-    std::optional<ranked_key> before_;
+    std::optional<typed_entry> before_;
+    std::array<std::size_t, static_cast<std::size_t>(value_kind::object)> entries_by_kind_{};
 };
 
 // Of the finished indexes on that field that cover the prefix, the one with the fewest other keys. Null if

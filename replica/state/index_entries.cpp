@@ -12,6 +12,36 @@ std::uint64_t unpacked_size_of(const rank_probe& entry) {
 
 } // namespace
 
+void rank_range::only_above(end bound) {
+    auto order = compare_as_sql(bound.rank, low.rank);
+    if (std::is_gt(order) || (std::is_eq(order) && !bound.is_in)) low = std::move(bound);
+}
+void rank_range::only_below(end bound) {
+    auto order = high ? compare_as_sql(bound.rank, high->rank) : std::weak_ordering::less;
+    if (std::is_lt(order) || (std::is_eq(order) && !bound.is_in)) high = std::move(bound);
+}
+
+void rank_range::narrow_to(const rank_range& other) {
+    only_above(other.low);
+    if (other.high) only_below(*other.high);
+}
+
+bool rank_range::holds(const value& rank) const {
+    rank_range one = *this;
+    one.only_above({rank});
+    one.only_below({rank});
+    return !one.is_empty();
+}
+
+bool rank_range::is_empty() const {
+    const auto order = high ? compare_as_sql(low.rank, high->rank) : std::weak_ordering::less;
+    return std::is_gt(order) || (high && std::is_eq(order) && !(low.is_in && high->is_in));
+}
+
+bool rank_range::has_one_rank() const {
+    return high && std::is_eq(compare_as_sql(low.rank, high->rank));
+}
+
 // No key has the byte 0xFF.
 std::string index_entries::name_of(const rank_probe& entry) {
     std::string out;
@@ -74,6 +104,19 @@ void index_entries::note_if_hollow(const rank_probe& removed) {
          size < enough && at != removed_.end() && !rank_less()(last, at->key); ++at)
         size += packed_entry_bytes + at->key.rank.content_bytes() + at->key.key.name().size();
     if (size >= enough) hollow_.insert(first);
+}
+
+std::size_t index_entries::count_between(const rank_probe& first, const rank_probe* end) const {
+    if (end != nullptr && !rank_less()(first, *end)) return 0;
+    auto count_in = [&](const ranked_keys& some) {
+        std::size_t out = 0;
+        const auto behind = end == nullptr ? some.end() : some.lower_bound(*end);
+        for (auto at = some.lower_bound(first); at != behind; ++at) ++out;
+        return out;
+    };
+    const std::size_t packed =
+        table_ ? table_->count_between(name_of(first), end == nullptr ? "\xFF" : name_of(*end)) : 0;
+    return packed + count_in(added_) - count_in(removed_);
 }
 
 std::uint64_t index_entries::memory_bytes() const {

@@ -39,6 +39,26 @@ struct rank_less {
         return a.key < b.key;
     }
 };
+// The ranks between two ends. By default it covers all ranks that an index knows.
+struct rank_range {
+    // One end, and whether its rank belongs to the range.
+    struct end {
+        value rank;
+        bool is_in = true;
+    };
+    end low;
+    std::optional<end> high = {};
+
+    // These three narrow the range.
+    void only_above(end bound);
+    void only_below(end bound);
+    void narrow_to(const rank_range& other);
+    // Whether that rank lies between the ends.
+    [[nodiscard]] bool holds(const value& rank) const;
+    [[nodiscard]] bool is_empty() const;
+    // Whether both ends have the same rank. An index then has the keys in order, too.
+    [[nodiscard]] bool has_one_rank() const;
+};
 // Ranked keys in order, all in memory.
 using ranked_keys = ordered_map<ranked_key, no_payload, rank_less>;
 
@@ -61,6 +81,9 @@ public:
     [[nodiscard]] std::size_t size() const { return size_; }
     // Whether some rank is not null.
     [[nodiscard]] bool has_ranks() const { return size_ > null_ranks_; }
+    // How many entries lie from `first` up to, and without, `end`; null stands for no end. It reads two
+    // blocks, and steps over the entries in memory.
+    [[nodiscard]] std::size_t count_between(const rank_probe& first, const rank_probe* end) const;
     // Null while no entry is packed.
     [[nodiscard]] const block_table* table() const { return table_.get(); }
     // The entries that are not packed.

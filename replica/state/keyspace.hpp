@@ -206,6 +206,8 @@ public:
     using packed_taker = std::function<bool(byte_view parts)>;
     // The first window from that key on.
     [[nodiscard]] key_window window(std::string_view first, const packed_taker& takes = {}) const;
+    // The same, but no key from `end` on is decoded. It may have such keys, if they are not packed.
+    [[nodiscard]] key_window window_below(std::string_view first, std::string_view end) const;
     // These three decode nothing, and also give keys that readers do not see. At most `count` keys from
     // `first` on, in order.
     [[nodiscard]] std::vector<std::string> keys_from(std::string_view first,
@@ -335,25 +337,35 @@ private:
 // Walks the top-level entries of a keyspace in order. An entry is valid until the next step, and the keyspace
 // must not change meanwhile.
 //
-//   for (key_cursor at(state, prefix); at && at->key.name().starts_with(prefix); ++at) use(*at);
+//   for (auto at = key_cursor::with_prefix(state, prefix); at; ++at) use(*at);
 class key_cursor {
 public:
     explicit key_cursor(const keyspace& of, std::string_view first = {})
         : of_(&of), window_(of.window(first)) {}
+    // Walks the keys from `first` up to, and without, `end`, and unpacks no others.
+    key_cursor(const keyspace& of, std::string_view first, std::string end)
+        : of_(&of), window_(of.window_below(first, end)), end_(std::move(end)) {}
+    // The same for the keys with a prefix, from `first` on.
+    [[nodiscard]] static key_cursor with_prefix(const keyspace& of, std::string_view prefix,
+                                                std::string_view first = {}) {
+        return {of, std::max(prefix, first), std::string(prefix) + '\xFF'}; // no key has this byte
+    }
 
-    explicit operator bool() const { return window_.at != window_.end; }
+    explicit operator bool() const {
+        return window_.at != window_.end && (!end_ || window_.at->key.name() < *end_);
+    }
     const child_entry& operator*() const { return *window_.at; }
     const child_entry* operator->() const { return &**this; }
     key_cursor& operator++() {
-        if (++window_.at == window_.end && !window_.next.empty())
-            window_ = of_->window(window_.next);
+        ++window_.at;
+        leave_ended_window();
         return *this;
     }
     // Steps to the first entry of the next key.
     void next_key() {
         const std::string_view key = window_.at->key.name();
         while (is_at(key)) ++window_.at;
-        if (window_.at == window_.end && !window_.next.empty()) window_ = of_->window(window_.next);
+        leave_ended_window();
     }
     // Whether it stands at an entry of that key.
     [[nodiscard]] bool is_at(std::string_view key) const {
@@ -376,8 +388,14 @@ public:
     [[nodiscard]] const std::shared_ptr<const keyspace>& decoded() const { return window_.decoded; }
 
 private:
+    void leave_ended_window() {
+        if (window_.at == window_.end && !window_.next.empty())
+            window_ = end_ ? of_->window_below(window_.next, *end_) : of_->window(window_.next);
+    }
+
     const keyspace* of_;
     key_window window_;
+    std::optional<std::string> end_;
 };
 
 // What this thread reads of that keyspace is valid only while the scope lives, and the keyspace must not

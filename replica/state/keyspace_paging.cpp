@@ -15,7 +15,11 @@ std::shared_ptr<const keyspace> keyspace::decoded(std::string_view key) const {
 }
 
 key_window keyspace::window(std::string_view first, const packed_taker& takes) const {
-    if (cold_) return cold_->window(*this, first, takes);
+    return cold_ ? cold_->window(*this, first, "\xFF", takes) : window_below(first, {});
+}
+
+key_window keyspace::window_below(std::string_view first, std::string_view end) const {
+    if (cold_) return cold_->window(*this, first, end, {});
     return {nullptr, root_.children().lower_bound(child_ref{first, before_all_types})};
 }
 

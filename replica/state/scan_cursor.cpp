@@ -62,6 +62,14 @@ scan_cursor::scan_cursor(const keyspace& of, std::string_view first, std::string
     settle();
 }
 
+std::size_t scan_cursor::skip_records(std::size_t most) {
+    WEFT_CHECK(!records_.empty());
+    std::size_t out = std::exchange(records_, {}).size();
+    if (!window_.next.empty()) out += of_->cold()->skip_records(*of_, window_.next, end_, most);
+    settle();
+    return out;
+}
+
 scan_cursor& scan_cursor::operator++() {
     if (records_.empty()) {
         ++window_.at;

@@ -120,6 +120,9 @@ public:
     const scanned_object& operator*() const { return now_; }
     const scanned_object* operator->() const { return &now_; }
     scan_cursor& operator++();
+    // Steps over the packed record at which it stands, and over further ones, and gives their number. Whole
+    // blocks of records are not read. It stops soon after `most` records.
+    [[nodiscard]] std::size_t skip_records(std::size_t most = SIZE_MAX);
 
 private:
     void enter(std::string_view first);

@@ -77,6 +77,14 @@ scanned_object map_or_first(const keyspace& state, std::string_view key,
             map != nullptr && is_shown(*map, {}, rules) ? map : first_shown(root, {}, key, rules)};
 }
 
+// Rules hide no map with such a field, and a hidden map with any field is resident.
+bool shows_ranked_map(const keyspace& state, std::string_view key) {
+    if (!state.expiries().hides_any()) return true;
+    const child_entry* map =
+        state.resident().children().find_entry(child_ref{key, {type_kind::map}});
+    return map == nullptr || map->value.live();
+}
+
 std::size_t count_shown(const map_store& in, std::span<const std::string_view> above,
                         const conflict_index* rules) {
     if (rules == nullptr || !rules->may_hide()) return in.live_children();
@@ -98,6 +106,35 @@ std::size_t count_users_objects(const keyspace& state, const conflict_index* rul
     for (auto at = resident.children().lower_bound(child_ref{reserved_prefix, before_all_types});
          at != resident.children().end() && is_reserved(at->key.name()); ++at)
         out -= is_shown(*at, {}, rules) ? 1 : 0;
+    return out;
+}
+
+void for_each_shown_key(const state_view& now, std::string_view prefix, std::string_view after,
+                        const std::function<bool(std::string_view key)>& take) {
+    std::string last(after);
+    for (scan_cursor at(now.objects, std::max(prefix, after), std::string(prefix) + '\xFF'); at;
+         ++at) {
+        if (at->key() == last || is_reserved(at->key()) || !is_shown(*at, &now.conflicts)) continue;
+        last = at->key();
+        if (!take(last)) return;
+    }
+}
+
+std::size_t count_shown_keys(const state_view& now, std::string_view prefix, bool only_maps) {
+    std::size_t out = 0;
+    std::string last;
+    for (scan_cursor at(now.objects, prefix, std::string(prefix) + '\xFF'); at;) {
+        if (at->is_record()) {
+            out += at.skip_records();
+            continue;
+        }
+        if ((only_maps ? at->type() == type_id{type_kind::map} : at->key() != last) &&
+            !is_reserved(at->key()) && is_shown(*at, &now.conflicts)) {
+            ++out;
+            if (!only_maps) last = at->key();
+        }
+        ++at;
+    }
     return out;
 }
 

@@ -4,6 +4,7 @@
 #include "replica/state/field_value.hpp"
 #include "replica/state/scan_cursor.hpp"
 
+#include <functional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,8 @@ namespace weft {
 // The map of a key, or else its first object that readers see. Empty if they see none.
 [[nodiscard]] scanned_object map_or_first(const keyspace& state, std::string_view key,
                                           const conflict_index* rules);
+// Whether readers see the map of a key whose rank in an index is known, and not null. It reads no block.
+[[nodiscard]] bool shows_ranked_map(const keyspace& state, std::string_view key);
 // The child of that name that a read without a type gives; null if readers see none.
 [[nodiscard]] const child_entry* first_shown(const map_store& in,
                                              std::span<const std::string_view> above,
@@ -79,6 +82,15 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
 // element is stored, and nobody reads it.
 [[nodiscard]] bool is_in_shown_elements(const state_view& now,
                                         std::span<const std::string_view> path);
+
+// Calls `take` with each key of which readers see an object, if it has that prefix and comes behind `after`,
+// until `take` returns false. A key is valid only during that call. Packed records are not decoded.
+void for_each_shown_key(const state_view& now, std::string_view prefix, std::string_view after,
+                        const std::function<bool(std::string_view key)>& take);
+// How many such keys there are; with `only_maps`, those whose map readers see. Whole blocks of packed records
+// are not read.
+[[nodiscard]] std::size_t count_shown_keys(const state_view& now, std::string_view prefix,
+                                           bool only_maps);
 
 // The top-level objects that readers see, without those of reserved keys.
 [[nodiscard]] std::size_t count_users_objects(const keyspace& state, const conflict_index* rules);

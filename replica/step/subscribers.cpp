@@ -150,10 +150,8 @@ bool subscribers::add_next(const state_view& state, const subscription_filter& w
     std::size_t visited = 0;
     bool more = false;
     std::string last = after;
-    for (key_cursor at(state.objects, std::max<std::string_view>(wanted.key_or_prefix, last)); at;
-         ++at) {
+    for (auto at = key_cursor::with_prefix(state.objects, wanted.key_or_prefix, last); at; ++at) {
         std::string_view key = at->key.name();
-        if (!key.starts_with(wanted.key_or_prefix)) break;
         if (key == last) continue;
         more = ++visited > limits::state_keys_per_event_max;
         if (more) break;

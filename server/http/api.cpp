@@ -8,6 +8,7 @@
 #include "json/values.hpp"
 #include "replica/api/compact.hpp"
 #include "replica/api/verification.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
 #include "server/http/object_pages.hpp"
@@ -322,7 +323,7 @@ http_response api::keys(const http_request& request) const {
     bool more = false;
     if (auto whole = area_of(request).check_synced(); !whole) return refusal(whole.error());
     auto read = area_of(request).read([&](const state_view& state) {
-        each_key(state, prefix, after, [&](std::string_view key) {
+        for_each_shown_key(state, prefix, after, [&](std::string_view key) {
             more = found.size() == *most || found_bytes >= limits::http_keys_bytes_max;
             if (more) return false;
             found_bytes += key.size();
@@ -363,7 +364,7 @@ result<std::uint64_t> api::count_keys(const replica& area, std::string_view pref
         std::size_t visited = 0;
         auto read = area.read([&](const state_view& state) {
             more = false;
-            each_key(state, prefix, last, [&](std::string_view key) {
+            for_each_shown_key(state, prefix, last, [&](std::string_view key) {
                 ++count;
                 more = ++visited == limits::keys_counted_at_once;
                 if (more) last = key;

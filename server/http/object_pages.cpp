@@ -80,9 +80,8 @@ object_page list_objects(const state_view& state, std::string_view prefix, std::
     object_page out;
     std::size_t size = 0;
     std::string last;
-    for (key_cursor at(state.objects, std::max(prefix, after)); at; ++at) {
+    for (auto at = key_cursor::with_prefix(state.objects, prefix, after); at; ++at) {
         std::string_view key = at->key.name();
-        if (!key.starts_with(prefix)) break;
         if (!at->value.live() || is_reserved(key) || (!after.empty() && key <= after)) continue;
         bool full = out.objects.size() >= most || size >= limits::http_page_bytes;
         if (full && key != last) {

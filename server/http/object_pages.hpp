@@ -35,17 +35,6 @@ struct object_page {
 [[nodiscard]] object_page list_objects(const state_view& state, std::string_view prefix,
                                        std::string_view after, std::size_t most, listed_as how);
 
-// Calls `take` once for each key with that prefix behind `after`, until it returns false. The key is valid
-// only during that call.
-template <class Take>
-void each_key(const state_view& state, std::string_view prefix, std::string_view after, Take take) {
-    for (key_cursor at(state.objects, std::max(prefix, after)); at; at.next_key()) {
-        std::string_view key = at->key.name();
-        if (!key.starts_with(prefix)) return;
-        if (key != after && first_shown(at, &state.conflicts) != nullptr && !take(key)) return;
-    }
-}
-
 [[nodiscard]] bool holds_bounded_counter(const keyspace& state, std::string_view key);
 
 // The error for an object that is too large for an answer.

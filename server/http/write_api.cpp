@@ -2,6 +2,7 @@
 #include "base/limits.hpp"
 #include "json/values.hpp"
 #include "json/writer.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "server/http/api.hpp"
 #include "server/http/object_pages.hpp"
 #include "server/http/routes.hpp"
@@ -113,7 +114,7 @@ void api::delete_page(const http_request& request, const reply_function& reply) 
     bool more = false;
     if (auto whole = area_of(request).check_synced(); !whole) return reply(refusal(whole.error()));
     auto read = area_of(request).read([&](const state_view& state) {
-        each_key(state, prefix, request.parameter("after"), [&](std::string_view key) {
+        for_each_shown_key(state, prefix, request.parameter("after"), [&](std::string_view key) {
             more = keys.size() == *limit;
             if (!more) keys.emplace_back(key);
             return !more;

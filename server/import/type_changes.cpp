@@ -66,11 +66,10 @@ void type_changes::add_stored(const keyspace& state, std::string_view prefix) {
         if (const child_entry* there = first_live(state.root_of(key), key))
             add_record("", there->value);
     }
-    key_cursor at(state, prefix);
+    auto at = key_cursor::with_prefix(state, prefix);
     for (std::size_t read = 0; read < searched_records_max && at; ++read, ++at) {
         if (read >= sample_records && stored_.size() == imported_.size()) break;
         std::string_view key = at->key.name();
-        if (!key.starts_with(prefix)) break;
         bool is_of_other_table = prefix.empty() && key.find(':') != std::string_view::npos;
         if (!is_reserved(key) && !is_of_other_table) add_record("", at->value);
     }

@@ -64,8 +64,7 @@ void redis_elements::for_each(const std::optional<value>& after,
 void redis_elements::for_each_key(std::string_view after,
                                   const std::function<bool(const redis_element&)>& visit,
                                   const std::function<bool(std::string_view)>& pass) const {
-    for (key_cursor at(*keys_, std::max<std::string_view>(after, prefix_));
-         at && at->key.name().starts_with(prefix_); at.next_key()) {
+    for (auto at = key_cursor::with_prefix(*keys_, prefix_, after); at; at.next_key()) {
         const std::string_view key = at->key.name();
         if (key == after) continue;
         const child_entry* shown = first_shown(at, rules_);

@@ -243,8 +243,8 @@ void check_flush_args(std::span<const std::string_view> args) {
 bool remove_some_keys(redis_database& in, std::string_view prefix, std::string& after,
                       std::size_t most, const transaction* ends_early) {
     std::vector<std::string> keys;
-    for (key_cursor at(in.state().objects, std::max<std::string_view>(after, prefix));
-         at && at->key.name().starts_with(prefix) && most > 0; ++at) {
+    for (auto at = key_cursor::with_prefix(in.state().objects, prefix, after); at && most > 0;
+         ++at) {
         if (at->key.name() == after) continue;
         after = at->key.name();
         --most;

@@ -458,6 +458,48 @@ static void records_are_read_written_and_found_by_a_shape(void) {
     CHECK(is(get(r, N("o:4", "customer")), "Ada"));
 }
 
+// Orders texts by their last letter, and fails for an empty one.
+static int64_t last_letter(void* calls, const char* name, const char* text, size_t size, char* key,
+                           size_t capacity) {
+    CHECK(strcmp(name, "rhyme") == 0 && text[size] == 0 && capacity > 0);
+    ++*(int*)calls;
+    if (size == 0) return -1;
+    key[0] = text[size - 1];
+    return 1;
+}
+
+static void records_are_sorted_by_a_key_and_followed(void) {
+    const char* query = "{\"order\": [{\"collated\": \"name\", \"sort_key\": \"rhyme\"}]}";
+    weft_shape* shape = NULL;
+    weft_queue* queue = NULL;
+    const weft_value* found = NULL;
+    uint64_t count = 0;
+    int calls = 0;
+    OK(weft_shape_new("{\"town\": [{\"name\": \"name\", \"type\": \"string\"}]}", &shape));
+    weft_set(b, N("t:1", "name"), weft_text("Metz"));
+    weft_set(b, N("t:2", "name"), weft_text("Roma"));
+    weft_set(b, N("t:3"), weft_int(3));
+    OK(weft_commit(r, b, NULL));
+    OK(weft_count_keys(r, "t:", &count));
+    OK(weft_find_sorted(r, "t:", shape, query, last_letter, &calls, &found));
+    CHECK(count == 3 && calls == 2 && is(&weft_field(found, "records")->names[0], "t:2"));
+    FAILS(weft_find(r, "t:", shape, query, &found), INVALID_ARGUMENT, "weft_find_sorted");
+
+    OK(weft_live(r, "t:", shape, query, last_letter, &calls, &queue));
+    OK(weft_next(queue, 0, &found));
+    CHECK(weft_field(found, "changes")->count == 2);
+    weft_set(b, N("t:4", "name"), weft_text("Lyon"));
+    OK(weft_commit(r, b, NULL));
+    OK(weft_next(queue, -1, &found));
+    const weft_value* change = &weft_field(found, "changes")->items[0];
+    CHECK(is(weft_field(change, "what"), "inserted") && weft_field(change, "at")->integer == 1 &&
+          is(weft_field(weft_field(change, "record"), "name"), "Lyon"));
+    weft_set(b, N("t:4", "name"), weft_text(""));
+    OK(weft_commit(r, b, NULL));
+    FAILS(weft_next(queue, -1, &found), ABORTED, "'rhyme'");
+    weft_free(queue);
+}
+
 static void a_wrong_shape_is_refused_with_its_place(void) {
     const char* const wrong[][2] = {
         {"[]", "must be an object"},
@@ -628,6 +670,7 @@ static const struct {
     CASE(a_device_is_invited_and_hears_of_its_revocation),
     CASE(rules_are_stored_for_the_whole_replica),
     CASE(a_resolver_is_named_in_options_and_checked),
+    CASE(records_are_sorted_by_a_key_and_followed),
     CASE(a_key_is_given_as_bytes),
     CASE(a_file_is_attached_and_read),
     CASE(misuse_is_an_error_and_sets_no_output),

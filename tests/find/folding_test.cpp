@@ -9,6 +9,16 @@ namespace weft {
 
 BOOST_AUTO_TEST_SUITE(folding)
 
+namespace {
+
+bool finds(std::string_view typed, std::string_view text) {
+    std::string searchable;
+    append_searchable(searchable, text);
+    return search_words(typed).are_in(searchable);
+}
+
+} // namespace
+
 BOOST_AUTO_TEST_CASE(case_accents_and_other_forms_of_a_letter_go) {
     for (const auto& [text, folded] : std::to_array<std::pair<const char*, const char*>>({
              {"@AZ[`az{ Alter HOF @AZ[", "@az[`az{ alter hof @az["},
@@ -25,10 +35,50 @@ BOOST_AUTO_TEST_CASE(case_accents_and_other_forms_of_a_letter_go) {
         BOOST_TEST(fold_text(text) == folded);
 }
 
-BOOST_AUTO_TEST_CASE(each_typed_word_begins_a_word) {
-    auto finds = [](const char* typed, const char* text) {
-        return search_words(typed).are_in(fold_text(text));
+BOOST_AUTO_TEST_CASE(apostrophes_and_symbols_hide_no_word) {
+    BOOST_TEST(
+        (finds("xian", "Xi’an") && finds("ndjamena", "N'Djamena") && finds("xi`an", "Xian")));
+    BOOST_TEST(
+        (finds("oneill neill", "O´Neill") && !finds("ian", "Xi’an") && !finds("xia", "Xi an")));
+    BOOST_TEST((finds("123", "Заказ №123") && finds("no123", "№123") && finds("№123", "No. 123")));
+    BOOST_TEST((finds("pro", "Pump™Pro") && finds("pumptm", "Pump™Pro") && !finds("23", "№123")));
+    BOOST_TEST(fold_text("Xi’an №5") == "xi’an no5");
+    BOOST_TEST(fold_for_order("L’Aquila ‘a") == "l'aquila 'a");
+}
+
+BOOST_AUTO_TEST_CASE(canonically_equivalent_texts_are_found_and_ordered_alike) {
+    for (const auto& [one, other] : std::to_array<std::pair<const char*, const char*>>(
+             {{"\u0E01\u0E48\u0E38\u0E21", "\u0E01\u0E38\u0E48\u0E21"},
+              {"\u0915\u094D\u093C\u0924", "\u0958\u094D\u0924"},
+              {"\u0F40\u0F74\u0F73", "\u0F40\u0F71\u0F72\u0F74"}})) {
+        BOOST_TEST((finds(one, other) && finds(other, one)));
+        BOOST_TEST(fold_for_order(one) == fold_for_order(other));
+        BOOST_TEST(fold_text(one) != fold_text(other));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_search_finds_what_fold_text_finds_and_pieces_compare_as_the_whole) {
+    constexpr std::array pieces{"a", "B",      "'",      "’",      "№",      "1",
+                                " ", "\u0E01", "\u0E48", "\u0E38", "\u0301", "\xE2"};
+    random_generator dice(1);
+    auto text = [&](std::uint64_t pieces_max) {
+        std::string out;
+        for (std::uint64_t left = dice.below(pieces_max); left > 0; --left)
+            out += pieces.at(dice.below(pieces.size()));
+        return out;
     };
+    for (int left = 20'000; left > 0; --left) {
+        const std::string typed = text(4);
+        const std::string start = text(8);
+        const std::string one = start + text(4);
+        const std::string other = start + text(4);
+        BOOST_REQUIRE(finds(typed, one) || !search_words(typed).are_in(fold_text(one)));
+        BOOST_REQUIRE((compare_for_order(one, other) <=> 0) ==
+                      (fold_for_order(one) <=> fold_for_order(other)));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(each_typed_word_begins_a_word) {
     BOOST_TEST((finds("cafe", "Das Café") && finds("CAF da", "Das Café") && finds(" ,", "")));
     BOOST_TEST((!finds("afe", "Café") && !finds("cafe bar", "Café") && !finds("hle", "Mühle")));
     BOOST_TEST((finds("hof", "Bahnhof (Hof)") && finds("l'eau", "L’Eau") && finds("12", "A-123")));

@@ -36,7 +36,7 @@ struct weft::fields<weft::paged_find_tests::job> {
 namespace weft::paged_find_tests {
 namespace {
 
-constexpr std::array prefixes{"ia:", "n:"}; // the indexes cover the first, and "ib:"
+constexpr std::array prefixes{"ia:", "n:"}; // the indexes cover the first, and may cover "ib:"
 
 std::string word(random_generator& dice) { return {static_cast<char>('k' + dice.below(5))}; }
 
@@ -160,7 +160,7 @@ struct two_members {
         world.run_ms(3'000);
         for (int left = 150; left > 0; --left) write_at(plain);
         for (const char* field : {"owner", "due", "weight", "visits"})
-            plain->add_index("i", field).value();
+            plain->add_index(seed % 4 < 2 ? "i" : "ia:", field).value();
         BOOST_REQUIRE(world.run_until([&] { return are_ready(*paged, 4); }));
         follow();
     }
@@ -196,8 +196,13 @@ struct two_members {
     void compare_find() {
         const query one(dice);
         const std::string wanted = one.by_sorting(plain->freeze().value());
+        std::size_t count = 0;
+        for (const frozen_object row : plain->freeze()->objects(prefixes[1]))
+            count += one.asked.test.surely_holds(row) ? 1 : 0;
         for (const sim::host* at : {&plain, &paged}) {
             for (const char* prefix : prefixes) {
+                BOOST_REQUIRE_EQUAL(count_objects(weak_replica(**at), one.in(prefix)).value(),
+                                    count);
                 std::string got;
                 find_objects(weak_replica(**at), one.in(prefix), [&](const frozen_object& row) {
                     got += query::line_of(row);
@@ -224,6 +229,7 @@ struct two_members {
         BOOST_TEST_INFO_SCOPE(rest);
         BOOST_REQUIRE(ask(paged, "*", "ia") == ask(plain, "*", "ia"));
         BOOST_REQUIRE(ask(paged, "key, notes, json", "n") == ask(plain, "key, notes, json", "n"));
+        BOOST_REQUIRE(ask(paged, "count(*)", "ia").rows == ask(plain, "count(*)", "n").rows);
         const std::string what = has_ties ? fmt::format("{} + 0.0", by) : "json";
         BOOST_REQUIRE(ask(paged, what, "ia").rows == ask(plain, what, "n").rows);
     }
@@ -309,7 +315,7 @@ BOOST_FIXTURE_TEST_CASE(a_query_with_a_limit_reads_about_what_it_returns, many_j
     BOOST_TEST(read_by({order_by(&job::weight).by}) == std::size_t{count});
     // The walk gives up, and a scan finds them.
     const auto last =
-        a->collection<job>("j:").find(where(&job::due) > 997, order_by(&job::due), first(4));
+        a->collection<job>("j:").find(!(where(&job::due) <= 997), order_by(&job::due), first(4));
     BOOST_TEST(
         (last->size() == 4 && last->front().key == "j:0714" && last->back().key == "j:0857"));
 }

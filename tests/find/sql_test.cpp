@@ -300,6 +300,8 @@ BOOST_AUTO_TEST_CASE(a_note_says_where_an_answer_may_surprise) {
         BOOST_REQUIRE(one.put("level", i % 2 == 0 ? value("9.5") : value(80)));
         BOOST_REQUIRE(one.put("zip", "00501"));
         BOOST_REQUIRE(one.put("n", i));
+        BOOST_REQUIRE(one.put("at", value::of_time_ms(1'262'304'000'000 + i - 100)));
+        BOOST_REQUIRE(one.put("day", "2011-04-01"));
         if (i >= 1'050) BOOST_REQUIRE(one.put("coupon", 1));
         if (i >= 1'050) BOOST_REQUIRE(one.put("Late", 1));
     }
@@ -320,6 +322,15 @@ BOOST_AUTO_TEST_CASE(a_note_says_where_an_answer_may_surprise) {
         {"select count(*) from t a join t b on a.n = b.zip", "n has numbers"},
         {"select 9223372036854775807 + n from t limit 2", "rounded"},
         {"select count(*) from t where n = 12345678901234567890123", "rounded"},
+        {"select count(*) from t where at >= '2010-01-01'", "unixepoch('2010-01-01') * 1000"},
+        {"select count(*) from t where '2010' > at", "at has times"},
+        {"select count(*) from t where at between date('now', '-1 day') and 5", "at has times"},
+        {"select count(*) from t where at < day", "at has times"},
+        {"select count(*) from t where at > unixepoch('2010-01-01')", "gives seconds"},
+        {"select count(*) from t where n > '2010-01-01 12:00'", "n has numbers"},
+        {"select count(*) from t where day < unixepoch()", "unixepoch(day)"},
+        {"select count(*) from t where at >= unixepoch('2010-01-01') * 1000", ""},
+        {"select count(*) from t where day >= '2010-01-01' and n < unixepoch()", ""},
         {"select count(*) from t where level + 0 < 20", ""},
         {"select zip from t where zip = '00501' and n * 2 > 5 order by n", ""},
         {"select count(*) from t where n < strftime('%s', 'now') - 3", ""}};
@@ -330,8 +341,12 @@ BOOST_AUTO_TEST_CASE(a_note_says_where_an_answer_may_surprise) {
             BOOST_TEST((*wanted == '\0' ? all.empty() : all.find(wanted) != all.npos),
                        indexes << ": " << query << ": " << all);
         }
-        add_indexes(*r, "t:", {"level", "zip", "n"});
+        add_indexes(*r, "t:", {"level", "zip", "n", "at", "day"});
     }
+    BOOST_TEST(in_one_line(r->sql(
+                   "select count(*) from t where at >= unixepoch('2010-01-01') * 1000")) == "1000");
+    BOOST_TEST(
+        !r->sql("select key from t where at < ?", {.parameters = {"2010-01-01"}})->notes.empty());
     BOOST_TEST(!r->sql("select key from t where n = ?", {.parameters = {"7"}})->notes.empty());
     for (auto [query, hint] : {std::pair{"select address.city from t", "address ->> 'city'"},
                                {"select * from order", "\"order\""},

@@ -3,6 +3,7 @@
 #include "c_api/calls.cpp"
 #include "c_api/handles.cpp"
 #include "c_api/objects.cpp"
+#include "c_api/queries.cpp"
 #include "c_api/queues.cpp"
 #include "c_api/reads.cpp"
 #include "c_api/records.cpp"

@@ -1,6 +1,8 @@
 #include "tests/find/folding_test.cpp"
 #include "tests/find/index_test.cpp"
+#include "tests/find/languages_test.cpp"
 #include "tests/find/lists_test.cpp"
 #include "tests/find/live_test.cpp"
 #include "tests/find/paged_test.cpp"
+#include "tests/find/ranges_test.cpp"
 #include "tests/find/structs_test.cpp"

@@ -112,11 +112,35 @@ const key_block* block_table::block_of(std::string_view key) const {
 }
 
 void block_table::for_each(std::string_view first, const visitor& visit) const {
+    for_each(first, [](std::string_view) { return false; }, visit);
+}
+
+void block_table::for_each(std::string_view first,
+                           const std::function<bool(std::string_view)>& ends,
+                           const visitor& visit) const {
     for (auto at = blocks_.lower_bound(child_ref{first, {}}); at != blocks_.end(); ++at) {
+        const bool is_named = at->value.has_one_key;
+        if (is_named && ends(at->key.name())) return;
         for (block_reader in(at->value); const auto one = in.next();) {
-            if (one->key >= first && !visit(*one)) return;
+            if (one->key >= first && ((!is_named && ends(one->key)) || !visit(*one))) return;
         }
     }
+}
+
+std::size_t block_table::count_between(std::string_view first, std::string_view end) const {
+    std::size_t out = 0;
+    const auto begin = blocks_.lower_bound(child_ref{first, {}});
+    for (auto at = begin; at != blocks_.end(); ++at) {
+        const bool is_last = at->key.name() >= end;
+        if (at != begin && !is_last && at->value.keys > 0) {
+            out += at->value.keys;
+            continue;
+        }
+        for (block_reader in(at->value); const auto one = in.next();)
+            out += one->key >= first && one->key < end ? 1 : 0;
+        if (is_last) break;
+    }
+    return out;
 }
 
 void block_table::for_each_marked(std::uint8_t marks,
@@ -215,8 +239,10 @@ void block_table::add_block(std::span<const packed_key> keys, std::int64_t now_m
     if (!place)
         place = {std::make_shared<memory_block>(stored), 0,
                  static_cast<std::uint32_t>(stored.size())};
-    add(keys.back().key, {std::move(*place), static_cast<std::uint32_t>(raw.size()),
-                          keys.size() == 1, due_ms, marks});
+    add(keys.back().key,
+        {std::move(*place), static_cast<std::uint32_t>(raw.size()), keys.size() == 1, due_ms, marks,
+         std::ranges::all_of(keys, &packed_key::is_record),
+         static_cast<std::uint32_t>(keys.size())});
 }
 
 void block_table::add(std::string_view last_key, key_block one) {
@@ -318,9 +344,11 @@ void block_table::check_invariants() const {
         std::uint8_t marks = 0;
         for (block_reader in(listed.value); const auto one = in.next(); ++keys) {
             WEFT_CHECK(std::exchange(before, one->key) < one->key);
+            WEFT_CHECK(one->is_record() || !listed.value.has_only_records);
             marks |= one->marks;
         }
         WEFT_CHECK(marks == listed.value.marks);
+        WEFT_CHECK(listed.value.keys == keys || listed.value.keys == 0);
         WEFT_CHECK(before == listed.key.name() && listed.value.has_one_key == (keys == 1));
         again.list(before, listed.value);
     }

@@ -17,6 +17,8 @@ struct key_block {
     bool has_one_key = false;
     std::int64_t due_ms = never_ms; // the next moment of its keys
     std::uint8_t marks = 0;
+    bool has_only_records = false;
+    std::uint32_t keys = 0;   // 0 in a block of 0.5.0, which has to be read for that
     std::uint64_t serial = 0; // unique in the process, so that caches can name the block
 };
 
@@ -58,6 +60,11 @@ public:
     [[nodiscard]] const key_block* block_of(std::string_view key) const;
     // Visits the keys from `first` on, until `visit` returns false.
     void for_each(std::string_view first, const visitor& visit) const;
+    // The same, but it also ends before a key whose name `ends`. A large key is not read for that question.
+    void for_each(std::string_view first, const std::function<bool(std::string_view)>& ends,
+                  const visitor& visit) const;
+    // How many keys lie from `first` up to, and without, `end`. Reads the blocks at both ends.
+    [[nodiscard]] std::size_t count_between(std::string_view first, std::string_view end) const;
     // Visits the keys that have one of these marks, and reads only their blocks.
     void for_each_marked(std::uint8_t marks,
                          const std::function<void(std::string_view)>& visit) const;

@@ -8,12 +8,13 @@ namespace {
 enum class checkpoint_record : std::uint8_t {
     hot_keys,
     written_names,
-    blocks, // of the last index before it, or else of the keys
+    blocks, // as counted_blocks, in 0.5.0
     totals,
     index,
     added_entries,
     removed_entries,
     hidden_keys,
+    counted_blocks, // of the last index before it, or else of the keys
 };
 
 constexpr std::size_t checkpoint_record_bytes = 128U << 10U;
@@ -97,7 +98,7 @@ bytes checkpoint_codec::encoder::next() {
             out.text(next_hidden_->key.key.name());
         }
     } else if (block_ != decltype(block_)()) {
-        begin(checkpoint_record::blocks);
+        begin(checkpoint_record::counted_blocks);
         write_blocks(out);
     } else if (added_ != ranked_keys::const_iterator()) {
         begin(checkpoint_record::added_entries);
@@ -128,6 +129,7 @@ void checkpoint_codec::encoder::write_blocks(byte_writer& out) {
         out.u32(one.raw_bytes);
         out.u8(static_cast<std::uint8_t>(2 * one.marks + (one.has_one_key ? 1 : 0)));
         out.zigzag(one.due_ms == never_ms ? 0 : one.due_ms);
+        out.varint((2 * std::uint64_t{one.keys}) + (one.has_only_records ? 1 : 0));
     }
 }
 
@@ -143,6 +145,7 @@ void checkpoint_codec::encoder::write_index(byte_writer& out) {
     out.varint(entries.null_ranks_);
     out.text(entries.hand_);
     out.u8(entries.table_ ? 1 : 0);
+    for (const std::size_t of_kind : index.entries_by_kind_) out.varint(of_kind);
     if (entries.table_) block_ = entries.table_->blocks().begin();
     added_ = entries.added_.begin();
     removed_ = entries.removed_.begin();
@@ -174,7 +177,10 @@ result<void> checkpoint_codec::decoder::add(byte_view record) {
                                                     [] { return cold_keys::usage(); });
             break;
         case checkpoint_record::blocks:
-            while (!in.at_end()) read_block(in);
+            while (!in.at_end()) read_block(in, false);
+            break;
+        case checkpoint_record::counted_blocks:
+            while (!in.at_end()) read_block(in, true);
             break;
         case checkpoint_record::hidden_keys:
             while (!in.at_end()) {
@@ -212,7 +218,7 @@ keyspace checkpoint_codec::decoder::take() {
     return std::move(state_);
 }
 
-void checkpoint_codec::decoder::read_block(byte_reader& in) {
+void checkpoint_codec::decoder::read_block(byte_reader& in, bool is_counted) {
     const std::string_view key = as_text(in.raw(in.varint()));
     const std::uint64_t file = in.varint();
     key_block one;
@@ -224,8 +230,11 @@ void checkpoint_codec::decoder::read_block(byte_reader& in) {
     one.has_one_key = flags % 2 == 1;
     one.marks = static_cast<std::uint8_t>(flags / 2);
     if (const std::int64_t due_ms = in.zigzag()) one.due_ms = due_ms;
-    if (key <= last_key_ || file >= last_blocks_.size() || one.stored.size == 0 ||
-        (index_ && !index_table_))
+    const std::uint64_t counted = is_counted ? in.varint() : 0;
+    one.keys = static_cast<std::uint32_t>(counted / 2);
+    one.has_only_records = counted % 2 == 1;
+    if (counted / 2 > one.raw_bytes || counted == 1 || key <= last_key_ ||
+        file >= last_blocks_.size() || one.stored.size == 0 || (index_ && !index_table_))
         in.reject("an impossible block");
     if (!in.good()) return;
     last_key_ = key;
@@ -253,6 +262,11 @@ void checkpoint_codec::decoder::read_index(byte_reader& in) {
     index.entries_.table_ = index_table_ =
         in.u8() != 0 ? std::make_shared<block_table>(cold_.table_.block_bytes(), nullptr) : nullptr;
     last_key_.clear();
+    if (in.at_end()) { // 0.5.0 does not count the kinds, so its index is built again
+        keeps_index_ = false;
+        return;
+    }
+    for (std::size_t& of_kind : index.entries_by_kind_) of_kind = in.varint();
 }
 
 void checkpoint_codec::decoder::read_entry(byte_reader& in, bool is_added) {

@@ -62,7 +62,7 @@ public:
         [[nodiscard]] const std::vector<block_place>& last_blocks() const { return last_blocks_; }
 
     private:
-        void read_block(byte_reader& in);
+        void read_block(byte_reader& in, bool is_counted);
         void end_index();
         void read_index(byte_reader& in);
         void read_entry(byte_reader& in, bool is_added);

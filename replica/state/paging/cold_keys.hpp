@@ -56,13 +56,17 @@ public:
     }
     // As in keyspace.
     [[nodiscard]] const keyspace& holder_of(const keyspace& of, std::string_view key) const;
-    // `ends` may end the window before a key.
+    // It has no cold key from `end` on. `ends` may end it before an earlier key.
     [[nodiscard]] key_window window(const keyspace& of, std::string_view first,
-                                    const keyspace::packed_taker& takes,
+                                    std::string_view end, const keyspace::packed_taker& takes,
                                     const block_table::visitor& ends = {}) const;
     // The first window from that key on. It may have hot keys behind `end`.
     [[nodiscard]] scan_window scan(const keyspace& of, std::string_view first,
                                    std::string_view end) const;
+    // Counts the records of the next blocks without reading them, and moves `first` behind them. It stops at
+    // a block with another kind of key, or with a hot key in its range, and soon after `most` records.
+    [[nodiscard]] std::size_t skip_records(const keyspace& of, std::string& first,
+                                           std::string_view end, std::size_t most) const;
     // Null unless the key is a packed record, and `decoded` would cost more.
     [[nodiscard]] std::shared_ptr<const record_run> record(std::string_view key) const;
     [[nodiscard]] const keyspace& whole(const keyspace& of) const;

@@ -98,7 +98,7 @@ const keyspace& cold_keys::holder_of(const keyspace& of, std::string_view key) c
     return fresh ? *pins_.keys.emplace(key, std::move(fresh)).first->second : of;
 }
 
-key_window cold_keys::window(const keyspace& of, std::string_view first,
+key_window cold_keys::window(const keyspace& of, std::string_view first, std::string_view end,
                              const keyspace::packed_taker& takes,
                              const block_table::visitor& ends) const {
     constexpr std::uint64_t window_bytes = 16U << 10U;
@@ -106,9 +106,14 @@ key_window cold_keys::window(const keyspace& of, std::string_view first,
     key_window out{nullptr, tree.lower_bound(child_ref{first, before_all_types})};
     std::shared_ptr<keyspace> some;
     std::uint64_t size = 0;
-    table_.for_each(first, [&](const packed_key& one) {
-        if (size >= window_bytes || (out.at != tree.end() && out.at->key.name() < one.key) ||
-            (ends && ends(one))) {
+    auto ends_before = [&](std::string_view key) {
+        const bool is_behind = size >= window_bytes || key >= end ||
+                               (out.at != tree.end() && out.at->key.name() < key);
+        if (is_behind) out.next = key;
+        return is_behind;
+    };
+    table_.for_each(first, ends_before, [&](const packed_key& one) {
+        if (ends && ends(one)) {
             out.next = one.key;
             return false;
         }
@@ -137,7 +142,8 @@ scan_window cold_keys::scan(const keyspace& of, std::string_view first,
         hot == key_window::place() ? end : std::min(end, hot->key.name());
     scan_window out;
     if (const auto block = table_.blocks().lower_bound(child_ref{first, {}});
-        block != table_.blocks().end() && first < cold_end) {
+        block != table_.blocks().end() &&
+        (block->value.has_one_key ? block->key.name() : first) < cold_end) {
         record_run run{block_reader(block->value)};
         run.records.reserve(usual_records);
         auto written =
@@ -157,11 +163,36 @@ scan_window cold_keys::scan(const keyspace& of, std::string_view first,
         }
     }
     if (!out.run) {
-        out.entries = window(of, first, {}, [&](const packed_key& one) {
-            return one.key >= end || (one.is_record() && !is_written(one.key));
+        out.entries = window(of, first, end, {}, [&](const packed_key& one) {
+            return one.is_record() && !is_written(one.key);
         });
     }
     if (out.entries.next >= end) out.entries.next.clear();
+    return out;
+}
+
+std::size_t cold_keys::skip_records(const keyspace& of, std::string& first, std::string_view end,
+                                    std::size_t most) const {
+    const block_table::block_map& blocks = table_.blocks();
+    auto at = blocks.lower_bound(child_ref{first, {}});
+    if (at == blocks.end()) return 0;
+    if (const auto* before = blocks.last_below(at->key);
+        !at->value.has_one_key &&
+        (before == nullptr || first != std::string(before->key.name()) + '\0'))
+        return 0; // the block may begin before `first`
+    if (const auto hot = of.root_.children().lower_bound(child_ref{first, before_all_types});
+        hot != key_window::place())
+        end = std::min(end, hot->key.name());
+    if (const auto written = written_.lower_bound(child_ref{first, {}}); written != written_.end())
+        end = std::min(end, written->key.name());
+    std::size_t out = 0;
+    std::string_view last;
+    for (; out < most && at != blocks.end() && at->value.has_only_records && at->key.name() < end;
+         ++at) {
+        out += at->value.keys;
+        last = at->key.name();
+    }
+    if (out > 0) first = std::string(last) + '\0';
     return out;
 }
 
@@ -191,10 +222,17 @@ const keyspace& cold_keys::whole(const keyspace& of) const {
 
 std::vector<std::string> cold_keys::keys_from(std::string_view first, std::size_t count) const {
     std::vector<std::string> out;
-    table_.for_each(first, [&](const packed_key& one) {
-        if (out.size() < count && !is_written(one.key)) out.emplace_back(one.key);
-        return out.size() < count;
-    });
+    auto take = [&](std::string_view key) {
+        if (key >= first && out.size() < count && !is_written(key)) out.emplace_back(key);
+    };
+    for (auto at = table_.blocks().lower_bound(child_ref{first, {}});
+         at != table_.blocks().end() && out.size() < count; ++at) {
+        if (at->value.has_one_key) {
+            take(at->key.name());
+        } else {
+            for (block_reader in(at->value); const auto one = in.next();) take(one->key);
+        }
+    }
     return out;
 }
 
@@ -204,9 +242,13 @@ std::string cold_keys::last_key_between(std::string_view floor, std::string_view
     std::string out(floor);
     for (const auto* block = around == blocks.end() ? blocks.last() : &*around;
          block != nullptr && block->key.name() > out; block = blocks.last_below(block->key)) {
-        block_reader in(block->value);
-        for (auto one = in.next(); one && one->key < end; one = in.next()) {
-            if (one->key > out && !is_written(one->key)) out = one->key;
+        auto take = [&](std::string_view key) {
+            if (key < end && key > out && !is_written(key)) out = key;
+        };
+        if (block->value.has_one_key) {
+            take(block->key.name());
+        } else {
+            for (block_reader in(block->value); const auto one = in.next();) take(one->key);
         }
     }
     return out;
