@@ -149,8 +149,8 @@ extern "C" weft_code weft_find_sorted(weft_replica* replica, const char* prefix,
 }
 
 extern "C" weft_code weft_live(weft_replica* replica, const char* prefix, weft_shape* shape,
-                               const char* query, weft_sort_key key_of, void* context,
-                               weft_queue** out) {
+                               const char* query, weft_sort_key key_of, weft_record_check accepts,
+                               void* context, weft_queue** out) {
     return guarded([&] {
         given(out, "out");
         auto by = find<shape_handle>(shape)->shape;
@@ -158,9 +158,15 @@ extern "C" weft_code weft_live(weft_replica* replica, const char* prefix, weft_s
         shape_query asked = query_by(prefix, *by, query, key_of, context);
         const bool only_counts = asked.only_counts;
         if (only_counts) asked.count = 0;
-        asked.check = [by, left_out = asked.left_out](const frozen_object& one) {
-            value_tree unused;
-            return read_record(one, *by, unused, unused.root, left_out.get());
+        asked.check = [by, accepts, context, left_out = asked.left_out](const frozen_object& one) {
+            value_tree tree;
+            auto failure = read_record(one, *by, tree, tree.root, left_out.get());
+            if (failure || accepts == nullptr) return failure;
+            const std::string key(one.borrowed_key());
+            const int verdict = accepts(context, key.c_str(), &tree.root);
+            if (verdict < 0) throw error{errc::aborted, "the check of '" + key + "' has failed"};
+            if (verdict == 0) failure = {key, "", "a value that the application refuses"};
+            return failure;
         };
         const live_objects live(weak_replica(call.area()), std::move(asked));
         (void)must(live.gaps()); // as for a wrong cursor

@@ -349,12 +349,16 @@ typedef struct weft_queue weft_queue;
 // ("sql"), with the parameters of GET /v1/watch, but without "from" and "alive"; or messages ("topic"). Each
 // line there is an event here.
 weft_code weft_watch(weft_replica* replica, weft_names parameters, weft_queue** out);
-// Follows the result of a query of weft_find_sorted. `key_of` may be null, and is called only inside this
-// function and weft_next. An event comes at first, and then when the result has changed: an object with
+// Whether the application can use a record: 1, or else 0, which leaves it out of a live result as unreadable.
+// A negative result fails with WEFT_ABORTED. The record is valid only during the call.
+typedef int (*weft_record_check)(void* context, const char* key, const weft_value* record);
+// Follows the result of a query of weft_find_sorted. Both functions may be null, and are called only inside
+// this call and weft_next. An event comes at first, and then when the result has changed: an object with
 // "unreadable", "is_complete" and the "changes" since the last event. Each change has "what", "key", "at",
 // "from" and, unless it is "removed", the "record". A query with "count" gets that instead.
 weft_code weft_live(weft_replica* replica, const char* prefix, weft_shape* shape, const char* query,
-                    weft_sort_key key_of, void* context, weft_queue** out);
+                    weft_sort_key key_of, weft_record_check accepts, void* context,
+                    weft_queue** out);
 // The replicas that this process opens from now on put their log into this queue, and not on standard error,
 // until the queue ends. An event has "level", "event", "text" and "directory". Not with log_format = 'json'.
 weft_code weft_log(weft_queue** out);

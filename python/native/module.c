@@ -47,7 +47,7 @@ static PyObject* raise_error; // errors.raise_error
 static bool keeps_handles;    // at exit, since a thread that never ends may hold a lock
 
 static PyObject* fail(weft_code code) {
-    if (code == WEFT_ABORTED && PyErr_Occurred() != NULL) return NULL; // of a sort key
+    if (code == WEFT_ABORTED && PyErr_Occurred() != NULL) return NULL; // of a sort key or a check
     return PyObject_CallFunction(raise_error, "sy", weft_code_name(code), weft_why());
 }
 
@@ -435,11 +435,38 @@ FUNCTION(find, "htsto") {
     return new_value(code, out);
 }
 
-// The caller keeps the function of the sort keys alive.
+typedef struct {
+    PyObject* query;
+    const char* key;
+    const weft_value* record;
+    int verdict;
+} check_call;
+
+// As call_sort_key.
+static void call_check(void* argument) {
+    check_call* call = argument;
+    end_call(WEFT_OK);
+    PyObject* record = object_from(call->record);
+    PyObject* verdict = record == NULL
+                            ? NULL
+                            : PyObject_CallMethod(call->query, "accepts", "sO", call->key, record);
+    if (verdict != NULL) call->verdict = verdict == Py_True;
+    Py_XDECREF(verdict);
+    Py_XDECREF(record);
+    begin_short_call();
+}
+
+static int accepts(void* query, const char* key, const weft_value* record) {
+    check_call call = {query, key, record, -1};
+    call_without_unwinding(call_check, &call);
+    return call.verdict;
+}
+
+// The caller keeps the last argument alive. It makes the sort keys, and has the method `accepts`.
 FUNCTION(live, "htsto") {
     weft_queue* out = NULL;
-    weft_code code =
-        LONG(weft_live(a->handle, a->texts[0], a->shape, a->texts[1], sort_key, a->all[4], &out));
+    weft_code code = LONG(weft_live(a->handle, a->texts[0], a->shape, a->texts[1], sort_key,
+                                    accepts, a->all[4], &out));
     return new_handle(code, out, free_queue);
 }
 

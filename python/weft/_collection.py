@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 from . import _native
 from ._errors import InvalidArgument, NotHereYet, WrongType, warn
 from ._fields import Record, Records, record_for
-from ._live import LiveQuery, LiveResult
+from ._live import LiveCount, LiveResult, Rows
 from ._objects import MISSING, LiveMapping, Map
 from ._query import Condition, Gaps, Order, Page, Query, WriteStamp, field_named
 from ._store import DELETE, RECORD, Store, Write
@@ -153,13 +153,13 @@ class Collection(LiveMapping[T]):
         Only changed objects are read again. Unreadable objects are left out, and named in its `gaps`."""
         query = Query(self._record, conditions, order_by)
         shape, text, computed = self._prepared(query, first=first, start_after=start_after or "")
-        return LiveResult(_native.live(self._store.handle, self._prefix, shape, text, query),
-                          partial(self._built, computed), (self._store, query))
+        rows = Rows(query, partial(self._built, computed))
+        return LiveResult(_native.live(self._store.handle, self._prefix, shape, text, rows), rows, self._store)
 
     def live_count(self, *conditions: Condition) -> Watch[int]:
         """The result of `count`, now and whenever it changes."""
         query = json.dumps({**Query(self._record, conditions).parts, "count": True})
-        return LiveQuery(_native.live(self._store.handle, self._prefix, _shape_of(self._record, True), query, None),
+        return LiveCount(_native.live(self._store.handle, self._prefix, _shape_of(self._record, True), query, None),
                          lambda line: int(line["count"]), self._store)
 
     def last_write(self, key: str, field: str) -> WriteStamp | None:

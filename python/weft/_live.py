@@ -1,11 +1,11 @@
 """Results of a collection that stay current."""
 import threading
 from collections.abc import Callable
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _native
-from ._errors import WrongType
-from ._query import Gaps
+from ._errors import Error, WrongType
+from ._query import Gaps, Query
 from ._waiting import Watch
 
 T = TypeVar("T")
@@ -21,70 +21,63 @@ class Difference(NamedTuple):
     source: int
 
 
-class LiveQuery(Watch[T]):
-    """A watch whose events are made in the thread that takes them."""
+class Rows(Generic[T]):
+    """What the C library calls while it updates a live result. Only Python knows which records it can read."""
 
-    def __init__(self, queue: object, event: Callable[[Any], T], kept: object) -> None:
-        super().__init__(queue, event, kept)
-        self._taking = threading.Lock()  # differences must be applied in order
+    def __init__(self, query: Query, build: Callable[[str, Any], T]) -> None:
+        self._query, self.build = query, build
+        self.reasons: dict[str, str] = {}  # of those that it has refused
 
+    def __call__(self, name: str, text: str) -> bytes:
+        return self._query(name, text)
+
+    def accepts(self, key: str, stored: Any) -> bool:
+        try:
+            self.build(key, stored)
+        except WrongType as why:
+            self.reasons[key] = str(why)
+            return False
+        return True
+
+
+class LiveCount(Watch[int]):
     def _take(self, queue: object, timeout_ms: int) -> Any:
-        kept = self._replica  # the sort keys must outlive the call, also if another thread closes this
-        with self._taking:
-            line = _native.next_live(queue, timeout_ms)
-            del kept
-            return None if line is None else self._apply(line)
-
-    def _apply(self, line: dict[str, Any]) -> Any:
-        return line
+        return _native.next_live(queue, timeout_ms)
 
 
-class LiveResult(LiveQuery[dict[str, T]]):
+class LiveResult(Watch[dict[str, T]]):
     """What `Collection.live` gives: the objects by key, at first and whenever they change.
 
     Nothing queues up for a slow reader, which gets the newest rows. An object that has not changed is the same Python
     object as before. `changes` and `gaps` belong to the rows that came last."""
 
-    def __init__(self, queue: object, build: Callable[[str, Any], T], kept: object) -> None:
-        super().__init__(queue, dict, kept)
+    def __init__(self, queue: object, rows: Rows[T], replica: object) -> None:
+        """Use `Collection.live`."""
+        super().__init__(queue, dict, replica)
         self.changes: list[Difference] = []
         self.gaps = Gaps()
-        self._build = build
-        self._keys: list[str] = []
-        self._objects: dict[str, T] = {}
-        self._unbuilt: dict[str, str] = {}  # rows that Python cannot read, with the reason
-        self._has_begun = False
+        self._rows = rows
+        self._listed: list[tuple[str, T]] = []
+        self._taking = threading.Lock()  # differences must be applied in order
 
-    def _place(self, at: int) -> int:
-        return at - sum(key in self._unbuilt for key in self._keys[:at]) if self._unbuilt else at
-
-    def _follow(self, change: dict[str, Any]) -> Difference | None:
-        what, key = change["what"], change["key"]
-        was_shown, source = key in self._objects, self._place(change["from"])
-        if what != "inserted":
-            del self._keys[change["from"]]
-            self._objects.pop(key, None)
-            self._unbuilt.pop(key, None)
-        if what != "removed":
-            self._keys.insert(change["at"], key)
+    def _take(self, queue: object, timeout_ms: int) -> Any:
+        with self._taking:
             try:
-                self._objects[key] = self._build(key, change["record"])
-            except WrongType as why:
-                self._unbuilt[key] = str(why)
-        if key not in self._objects:
-            return Difference("removed", key, source, source) if was_shown else None
-        at = self._place(change["at"])
-        return Difference(what, key, at, source) if was_shown else Difference("inserted", key, at, at)
+                line = _native.next_live(queue, timeout_ms)
+                return None if line is None else self._apply(line)
+            except Error:
+                raise
+            except BaseException:  # such as Ctrl-C. Differences may be lost, and later ones would not fit the list
+                self.close()
+                raise
 
-    def _apply(self, line: dict[str, Any]) -> Any:
-        try:
-            changes = [one for one in map(self._follow, line["changes"]) if one is not None]
-        except BaseException:  # as from a __post_init__; later differences would not fit the list
-            self.close()
-            raise
-        unreadable = {one["key"]: one["why"] for one in line["unreadable"]} | self._unbuilt
-        gaps = Gaps(unreadable, line["is_complete"])
-        if self._has_begun and not changes and gaps == self.gaps:
-            return None
-        self.changes, self.gaps, self._has_begun = changes, gaps, True
-        return [(key, self._objects[key]) for key in self._keys if key in self._objects]
+    def _apply(self, line: dict[str, Any]) -> list[tuple[str, T]]:
+        for one in line["changes"]:
+            if one["what"] != "inserted":
+                del self._listed[one["from"]]
+            if one["what"] != "removed":
+                self._listed.insert(one["at"], (one["key"], self._rows.build(one["key"], one["record"])))
+        self.changes = [Difference(one["what"], one["key"], one["at"], one["from"]) for one in line["changes"]]
+        self._rows.reasons = {one["key"]: self._rows.reasons.get(one["key"], one["why"]) for one in line["unreadable"]}
+        self.gaps = Gaps(dict(self._rows.reasons), line["is_complete"])
+        return list(self._listed)

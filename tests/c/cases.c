@@ -485,7 +485,7 @@ static void records_are_sorted_by_a_key_and_followed(void) {
     CHECK(count == 3 && calls == 2 && is(&weft_field(found, "records")->names[0], "t:2"));
     FAILS(weft_find(r, "t:", shape, query, &found), INVALID_ARGUMENT, "weft_find_sorted");
 
-    OK(weft_live(r, "t:", shape, query, last_letter, &calls, &queue));
+    OK(weft_live(r, "t:", shape, query, last_letter, NULL, &calls, &queue));
     OK(weft_next(queue, 0, &found));
     CHECK(weft_field(found, "changes")->count == 2);
     weft_set(b, N("t:4", "name"), weft_text("Lyon"));

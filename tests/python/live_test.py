@@ -50,13 +50,14 @@ def test_rows_and_differences_follow_find(r, chance, first):
                 key, how = f"task:{chance.randrange(12)}", chance.randrange(8)
                 if how == 0:
                     r.pop(key, None)
-                elif how == 1:  # weft cannot read the first, and Python the second
-                    r[key] = {"name": 5} if first or chance.random() < 0.5 else {"price": "much"}
+                elif how == 1:  # unreadable, and so they take no place
+                    r[key] = {"name": 5} if chance.random() < 0.5 else {"price": "much"}
                 else:
                     r[key] = {"name": chance.choice("ab"), "due": chance.randrange(6)}
             gaps = weft.Gaps()
             wanted = list(tasks.find(asked, order_by="-due", first=first, gaps=gaps).items())
-            while rows is None or list(rows.items()) != wanted or (not first and live.gaps != gaps):
+            while (rows is None or list(rows.items()) != wanted
+                   or (not first and live.gaps.unreadable.keys() != gaps.unreadable.keys())):
                 rows = live.next(PATIENCE_S)
                 assert rows is not None
                 for one in live.changes:
