@@ -185,8 +185,10 @@ result<std::shared_ptr<local_member>> open_member(const replica_home& home,
     }
     return std::make_shared<local_member>(
         std::move(*store),
-        [home, of_areas = options_of_areas(options), unmatched = std::make_shared<rule_names>()](
-            area_opening how) { return open_area(home, of_areas, std::move(how), unmatched); },
+        [home, of_areas = options_of_areas(options),
+         unmatched = std::make_shared<rule_names>()](area_opening opening) {
+            return open_area(home, of_areas, std::move(opening), unmatched);
+        },
         home.transports, device_entrance{home.device_transports, home.device_pin},
         home.archive.make_worker);
 }
