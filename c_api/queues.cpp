@@ -1,6 +1,7 @@
 // Events wait here until the application takes them.
 #include "c_api/queues.hpp"
 
+#include "base/before_wait.hpp"
 #include "base/one_line.hpp"
 #include "base/system/sockets.hpp"
 #include "c_api/calls.hpp"
@@ -72,6 +73,7 @@ public:
     // False if neither an event nor the end has come by then.
     bool wait_until(std::chrono::steady_clock::time_point last) {
         std::unique_lock hold(mutex_);
+        if (!is_ready_ && std::chrono::steady_clock::now() < last) announce_wait();
         return changed_.wait_until(hold, last, [this] { return is_ready_; });
     }
     // Throws the end, after the last event.
@@ -114,7 +116,10 @@ struct queue_handle final : owned {
     void on_free() override try {
         events->end({errc::closed, "the queue was freed"});
         member::use open = use();
-        std::scoped_lock hold(taking, open->mutex);
+        // `make` calls the application, which may wait for the thread that frees the queue.
+        std::unique_lock no_lines(taking, std::defer_lock);
+        if (!make) no_lines.lock();
+        std::lock_guard hold(open->mutex);
         if (auto watch = open->watches.extract(events.get())) watch.mapped()();
     } catch (const error&) { // the replica's close ends the watch
         return;
@@ -176,12 +181,15 @@ weft_queue* queue_on_touch(replica_call& call, const std::string& prefix,
     queue->of = call.handle->of;
     queue->make = std::move(make);
     queue->events->wake();
+    auto end = [to = queue->events](error why) { to->end(std::move(why)); };
     auto touches = std::make_shared<std::optional<scoped_subscription>>(
         must(call.area().on_touch(prefix, [to = queue->events] { to->wake(); })));
     std::lock_guard hold(call.open->mutex);
-    call.open->watches[queue->events.get()] = [touches, to = queue->events] {
+    const subscription_id ends = must(call.open->routes.on_end_of(call.handle->area_name, end));
+    call.open->watches[queue->events.get()] = [touches, end, ends, &node = *call.open->opened] {
+        node.unsubscribe(ends);
         touches->reset();
-        to->end({errc::closed, "the replica is closed"});
+        end({errc::closed, "the replica is closed"});
     };
     return static_cast<weft_queue*>(hand_out(queue));
 }

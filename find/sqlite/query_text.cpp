@@ -200,7 +200,8 @@ private:
             found_.push_back({column, compared_with::text, other.content});
         } else if (other.is("strftime") && all_[at + 2].content == "%s") {
             found_.push_back({column, compared_with::text, "0"});
-        } else if ((is_call && other.is_one_of({"date", "datetime", "strftime"})) ||
+        } else if ((is_call && other.is_one_of({"date", "datetime"})) ||
+                   (other.is("strftime") && all_[at + 2].content.starts_with("%Y-")) ||
                    other.is_one_of({"current_date", "current_timestamp"})) {
             found_.push_back({column, compared_with::date});
         } else if (auto name = plain_column(at)) {

@@ -42,6 +42,7 @@ void row_reader::reset(const state_view& state, key_range keys, bool backwards) 
     backwards_ = backwards;
     is_unloaded_ = false;
     unasked_ = ahead_ = behind_ = 0;
+    counts_after_ = 8;
 }
 
 void row_reader::begin(const state_view& state, key_range keys, bool backwards, bool each_object) {
@@ -136,12 +137,11 @@ void row_reader::step() {
 }
 
 void row_reader::next_uncounted() {
-    constexpr std::size_t unasked_before_counting = 8;
     if (std::exchange(behind_, 0) > 0 && index_) { // the count went to the end of the rank
         is_unloaded_ = false;
         return;
     }
-    if (++unasked_ >= unasked_before_counting && !backwards_) count_ahead();
+    if (++unasked_ >= counts_after_ && !backwards_) count_ahead();
     if (ahead_ > 0) return next();
     step();
 }
@@ -164,7 +164,7 @@ void row_reader::catch_up() {
     if (behind_ == 0) return;
     if (!index_) at_.emplace(*objects_, counted_from_, keys_.end);
     for (ahead_ = 0; behind_ > 0; --behind_) step();
-    reads_all_ = false; // or each further row that is asked for could cost a count
+    counts_after_ *= 16; // a query that asks for some rows must not read them twice again and again
 }
 
 const scanned_object& row_reader::row() {

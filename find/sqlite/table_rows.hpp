@@ -74,10 +74,11 @@ private:
     const ranked_key* ranked_ = nullptr; // the newest one
     bool is_unloaded_ = false;           // it has a row, which is not in `row_`
 
-    std::size_t unasked_ = 0;  // rows since the last one that was asked for
-    std::size_t ahead_ = 0;    // counted rows that are still to come
-    std::size_t behind_ = 0;   // counted rows that have come
-    std::string counted_from_; // the key of the first one, unless an index has them
+    std::size_t unasked_ = 0;      // rows since the last one that was asked for
+    std::size_t counts_after_ = 0; // so many of those
+    std::size_t ahead_ = 0;        // counted rows that are still to come
+    std::size_t behind_ = 0;       // counted rows that have come
+    std::string counted_from_;     // the key of the first one, unless an index has them
 };
 
 // One field of a row, which it borrows. No other field of a packed row is decoded.

@@ -14,7 +14,7 @@ from ._live import LiveCount, LiveResult, Rows
 from ._objects import MISSING, LiveMapping, Map
 from ._query import Condition, Gaps, Order, Page, Query, WriteStamp, field_named
 from ._store import DELETE, RECORD, Store, Write
-from ._waiting import Watch
+from ._waiting import Watch, interruptible
 
 T = TypeVar("T")
 FOR_UPDATE, DOCUMENT, CHECK_FIRST, CREATE = 1, 2, 4, 8  # as in weft.h
@@ -154,7 +154,8 @@ class Collection(LiveMapping[T]):
         query = Query(self._record, conditions, order_by)
         shape, text, computed = self._prepared(query, first=first, start_after=start_after or "")
         rows = Rows(query, partial(self._built, computed))
-        return LiveResult(_native.live(self._store.handle, self._prefix, shape, text, rows), rows, self._store)
+        queue = interruptible(partial(_native.live, self._store.handle, self._prefix, shape, text, rows))
+        return LiveResult(queue, rows, self._store)
 
     def live_count(self, *conditions: Condition) -> Watch[int]:
         """The result of `count`, now and whenever it changes."""
@@ -205,7 +206,8 @@ class Collection(LiveMapping[T]):
 
     def _found(self, query: Query, **more: Any) -> tuple[dict[str, T], Gaps, dict[str, Any]]:
         shape, text, computed = self._prepared(query, **more)
-        answer = _native.find(self._store.handle, self._prefix, shape, text, query)
+        ask = partial(_native.find, self._store.handle, self._prefix, shape, text, query)
+        answer = interruptible(ask) if query.functions else ask()  # no signal handler may run inside a sort key
         found, gaps = {}, Gaps({one["key"]: one["why"] for one in answer["unreadable"]}, answer["is_complete"])
         for key, stored in answer["records"].items():
             try:

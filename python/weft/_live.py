@@ -1,12 +1,13 @@
 """Results of a collection that stay current."""
 import threading
 from collections.abc import Callable
+from functools import partial
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _native
-from ._errors import Error, WrongType
+from ._errors import WrongType
 from ._query import Gaps, Query
-from ._waiting import Watch
+from ._waiting import Watch, interruptible
 
 T = TypeVar("T")
 
@@ -59,25 +60,37 @@ class LiveResult(Watch[dict[str, T]]):
         self._rows = rows
         self._listed: list[tuple[str, T]] = []
         self._taking = threading.Lock()  # differences must be applied in order
+        self._untold: list[tuple[list[tuple[str, T]], list[Difference], Gaps]] = []  # after Ctrl-C
 
     def _take(self, queue: object, timeout_ms: int) -> Any:
+        # Both refusals must come before the lock, whose owner may wait for this thread, or be gone after a fork.
+        if _native.in_transaction():
+            return _native.next_live(queue, 0)
+        _native.descriptor(queue)
+        if not self._untold:  # a signal handler must not run inside the C library's calls of Python
+            interruptible(partial(self._advance, queue, timeout_ms))
+        try:
+            rows, self.changes, self.gaps = self._untold.pop(0)
+        except IndexError:
+            return None
+        return rows
+
+    def _advance(self, queue: object, timeout_ms: int) -> None:
         with self._taking:
+            line = _native.next_live(queue, timeout_ms)
             try:
-                line = _native.next_live(queue, timeout_ms)
-                return None if line is None else self._apply(line)
-            except Error:
-                raise
-            except BaseException:  # such as Ctrl-C. Differences may be lost, and later ones would not fit the list
+                if line is not None:
+                    self._apply(line)
+            except BaseException:  # later differences would not fit the list
                 self.close()
                 raise
 
-    def _apply(self, line: dict[str, Any]) -> list[tuple[str, T]]:
+    def _apply(self, line: dict[str, Any]) -> None:
         for one in line["changes"]:
             if one["what"] != "inserted":
                 del self._listed[one["from"]]
             if one["what"] != "removed":
                 self._listed.insert(one["at"], (one["key"], self._rows.build(one["key"], one["record"])))
-        self.changes = [Difference(one["what"], one["key"], one["at"], one["from"]) for one in line["changes"]]
+        changes = [Difference(one["what"], one["key"], one["at"], one["from"]) for one in line["changes"]]
         self._rows.reasons = {one["key"]: self._rows.reasons.get(one["key"], one["why"]) for one in line["unreadable"]}
-        self.gaps = Gaps(dict(self._rows.reasons), line["is_complete"])
-        return list(self._listed)
+        self._untold.append((list(self._listed), changes, Gaps(dict(self._rows.reasons), line["is_complete"])))

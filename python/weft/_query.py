@@ -161,7 +161,7 @@ class Query:
     def __init__(self, record: Record, conditions: tuple[Condition, ...], order_by: Order = ()) -> None:
         if not all(isinstance(one, Condition) for one in conditions):
             raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
-        self._functions: dict[str, Callable[[str], str | bytes]] = {}
+        self.functions: dict[str, Callable[[str], str | bytes]] = {}
         orders = [order_by] if isinstance(order_by, (str, Folded, Collated)) else order_by
         self.parts: dict[str, Any] = {"order": [self._order(record, one) for one in orders]}
         if conditions:
@@ -174,12 +174,12 @@ class Query:
             return {"folded": name} if isinstance(by, Folded) else name
         if isinstance(by.by, str):
             return {"collated": name, "locale": by.by}
-        unique = f"{len(self._functions)}:{by.name}"
-        self._functions[unique] = by.by
+        unique = f"{len(self.functions)}:{by.name}"
+        self.functions[unique] = by.by
         return {"collated": name, "sort_key": unique}
 
     def __call__(self, name: str, text: str) -> bytes:
-        key = self._functions[name](text)
+        key = self.functions[name](text)
         if isinstance(key, str):  # UTF-8 keeps the order of the code points
             return key.encode(errors="surrogatepass")
         if not isinstance(key, bytes):

@@ -55,14 +55,14 @@ void adopt_rules(replica& any_area, rules fresh, std::function<void(result<void>
             if (!areas.is_running()) return answer(fail(errc::closed, "the replica is closed"));
             driver& common = areas.member();
             const std::uint64_t wall_ms = common.wall_ms();
-            auto done = common.with_open_core([&](core& c) -> result<void> {
+            auto outcome = common.with_open_core([&](core& c) -> result<void> {
                 c.common->rule_keeper.replace_given(
                     watched(fresh, common.environment()).at_revision(0));
                 c.follow_rules(wall_ms);
                 return {};
             });
             areas.follow_rules();
-            answer(std::move(done));
+            answer(std::move(outcome));
         });
 }
 

@@ -144,6 +144,9 @@ public:
     // keeps this count.
     std::shared_ptr<std::atomic<std::size_t>> buffered_bytes =
         std::make_shared<std::atomic<std::size_t>>(0);
+    // Calls `on_end` when that named area is released, or has stopped.
+    [[nodiscard]] result<subscription_id> on_end_of(std::string area,
+                                                    std::function<void(error why)> on_end);
 
 private:
     struct awaited { // the acknowledgement that a write waits for
@@ -157,8 +160,6 @@ private:
     }
     // Opens the area that the request names. With `whole` its state has to be here.
     [[nodiscard]] result<void> enter_area(http_request& request, bool whole) const;
-    [[nodiscard]] result<subscription_id> on_end_of(std::string area,
-                                                    std::function<void(error why)> on_end);
     [[nodiscard]] result<watching> watch_area(const http_request& request,
                                               change_callback on_change,
                                               std::function<void(std::string line)> on_line,

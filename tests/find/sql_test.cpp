@@ -331,6 +331,7 @@ BOOST_AUTO_TEST_CASE(a_note_says_where_an_answer_may_surprise) {
         {"select count(*) from t where day < unixepoch()", "unixepoch(day)"},
         {"select count(*) from t where at >= unixepoch('2010-01-01') * 1000", ""},
         {"select count(*) from t where day >= '2010-01-01' and n < unixepoch()", ""},
+        {"select count(*) from t where n = strftime('%Y', 'now')", ""},
         {"select count(*) from t where level + 0 < 20", ""},
         {"select zip from t where zip = '00501' and n * 2 > 5 order by n", ""},
         {"select count(*) from t where n < strftime('%s', 'now') - 3", ""}};

@@ -3,6 +3,7 @@ import asyncio
 import os
 import select
 import shutil
+import signal
 import subprocess
 import sys
 import threading
@@ -11,7 +12,7 @@ from decimal import Decimal
 
 import pytest
 import weft
-from conftest import PATIENCE_S
+from conftest import ON_WINDOWS, PATIENCE_S
 from weft import collated, where
 
 TOWNS = ["Arboga", "Oxelösund", "Ystad", "Åmål", "Ängelholm", "Örebro"]
@@ -103,6 +104,56 @@ def test_a_live_result_serves_asyncio_and_ends_from_another_thread(r):
     assert len(list(live)) <= 1
     with pytest.raises(weft.InvalidArgument, match="cursor"):
         tasks.live(start_after="00")
+
+
+def test_a_release_ends_a_live_result():
+    with weft.open("hub", listen="tcp://127.0.0.1:0") as hub, \
+            weft.open("robot", join=hub.status()["listen"], hold="x") as robot:
+        hub.area("x")["task:1"] = {"name": "a"}
+        robot.area("x").wait_until_synced(PATIENCE_S)
+        tasks = robot.area("x").collection(Task, "task:")
+        both = tasks.live(), tasks.live_count()
+        robot.release("x", PATIENCE_S)
+        for one in both:
+            pytest.raises(weft.NotHeld, list, one)
+
+
+def test_a_transaction_closes_a_live_result_whose_sort_key_waits(r):
+    towns, entered, may_go_on = fill_towns(r), threading.Event(), threading.Event()
+
+    def slowly(text):
+        if text == "Lund":
+            entered.set()
+            assert may_go_on.wait(PATIENCE_S)
+        return text
+
+    live = towns.live(order_by=collated("name", slowly))
+    reader = threading.Thread(target=list, args=(live,))
+    reader.start()
+    towns["town:0"] = Task("Lund")
+    assert entered.wait(PATIENCE_S)
+    pytest.raises(weft.OperationalError, r.transact, lambda _: live.next(0))
+    r.transact(lambda _: live.close())
+    may_go_on.set()
+    reader.join()
+
+
+@pytest.mark.skipif(ON_WINDOWS, reason="it has no such signal")
+def test_a_signal_handler_closes_the_replica_during_a_sort(r):
+    towns, is_closing = fill_towns(r), threading.Event()
+
+    def signalling(text):
+        if not is_closing.is_set():
+            os.kill(os.getpid(), signal.SIGUSR1)
+            assert is_closing.wait(PATIENCE_S)
+        return text
+
+    former = signal.signal(signal.SIGUSR1, lambda *_: (is_closing.set(), r.close()))
+    try:
+        assert len(towns.find(order_by=collated("name", signalling))) == len(TOWNS)
+    finally:
+        signal.signal(signal.SIGUSR1, former)
+    pytest.raises(weft.Closed, len, towns)
 
 
 def test_a_function_orders_pages_and_live_results(r):
