@@ -221,9 +221,7 @@ const utf8proc_property_t& property_of(char32_t code) {
 // Calls `visit` with the place, the code and the size of each character whose first byte `may_begin` it.
 template <class Filter, class Visit>
 void each_character(std::string_view text, Filter may_begin, Visit visit) {
-    bool has_any = false;
-    for (const char one : text) has_any |= may_begin(static_cast<unsigned char>(one)); // vectorized
-    for (std::size_t at = 0; has_any && at < text.size(); ++at) {
+    for (std::size_t at = 0; at < text.size(); ++at) {
         if (!may_begin(static_cast<unsigned char>(text[at]))) continue;
         if (const auto [code, size] = first_character(text.substr(at)); size > 0)
             visit(at, code, size);
@@ -312,16 +310,27 @@ bool is_apostrophe(char32_t code) {
            std::u32string_view::npos;
 }
 
+// Whether some byte may begin an apostrophe, a symbol or a mark that folding keeps. It has no branch, so that
+// the compiler tests many bytes at once.
+bool may_be_respelled(std::string_view text) {
+    std::uint8_t found = 0;
+    for (const char one : text) {
+        const auto lead = static_cast<std::uint8_t>(one);
+        for (const bool fits :
+             {lead == '\'', lead == '`', lead == 0xC2, lead == 0xCA, lead >= 0xDC})
+            found |= static_cast<std::uint8_t>(fits);
+    }
+    return found != 0;
+}
+
 // The other way to type a text, folded: without apostrophes, with symbols such as № and ™ as words of their
 // own, and with ordered marks. Nothing if that is `folded`, the fold_text of it.
 std::optional<std::string> respelled(std::string_view text, std::string_view folded) {
+    if (!may_be_respelled(text)) return std::nullopt;
     std::string plain;
     std::size_t done = 0;
     each_character(
-        text,
-        [](unsigned char lead) {
-            return lead == '\'' || lead == '`' || lead == 0xC2 || lead == 0xCA || lead >= 0xE1;
-        },
+        text, [](unsigned char lead) { return lead == '\'' || lead == '`' || lead >= 0xC2; },
         [&](std::size_t at, char32_t code, std::size_t size) {
             const utf8proc_property_t& about = property_of(code);
             const bool is_symbol = about.category == UTF8PROC_CATEGORY_SO && about.decomp_type != 0;
@@ -330,8 +339,6 @@ std::optional<std::string> respelled(std::string_view text, std::string_view fol
             if (is_symbol) plain.append(" ").append(text.substr(at, size)).append(" ");
             done = at + size;
         });
-    auto may_be_mark = [](char one) { return static_cast<unsigned char>(one) >= 0xDC; };
-    if (done == 0 && std::ranges::count_if(folded, may_be_mark) < 2) return std::nullopt;
     std::string out = done == 0 ? std::string(folded) : fold_text(plain.append(text.substr(done)));
     order_marks(out);
     return out == folded ? std::nullopt : std::optional(std::move(out));

@@ -36,16 +36,16 @@ bool widen(rank_range::end& end, const member_reading& by, double direction) {
     return true;
 }
 
-// Within one rank the keys are in order, so the walk can begin and end with those of a prefix.
+// Within one rank the keys are in order, so the walk can begin with those of a prefix.
 rank_probe first_place(const rank_range& of, std::string_view prefix) {
     return {of.low.rank, prefix, !of.low.is_in};
 }
+} // namespace
+
 std::optional<rank_probe> end_place(const rank_range& of, std::string_view keys_end) {
     if (!of.high) return std::nullopt;
     return rank_probe{of.high->rank, of.high->is_in ? keys_end : std::string_view()};
 }
-
-} // namespace
 
 std::vector<index_ranges> index_ranges::all_for(const object_query& asked, const keyspace& state) {
     std::vector<index_ranges> out;

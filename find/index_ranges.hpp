@@ -10,6 +10,9 @@
 
 namespace weft {
 
+// The place behind the entries of a range whose keys are below `keys_end`. Nothing if the range has no end.
+[[nodiscard]] std::optional<rank_probe> end_place(const rank_range& of, std::string_view keys_end);
+
 // The entries of one index whose objects can meet a query's conditions on its field.
 //
 // An entry is *sure* if its rank is what the member reads. An object with any other entry has to be read: its

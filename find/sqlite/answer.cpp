@@ -121,8 +121,7 @@ result<sql_answer> answer_query(const std::string& text, const sql_options& how,
     auto asked = prepared.prepare(text, context);
     if (!asked) return fail(with_hint(asked.error(), text));
     context.shows_all_columns = (*asked)->traits.shows_all_columns;
-    context.reads_all_rows =
-        (*asked)->traits.has_name("count") && !(*asked)->traits.has_name("limit");
+    context.reads_all_rows = (*asked)->traits.counts_all_rows();
     // The statement lets go of the state, however this function ends.
     auto let_go = [](sqlite3_stmt* code) {
         sqlite3_reset(code);

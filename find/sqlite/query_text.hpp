@@ -56,6 +56,7 @@ struct query_traits {
 
     [[nodiscard]] static query_traits of(std::string_view query);
     [[nodiscard]] bool has_name(std::string_view name) const;
+    [[nodiscard]] bool counts_all_rows() const { return has_name("count") && !has_name("limit"); }
 };
 
 // `from common.price` becomes `from "common.price" as price`: SQLite would ignore the first name.

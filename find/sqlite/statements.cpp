@@ -220,6 +220,8 @@ result<prepared_statements::statement> prepared_statements::compile(const std::s
         one.table.narrows_by_patterns = !traits_.has_join;
         one.table.narrows_by_keys = !traits_.has_collation;
         one.table.narrows_by_fields = !traits_.has_cast && !traits_.has_collation;
+        one.table.trusts_ranks =
+            traits_.counts_all_rows() && !traits_.reads_several_tables && !traits_.has_subquery;
     }
     statement out;
     for (const char* rest = text.c_str(); *rest != '\0';) {

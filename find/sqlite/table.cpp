@@ -286,8 +286,12 @@ int sql_table::plan(sqlite3_index_info& asked) {
             continue;
         if (names_area) chosen.rows = std::max(chosen.rows / 10, 0.5);
         access.conditions.push_back(one);
+        const bool is_exact =
+            trusts_ranks && access.how == table_access::method::by_index &&
+            one.column == access.column &&
+            (is_order(one.relation) || one.relation == SQLITE_INDEX_CONSTRAINT_EQ);
         asked.aConstraintUsage[number].argvIndex = static_cast<int>(access.conditions.size());
-        asked.aConstraintUsage[number].omit = is_argument ? 1 : 0;
+        asked.aConstraintUsage[number].omit = is_argument || is_exact ? 1 : 0;
     }
     asked.estimatedCost = chosen.rows;
     asked.estimatedRows = static_cast<sqlite3_int64>(chosen.rows);

@@ -66,6 +66,9 @@ struct sql_table {
     bool narrows_by_patterns = true;
     bool narrows_by_keys = true;
     bool narrows_by_fields = true;
+    // SQLite need not check the rows of an index again, so a count asks for no column. Only a query of one
+    // table trusts the index so far, where no other column can lend a value its affinity.
+    bool trusts_ranks = false;
     bool is_planned = false; // `plan` was called since this was reset
 
     // Finds the table's prefix, fields and indexes. With `may_be_common`, a table that has rows only in the

@@ -187,13 +187,22 @@ const index_entries* order_for(table_cursor& at) {
     return order.keys ? &*order.keys : nullptr;
 }
 
+bool may_count_entries(const table_cursor& at) {
+    if (!at.context.reads_all_rows || at.ranks.has_one_rank()) return at.context.reads_all_rows;
+    if (at.access->how != table_access::method::by_index) return false;
+    const std::string& indexed = index_for(at.parts.front().state.objects.indexes(),
+                                           at.table.prefix, at.table.field_at(at.access->column))
+                                     ->prefix();
+    return at.keys.first <= indexed && at.keys.end >= indexed + '\xFF';
+}
+
 // Goes to the first row of the first area that has one.
 int begin_part(table_cursor& at) {
     for (; !at.parts.empty(); at.parts = at.parts.subspan(1)) {
         const state_view& state = at.parts.front().state;
         if (const index_entries* order = order_for(at)) {
             at.rows.begin(state, at.keys, at.access->backwards, *order, at.ranks,
-                          at.context.reads_all_rows);
+                          may_count_entries(at));
         } else {
             at.rows.begin(state, at.keys, at.access->backwards, at.table.is_function());
         }

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
+#include "find/index_ranges.hpp"
 #include "json/values.hpp"
 
 #include <array>
@@ -85,12 +86,12 @@ std::uint64_t row_reader::row_id() {
 }
 
 void row_reader::begin(const state_view& state, key_range keys, bool backwards,
-                       const index_entries& index, rank_range ranks, bool reads_all) {
+                       const index_entries& index, rank_range ranks, bool may_count) {
     reset(state, std::move(keys), backwards);
     if (!index_ || &index_->of() != &index) index_.emplace(index);
     ranks_ = std::move(ranks);
     has_one_rank_ = ranks_.has_one_rank();
-    reads_all_ = reads_all;
+    may_count_ = may_count;
     ranked_ = nullptr;
     step();
 }
@@ -137,7 +138,7 @@ void row_reader::step() {
 }
 
 void row_reader::next_uncounted() {
-    if (std::exchange(behind_, 0) > 0 && index_) { // the count went to the end of the rank
+    if (std::exchange(behind_, 0) > 0 && index_) { // the count went to the end of the range
         is_unloaded_ = false;
         return;
     }
@@ -153,9 +154,9 @@ void row_reader::count_ahead() {
         if (!at || !at->is_record()) return;
         counted_from_ = at->key();
         ahead_ = at.skip_records(counted_at_once);
-    } else if (reads_all_ && has_one_rank_ && is_unloaded_ && !objects_->expiries().hides_any()) {
-        const rank_probe end{ranked_->rank, keys_.end};
-        ahead_ = index_->of().count_between(rank_less::probe(*ranked_), &end) - 1;
+    } else if (may_count_ && is_unloaded_ && !objects_->expiries().hides_any()) {
+        const std::optional<rank_probe> end = end_place(ranks_, keys_.end);
+        ahead_ = index_->of().count_between(rank_less::probe(*ranked_), end ? &*end : nullptr) - 1;
     }
 }
 
@@ -174,6 +175,11 @@ const scanned_object& row_reader::row() {
         WEFT_CHECK(row_);
     }
     return row_;
+}
+
+const value* row_reader::rank() {
+    if (!has_one_rank_) catch_up();
+    return is_unloaded_ ? &ranked_->rank : nullptr;
 }
 
 const child_key* row_reader::key() {

@@ -32,10 +32,10 @@ class row_reader {
 public:
     // In the order of the keys. With `each_object` each object of a key is a row; not backwards.
     void begin(const state_view& state, key_range keys, bool backwards, bool each_object = false);
-    // In the order of an index that knows all its ranks, and that outlives the reading. `reads_all`: the
-    // caller will not stop early, so all entries of one rank may be counted at once.
+    // In the order of an index that knows all its ranks, and that outlives the reading. With `may_count`,
+    // the remaining entries may be counted at once: the caller will not stop early, and `keys` rejects none.
     void begin(const state_view& state, key_range keys, bool backwards, const index_entries& index,
-               rank_range ranks, bool reads_all);
+               rank_range ranks, bool may_count);
     void next() {
         if (ahead_ == 0) return next_uncounted();
         --ahead_;
@@ -44,7 +44,7 @@ public:
     [[nodiscard]] bool has_row() const { return behind_ > 0 || is_unloaded_ || row_; }
     [[nodiscard]] const scanned_object& row(); // empty behind the last one
     // These two read no object. They give null unless the row comes from an index, and has not been read.
-    [[nodiscard]] const value* rank() const { return is_unloaded_ ? &ranked_->rank : nullptr; }
+    [[nodiscard]] const value* rank();
     [[nodiscard]] const child_key* key();
     // The same in each loop over this state, and another one for each row.
     [[nodiscard]] std::uint64_t row_id();
@@ -70,7 +70,7 @@ private:
     std::optional<index_cursor> index_;
     rank_range ranks_;
     bool has_one_rank_ = false; // then the index has the keys in order, too
-    bool reads_all_ = false;
+    bool may_count_ = false;
     const ranked_key* ranked_ = nullptr; // the newest one
     bool is_unloaded_ = false;           // it has a row, which is not in `row_`
 

@@ -166,6 +166,10 @@ struct twin_replicas {
         constexpr std::array forms{
             "select count(*) from r", "select count(*) from r where {0} = ?",
             "select count(*) from r where {0} = ? and key like 'r:3%'",
+            "select count(*) from r where {0} > ?",
+            "select count(*) from r where {0} <= ? and key > 'r:2'",
+            "select count(*) from r where {0} between 0 and ? or {0} in (1, 'n')",
+            "select count(*) from r where ({0}, key) > (?, 'r:5')",
             "select count(*), max(key) from r where {0} >= ?",
             "select typeof({0}), count(*) from r where {0} = ? group by 1",
             "select typeof({0}), count(*) from r where {0} < ? group by 1",
