@@ -168,13 +168,12 @@ void row_reader::catch_up() {
     counts_after_ *= 16; // a query that asks for some rows must not read them twice again and again
 }
 
-const scanned_object& row_reader::row() {
+void row_reader::load() {
     catch_up();
     if (std::exchange(is_unloaded_, false)) {
         row_ = map_or_first(*objects_, ranked_->key.name(), rules_);
         WEFT_CHECK(row_);
     }
-    return row_;
 }
 
 const value* row_reader::rank() {

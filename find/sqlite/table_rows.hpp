@@ -42,7 +42,12 @@ public:
         ++behind_;
     }
     [[nodiscard]] bool has_row() const { return behind_ > 0 || is_unloaded_ || row_; }
-    [[nodiscard]] const scanned_object& row(); // empty behind the last one
+    // Empty behind the last one.
+    [[nodiscard]] const scanned_object& row() {
+        unasked_ = 0;
+        if (behind_ > 0 || is_unloaded_) load();
+        return row_;
+    }
     // These two read no object. They give null unless the row comes from an index, and has not been read.
     [[nodiscard]] const value* rank();
     [[nodiscard]] const child_key* key();
@@ -54,6 +59,7 @@ private:
     void next_uncounted();
     void count_ahead();
     void catch_up();
+    void load();
     void step();
     void next_key();
     void key_before(std::string key);
