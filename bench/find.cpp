@@ -215,8 +215,8 @@ void late_page(benchmark::State& state, const char* field, std::int64_t job::* m
 BENCHMARK_CAPTURE(late_page, distinct, "due", &job::due)->Iterations(1);
 BENCHMARK_CAPTURE(late_page, ties, "seen", &job::seen)->Iterations(1);
 
-// What do a range and a count cost among a million packed orders? Each customer has 20 orders, placed one after
-// the other, so that the range and the equality read the same ones. Half of all orders are open.
+// What do a range and a count cost among a million packed orders? Each customer has 20 orders, placed in a
+// row, so that the range and the equality read the same ones. Half of all orders are open.
 void packed_orders(benchmark::State& state) {
     using bench::order;
     const std::size_t count = bench::sized(1'000'000);

@@ -12,8 +12,8 @@ void invert_from(std::string& rank, std::size_t begin) {
     for (std::size_t at = begin; at < rank.size(); ++at) rank[at] = static_cast<char>(~rank[at]);
 }
 
-// The cursors of such an order have a zero behind their key, which tells them from those of 0.5.0. That is the
-// same place in the list, so members of 0.5.0 accept them, and go on from there in their own order.
+// The cursors of such an order have a zero behind their key, which tells them from those of 0.5.0. That is
+// the same place, so members of 0.5.0 accept them, and go on from there in their own order.
 bool has_new_folding(const object_query& asked) {
     return std::ranges::any_of(
         asked.order, [](const member_order& by) { return by.is_folded && !by.keeps_old_folding; });

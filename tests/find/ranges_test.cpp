@@ -142,22 +142,24 @@ struct twin_replicas {
         };
         return out;
     }
-    // The counts, and the first three pages.
+    // The counts, and the first three pages. Without an index, an empty page can follow the last one, to name
+    // unreadable objects that an index rules out.
     static std::string answer(const sim::host& at, object_query asked) {
         const weak_replica in(*at);
         std::string out = fmt::format("{} {}:", count_objects(in, asked).value(),
                                       live_objects(in, asked).count().value());
         for (int left = 3; left > 0; --left) {
             result_gaps gaps;
+            const std::size_t size = out.size();
             const page_end end =
                 find_page(
                     in, asked,
                     [&](const frozen_object& one) { out.append(" ").append(one.borrowed_key()); },
                     &gaps)
                     .value();
+            if (out.size() > size) out += ';';
             if (!end.has_more) break;
             asked.cursor = end.cursor;
-            out += ';';
         }
         return out;
     }
