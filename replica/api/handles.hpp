@@ -4,7 +4,7 @@
 #include "replica/api/fields.hpp" // IWYU pragma: export
 #include "replica/api/store_access.hpp"
 #include "replica/state/object_path.hpp"
-#include "replica/structs/members.hpp"
+#include "replica/structs/updates.hpp"
 
 #include <chrono>
 #include <functional>

@@ -6,3 +6,4 @@
 #include "tests/find/paged_test.cpp"
 #include "tests/find/ranges_test.cpp"
 #include "tests/find/structs_test.cpp"
+#include "tests/find/updates_test.cpp"
