@@ -18,9 +18,15 @@
 namespace weft {
 namespace {
 
-std::string_view argument_text(sqlite3_value* of) {
+// With a zero behind it.
+const char* ended_text(sqlite3_value* of) {
     const auto* text = reinterpret_cast<const char*>(sqlite3_value_text(of));
-    return {text == nullptr ? "" : text, static_cast<std::size_t>(sqlite3_value_bytes(of))};
+    return text == nullptr ? "" : text;
+}
+
+std::string_view argument_text(sqlite3_value* of) {
+    const char* text = ended_text(of); // first, because it may change the size
+    return {text, static_cast<std::size_t>(sqlite3_value_bytes(of))};
 }
 
 // ---- capitals
@@ -124,8 +130,7 @@ public:
                                  may_fold_to_ascii(argument_text(arguments[1])));
         if (is_like && !folds && arguments.size() == 2 && // the common case, without the detour
             length_of(arguments[0]) <= limits::sql_pattern_bytes_max) {
-            int differs = sqlite3_strlike(argument_text(arguments[0]).data(),
-                                          argument_text(arguments[1]).data(), 0);
+            int differs = sqlite3_strlike(ended_text(arguments[0]), ended_text(arguments[1]), 0);
             return sqlite3_result_int(context, differs == 0 ? 1 : 0);
         }
         call_own(context, arguments, folds);
@@ -147,7 +152,7 @@ private:
             std::array<std::int64_t, 2> sizes{}; // width and precision
             std::size_t which = 0;
             constexpr std::string_view inside = "-+ #!,0123456789*.l";
-            while (++at < format.size() && inside.find(format[at]) != inside.npos) {
+            for (++at; at < format.size() && inside.find(format[at]) != inside.npos; ++at) {
                 char c = format[at];
                 std::int64_t& size = sizes.at(which);
                 if (c == '.') which = 1;

@@ -2,7 +2,6 @@
 #include "replica/structs/members.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cmath>
 #include <tuple>
 #include <utility>

@@ -208,8 +208,8 @@ const char* const queries[] = {
     "select n from item where n in (9, 2, 5) order by n desc",
     "select s from item where s >= 'a' order by s desc",
     "select lower(s) from item where s < 'z' order by s collate nocase",
-    "select key from item where s in (select upper(name) collate nocase from person union select "
-    "'AB')",
+    ("select key from item where s in (select upper(name) collate nocase from person union select "
+     "'AB')"),
     "select key from person where key collate nocase in (select 'PERSON:ANN')",
     "select key from item where s = 'a' collate nocase",
     "select key from item where s like 'a%'",
