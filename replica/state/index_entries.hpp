@@ -49,12 +49,15 @@ struct rank_range {
     end low;
     std::optional<end> high = {};
 
-    // These three narrow the range.
+    // Raises the lower end, unless that is higher already.
     void only_above(end bound);
+    // The same for the upper end.
     void only_below(end bound);
+    // Keeps only the ranks that the other range has, too.
     void narrow_to(const rank_range& other);
     // Whether that rank lies between the ends.
     [[nodiscard]] bool holds(const value& rank) const;
+    // Whether the ends leave no rank.
     [[nodiscard]] bool is_empty() const;
     // Whether both ends have the same rank. An index then has the keys in order, too.
     [[nodiscard]] bool has_one_rank() const;

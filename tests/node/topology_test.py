@@ -163,6 +163,7 @@ class Live(Case):
         office = Node(self, "office")
         gw1, _ = (Node(self, f"gw{i}", "--join", office.url, "--hold", f"site:{i}") for i in (1, 2))
         eventually("all are listed", lambda: len(self.members(gw1)) == 3)
+        eventually("the other one is reached", lambda: self.members(gw1)["gw2"]["via"] == "office")
         listed = self.members(gw1)
         self.assertEqual({name: (m["partial"], m["observer"], m["depends_on"]) for name, m in listed.items()},
                          {"gw1": (True, True, "office"), "gw2": (True, True, "office"), "office": (False, False, "")})
