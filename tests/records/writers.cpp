@@ -341,9 +341,9 @@ std::set<std::string> order_writers::save_form(replica& in, const std::string& k
                 json::value_from(wanted));
     expect_same("the counters after a form", json::value_from(after.counters),
                 json::value_from(before.counters));
-    auto ids_in = [](const order<Version>& form) {
+    auto ids_in = [](const order<Version>& filled) {
         std::vector<std::string> out;
-        for (const auto& one : form.lines) out.push_back(one.id);
+        for (const auto& one : filled.lines) out.push_back(one.id);
         return out;
     };
     return saved ? reordered(ids_in(as_read), ids_in(edited)) : std::set<std::string>();
