@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::size_t queued_slices_max = 3; // so the link never runs dry
 constexpr std::size_t slice_bytes_min = 8U << 10U;
-constexpr std::size_t slice_bytes_max = 1U << 20U;
+// Both sides hold several copies of a slice, and the allocator of each thread keeps room for its peak.
+constexpr std::size_t slice_bytes_max = 256U << 10U;
 constexpr std::size_t slice_overhead_bytes = 256; // of its frame, at most
 
 } // namespace
