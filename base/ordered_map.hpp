@@ -306,17 +306,20 @@ public:
             where.at[0] = lower_bound(where.leaf, key);
         }
         report_neighbours(where.at, between);
-        node_pointer right = insert(root_, where.at, fresh, true);
-        ++size_;
-        if (!right) {
-            node* leaf = leaf_at(where.at);
-            if (leaf != where.leaf) ++moves_;
-            return items<entry>(leaf)[where.at[0]].value;
+        return insert_at(where, key, fresh);
+    }
+    // Adds a key that is greater than all others, without a search.
+    template <class K>
+    Value& append(const K& key, Value&& content) {
+        entry fresh{std::move(content), Key(key)};
+        if (!root_) root_ = make_node<entry>(0, 1, false);
+        place end{.leaf = root_.get()};
+        while (end.leaf->height > 0) {
+            end.at[end.leaf->height] = static_cast<std::uint16_t>(end.leaf->count - 1);
+            end.leaf = items<fence>(end.leaf)[end.leaf->count - 1].below.get();
         }
-        ++moves_;
-        if (right->height == root_->height) raise(std::move(right));
-        right = {}; // else `find` takes the new node for a shared one, and copies it
-        return *find(key);
+        end.at[0] = end.leaf->count;
+        return insert_at(end, key, fresh);
     }
 
     template <class K>
@@ -350,6 +353,20 @@ public:
     }
 
 private:
+    template <class K>
+    Value& insert_at(const place& where, const K& key, entry& fresh) {
+        node_pointer right = insert(root_, where.at, fresh, true);
+        ++size_;
+        if (!right) {
+            node* leaf = leaf_at(where.at);
+            if (leaf != where.leaf) ++moves_;
+            return items<entry>(leaf)[where.at[0]].value;
+        }
+        ++moves_;
+        if (right->height == root_->height) raise(std::move(right));
+        right = {}; // else `find` takes the new node for a shared one, and copies it
+        return *find(key);
+    }
     static const entry* last_in(const node* of) {
         while (of != nullptr && of->height > 0) of = items<fence>(of)[of->count - 1].below.get();
         return of == nullptr ? nullptr : items<entry>(of) + of->count - 1;

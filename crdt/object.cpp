@@ -178,6 +178,10 @@ object* map_store::find(const child_ref& child) { return children_.find(child); 
     };
     return children_.find_or_insert(child, make, between, found);
 }
+[[gnu::flatten]] object& map_store::append(const child_ref& child, object&& content) {
+    kinds_ |= bit_of(child.type.kind);
+    return children_.append(child, std::move(content));
+}
 void map_store::erase(const child_ref& child) {
     if (const object* there = find(child)) {
         live_ -= there->live() ? 1 : 0;

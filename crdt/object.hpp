@@ -217,6 +217,8 @@ public:
     // child.
     [[nodiscard]] object& find_or_insert(const child_ref& child, bool* alone = nullptr,
                                          const children_type::glimpse* found = nullptr);
+    // Adds a child that lies behind all others. It has to be settled, too.
+    [[nodiscard]] object& append(const child_ref& child, object&& content);
     // Drops the record of a child here. That is no replicated remove.
     void erase(const child_ref& child);
     // To be called after a child changed: drops an empty record and keeps `live_children` right. Says

@@ -7,7 +7,6 @@
 namespace weft {
 namespace {
 
-constexpr char name_lead = '\x7F';
 constexpr char type_base = 'a';
 constexpr std::string_view name_digits =
     "-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz";
@@ -45,15 +44,15 @@ std::uint64_t number_of_digits(std::string_view digits) {
 
 std::string object_name(std::uint8_t type, item_id first) {
     WEFT_CHECK(type <= 'z' - type_base);
-    std::string out{name_lead, static_cast<char>(type_base + type)};
+    std::string out{detail::object_name_lead, static_cast<char>(type_base + type)};
     add_digits(out, static_cast<std::uint64_t>(first.author), name_author_digits);
     add_digits(out, first.clock, 1);
     return out;
 }
 
-bool is_object_name(std::string_view name) {
-    if (name.size() <= name_clock_at || name[0] != name_lead ||
-        name.size() > name_clock_at + name_clock_digits_max || name[1] < type_base || name[1] > 'z')
+bool detail::has_object_name_digits(std::string_view name) {
+    if (name.size() <= name_clock_at || name.size() > name_clock_at + name_clock_digits_max ||
+        name[1] < type_base || name[1] > 'z')
         return false;
     // The number of digits is a power of two, so only a character that is no digit sets that bit.
     std::size_t all = digit_value(name[name_clock_at]);

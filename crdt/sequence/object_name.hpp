@@ -15,8 +15,14 @@ namespace weft {
 
 // The name of a new object. `type` is its type_kind as a number, and `first` the item that inserts it.
 [[nodiscard]] std::string object_name(std::uint8_t type, item_id first);
+namespace detail {
+inline constexpr char object_name_lead = '\x7F';
+[[nodiscard]] bool has_object_name_digits(std::string_view name);
+} // namespace detail
 // Whether `name` has the form above.
-[[nodiscard]] bool is_object_name(std::string_view name);
+[[nodiscard]] inline bool is_object_name(std::string_view name) {
+    return name.starts_with(detail::object_name_lead) && detail::has_object_name_digits(name);
+}
 // The number of the type that `object_name` was given.
 [[nodiscard]] std::uint8_t type_in_object_name(std::string_view name);
 // The item that it was given.

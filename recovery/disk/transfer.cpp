@@ -93,8 +93,8 @@ private:
         std::function<void(result<joined_state>)> done;
         std::unique_ptr<snapshot_source> source;
         state_image theirs;
-        job_pager pager;     // of `theirs`
-        version_vector seen; // by them
+        std::function<result<void>(image_part&&)> load; // into `theirs`
+        version_vector seen;                            // by them
         std::optional<stamp_check> stamps;
         std::unique_ptr<state_join> join;
         std::shared_ptr<state_difference> difference;
@@ -125,14 +125,14 @@ private:
         if (!header) return finish(fail(header.error()));
         job_->theirs.header = std::move(*header);
         job_->seen = job_->theirs.header.vector();
-        job_->pager = job_pager(pages_);
+        job_->load = part_loader(job_->theirs.objects, pages_);
         load();
     }
 
     void load() {
         auto more = job_->source->next([this](image_part&& part) -> result<void> {
-            job_->pager.before_part(job_->theirs.objects, part.path.front());
-            return load_received(job_->theirs.objects, job_->seen, std::move(part));
+            auto good = check_seen(job_->seen, part);
+            return good ? job_->load(std::move(part)) : good;
         });
         if (!more) return finish(fail(more.error()));
         if (*more) return go_on([this] { load(); });

@@ -245,7 +245,8 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (std::uint32_t level = level_of_object(op);
         level > 1 && level <= types_level && level > checked_level_) {
-        if (auto good = check_readable(level, where() + "its type"); !good) return good;
+        // Naming the object costs more than the check.
+        if (!check_readable(level, {})) return check_readable(level, where() + "its type");
         checked_level_ = level;
         formats_.may_hold(level);
     }

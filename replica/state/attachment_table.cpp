@@ -301,7 +301,21 @@ std::uint64_t newly_attached_bytes(const operation& op, const keyspace& state) {
 
 std::set<std::string> all_referenced_hashes(const keyspace& state) {
     std::set<std::string> out;
-    for (key_cursor at(state); at; at.next_key()) add_referenced_hashes(at, out);
+    // The parts of a key have its names and values as they are, and each text in one piece. So most packed
+    // keys need not be decoded.
+    auto has_none = [](byte_view parts) {
+        return as_text(parts).find(attachment_reference_prefix) == std::string_view::npos;
+    };
+    std::string next;
+    do {
+        key_window some = state.window(next, has_none);
+        for (; some.at != some.end; ++some.at) {
+            if (is_reserved(some.at->key.name())) continue;
+            find_references_in(
+                *some.at, [&](std::string_view sha256, std::string_view) { out.emplace(sha256); });
+        }
+        next = std::move(some.next);
+    } while (!next.empty());
     return out;
 }
 

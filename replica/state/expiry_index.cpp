@@ -59,6 +59,13 @@ state_digest digest_of_moment(const path_hash& path, const expiry_store::entry& 
     return weigh(path, expiry_store{{one.at, one.payload}}).digest;
 }
 
+object_weight weigh_as_entry(const path_hash& path, const expiry_store& moments) {
+    if (moments.empty()) return {};
+    object_weight out = weigh(path, moments);
+    out.state_bytes += path.entry_bytes;
+    return out;
+}
+
 } // namespace
 
 std::int64_t expiry_index::moment_of(const map_store& root, std::string_view key) {
@@ -104,6 +111,15 @@ object_weight expiry_index::weigh_timer(const place& entry) const {
     return {weigh(path, timer_at(entry)).digest, timer_state_bytes};
 }
 
+object_weight expiry_index::weigh_moments(std::string_view key, type_id first,
+                                          const expiry_store& moments) {
+    if (moments.empty()) return {};
+    object_weight out = weigh_as_entry(path_hash{}.child(key, expiry_type), moments);
+    if (moments.size() == 1 && first < expiry_type && timer_for(*moments.begin()))
+        out.state_bytes = timer_state_bytes;
+    return out;
+}
+
 [[gnu::flatten]] bool expiry_index::replace_timer(map_store& root, object_weight& weight,
                                                   const place& entry,
                                                   const expiry_store::entry& fresh) {
@@ -135,14 +151,8 @@ void expiry_index::put_entry(map_store& root, object_weight& weight, std::string
                              const expiry_store& before, expiry_store after) {
     if (before.empty() && after.empty()) return;
     path_hash path = path_hash{}.child(key, expiry_type);
-    auto weighed = [&](const expiry_store& moments) {
-        if (moments.empty()) return object_weight();
-        object_weight out = weigh(path, moments);
-        out.state_bytes += path.entry_bytes;
-        return out;
-    };
-    weight.subtract(weighed(before));
-    weight.add(weighed(after));
+    weight.subtract(weigh_as_entry(path, before));
+    weight.add(weigh_as_entry(path, after));
     only_carried_ += std::size_t{after.is_only_carried()} - std::size_t{before.is_only_carried()};
     std::int64_t before_ms = before.moment_ms();
     std::int64_t after_ms = after.moment_ms();

@@ -46,6 +46,10 @@ public:
     [[nodiscard]] expiry_store timer_at(const place& entry) const;
     // What that timer adds to the digest and the memory of the state.
     [[nodiscard]] object_weight weigh_timer(const place& entry) const;
+    // What `change` would add to the weight for these moments, which have not come. `first` is the type of
+    // the key's first object.
+    [[nodiscard]] object_weight weigh_moments(std::string_view key, type_id first,
+                                              const expiry_store& moments);
 
     // Whether the hidden keys are exactly those that are expired at that time.
     [[nodiscard]] bool is_current(std::int64_t now_ms) const {

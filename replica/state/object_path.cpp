@@ -16,7 +16,9 @@ std::string shown(std::span<const std::string_view> path) {
 
 object_path object_path::child(std::string_view name) const {
     if (!has_key_) return object_path(name);
-    object_path out = *this;
+    object_path out(key_);
+    out.fields_.reserve(fields_.size() + 1);
+    out.fields_.insert(out.fields_.end(), fields_.begin(), fields_.end());
     out.fields_.emplace_back(name);
     return out;
 }

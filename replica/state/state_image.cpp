@@ -387,6 +387,7 @@ result<void> read_image_chunk(byte_view chunk,
     std::vector<std::string_view> path;
     std::vector<std::string_view> spare; // the memory of the last part's path
     while (in.good() && !in.at_end()) {
+        const std::size_t begin = in.position();
         const part_type form = decode_part_type(chunk, in);
         path_lead lead = decode_path_lead(in, path.size());
         path.resize(lead.kept);
@@ -419,6 +420,9 @@ result<void> read_image_chunk(byte_view chunk,
         }
         if (!in.good()) break;
         out.path = path;
+        out.encoded = chunk.subspan(begin, in.position() - begin);
+        out.kept_names = lead.kept;
+        out.ends_chunk = in.at_end();
         if (auto taken = part(std::move(out)); !taken) return taken;
         spare.swap(out.path); // NOLINT(bugprone-use-after-move): any content will do
     }
@@ -426,25 +430,17 @@ result<void> read_image_chunk(byte_view chunk,
     return {};
 }
 
-std::function<result<void>(image_part&&)> part_loader(keyspace& into, paging pages,
-                                                      key_filter wanted) {
-    return [&into, pager = std::make_shared<job_pager>(std::move(pages)),
-            wanted = std::move(wanted)](image_part&& part) -> result<void> {
-        if (wanted && !wanted(part.path.front())) return {};
-        pager->before_part(into, part.path.front());
-        into.load(part.path, part.type, std::move(part.fragment));
-        return {};
-    };
+result<void> check_seen(const version_vector& seen, const image_part& part) {
+    bool unseen = false;
+    part.fragment.for_each_dot([&](dot d) { unseen = unseen || !seen.covers(d); });
+    if (!unseen) return {};
+    return fail(errc::log_damaged, "the received state holds operations beyond its version vector");
 }
 
 result<void> load_received(keyspace& into, const version_vector& seen, image_part&& part) {
-    bool unseen = false;
-    part.fragment.for_each_dot([&](dot d) { unseen = unseen || !seen.covers(d); });
-    if (unseen)
-        return fail(errc::log_damaged,
-                    "the received state holds operations beyond its version vector");
-    into.load(part.path, part.type, std::move(part.fragment));
-    return {};
+    auto good = check_seen(seen, part);
+    if (good) into.load(part.path, part.type, std::move(part.fragment));
+    return good;
 }
 
 result<void> check_received(const state_image& theirs) {

@@ -145,18 +145,24 @@ struct image_part {
     std::vector<std::string_view> path; // into the chunk
     type_id type;
     object fragment;
+    byte_view encoded = {};     // the whole part, in the chunk
+    std::size_t kept_names = 0; // that `encoded` leaves out, because the path before has them
+    bool ends_chunk = false;
 };
 // Stops at the first error of `part`, and returns it.
 [[nodiscard]] result<void> read_image_chunk(byte_view chunk,
                                             const std::function<result<void>(image_part&&)>& part);
 
-// Loads the parts of `wanted` keys, and packs the finished keys that do not fit the budget.
+// Loads the parts of `wanted` keys, and packs the finished keys that do not fit the budget. It must get all
+// parts of each chunk. If a chunk breaks off, neither the loader nor the state may be used again.
 [[nodiscard]] std::function<result<void>(image_part&&)> part_loader(keyspace& into, paging pages,
                                                                     key_filter wanted = {});
 
 // Writes what a part begins with. `content` may be null for a set.
 void encode_part_type(byte_writer& out, type_id type, const object* content);
-// Loads a part of a peer's state, which stands at `seen`. log_damaged if it has operations beyond that.
+// Of a peer's state, which stands at `seen`: log_damaged if the part has operations beyond that.
+[[nodiscard]] result<void> check_seen(const version_vector& seen, const image_part& part);
+// Loads a part that passes `check_seen`.
 [[nodiscard]] result<void> load_received(keyspace& into, const version_vector& seen,
                                          image_part&& part);
 // After the last part: log_damaged if the objects are not whole, or do not match the header.

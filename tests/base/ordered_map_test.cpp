@@ -275,12 +275,16 @@ BOOST_AUTO_TEST_CASE(a_copy_is_read_by_another_thread_while_the_original_goes_on
 BOOST_AUTO_TEST_CASE(keys_that_come_in_order_or_in_reverse_are_all_there) {
     ordered_map<int, int> up;
     ordered_map<int, int> down;
+    ordered_map<int, int> appended;
     constexpr int many = 5'000;
     for (int i = 0; i < many; ++i) {
+        const ordered_map<int, int> before = i % 100 == 0 ? appended : ordered_map<int, int>();
+        BOOST_REQUIRE_EQUAL(appended.append(i, int{i}), i);
+        BOOST_REQUIRE(before.find(i) == nullptr);
         up.find_or_insert(i, [&] { return i; });
         down.find_or_insert(many - 1 - i, [&] { return many - 1 - i; });
     }
-    for (const auto& m : {up, down}) {
+    for (const auto& m : {up, down, appended}) {
         BOOST_TEST(m.size() == static_cast<std::size_t>(many));
         int next = 0;
         for (const auto& e : m) {

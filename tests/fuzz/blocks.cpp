@@ -75,9 +75,12 @@ void decode_checkpoint(byte_reader& in) {
 // Any state that an image gives must come back from its blocks and its checkpoint.
 void pack_and_decode(byte_view chunk) {
     keyspace plain;
-    if (!read_image_chunk(chunk, part_loader(plain, {})) || plain.has_holes() ||
-        plain.resident().children().empty())
-        return;
+    if (!read_image_chunk(chunk, part_loader(plain, {}))) return;
+    keyspace kept; // has the bytes of most keys as they came
+    WEFT_CHECK(read_image_chunk(chunk, part_loader(kept, {std::make_shared<key_cache>(0)})));
+    WEFT_CHECK(kept.digest() == plain.digest() && kept.has_holes() == plain.has_holes());
+    if (plain.has_holes() || plain.resident().children().empty()) return;
+    kept.check_invariants();
     const auto file = std::make_shared<unchecked_file>();
     keyspace paged = plain;
     paged.evict(std::make_shared<key_cache>(0), 0, 1U << 20U, 0, file);
@@ -85,6 +88,7 @@ void pack_and_decode(byte_view chunk) {
     again.check_invariants();
     auto image_of = [](const keyspace& state) { return image_chunks(state, 1U << 16U).next(); };
     WEFT_CHECK(again.objects() == plain.objects() && image_of(again.whole()) == image_of(plain));
+    WEFT_CHECK(kept.objects() == plain.objects() && image_of(kept.whole()) == image_of(plain));
 }
 
 } // namespace

@@ -52,6 +52,7 @@
 #include "replica/state/paging/job_pager.cpp"
 #include "replica/state/paging/key_cache.cpp"
 #include "replica/state/paging/packed_key.cpp"
+#include "replica/state/part_loader.cpp"
 #include "replica/state/paging/residence.cpp"
 #include "replica/state/paging/staying_keys.cpp"
 #include "replica/state/index_cursor.cpp"

@@ -7,3 +7,4 @@
 #include "tests/replica/state/state_image_test.cpp"
 #include "tests/replica/state/state_size_test.cpp"
 #include "tests/replica/state/paging_test.cpp"
+#include "tests/replica/state/attachment_table_test.cpp"

@@ -419,11 +419,53 @@ void cold_keys::pack(keyspace& of, const std::string& key, const object_weight& 
 }
 
 void cold_keys::flush(keyspace& of, batch& packed) {
-    table_.update(packed.keys, of.expiries_.hidden_upto_ms());
-    work_ += moved_block_work * table_.compact(2 * packed.keys.size());
-    of.expiries_.count_cold(expiring_, table_.next_ms());
+    list_counted(of, packed.keys);
     packed.keys.clear();
     packed.contents.clear();
+}
+
+bool cold_keys::is_unknown(const keyspace& of, std::string_view key) const {
+    const key_window hot = entries_of(of.root_, key);
+    return hot.at == hot.end && !is_written(key) && table_.block_of(key) == nullptr;
+}
+
+std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_store& objects,
+                                                    const expiry_store& moments, packed_key given) {
+    given.moment_ms = moments.moment_ms();
+    // The index of expiries takes note of the first moment, and of carried and past ones.
+    if (!moments.empty() && (!of.may_hold_expiries() || moments.has_carried() ||
+                             given.moment_ms <= of.expiries_.hidden_upto_ms()))
+        return std::nullopt;
+    const key_window entries{nullptr, objects.children().begin()};
+    const residence found = residence_of(of, given.key, entries);
+    if (found.stays || objects.children().empty()) return std::nullopt;
+    object_weight weight = of.expiries_.weigh_moments(given.key, entries.at->key.type(), moments);
+    for (const child_entry& one : objects.children()) weight.add(weigh_entry(one));
+    if (weight.state_bytes >= large_key_bytes) return std::nullopt;
+
+    for (const child_entry& one : objects.children()) of.note_types(one.value);
+    of.root_.add_kinds(objects.kinds());
+    of.indexes_.clear();
+    of.weight_.add(weight);
+    of.cold_objects_ += objects.live_children();
+    cold_keys& cold = *of.cold_;
+    cold.pins_.is_whole_stale = true;
+    cold.weight_.add(weight);
+    if (given.moment_ms != never_ms) {
+        ++cold.expiring_;
+        cold.expiring_bytes_ += weight.state_bytes;
+    }
+    given.state_bytes = weight.state_bytes;
+    given.marks = found.marks;
+    if (!is_record(entries)) given.field_sizes = {};
+    return given;
+}
+
+void cold_keys::list_counted(keyspace& of, std::span<const packed_key> keys) {
+    cold_keys& cold = *of.cold_;
+    cold.table_.update(keys, of.expiries_.hidden_upto_ms());
+    cold.work_ += moved_block_work * cold.table_.compact(2 * keys.size());
+    of.expiries_.count_cold(cold.expiring_, cold.table_.next_ms());
 }
 
 void cold_keys::check_invariants(const keyspace& of) const {

@@ -19,6 +19,7 @@
 //   scan     takes windows, too, but leaves records packed until a field is read: scan_cursor.hpp
 //   evict    a hand sweeps over the hot keys, and packs those that were not written since its last pass
 //   job      builds a state of its own by the same writes, and evicts from it: job_pager.hpp
+//   load     of an image beyond the budget keeps the bytes of most keys as they come: part_loader.cpp
 //
 // What must stay true:
 //
@@ -95,6 +96,16 @@ public:
     void evict(keyspace& of, std::uint64_t bytes_max, std::uint64_t work_bytes,
                std::int64_t now_ms);
     [[nodiscard]] bool purge(keyspace& of, block_purge& progress); // as keyspace::purge_blocks
+    // Whether the key is surely neither hot nor cold. It reads no block.
+    [[nodiscard]] bool is_unknown(const keyspace& of, std::string_view key) const;
+    // Makes an unknown key cold without a way through the tree. `objects` and `moments` are what its parts
+    // hold. Gives the complete packed key, which `list_counted` has to get before anything reads or writes
+    // that key. Gives nothing, and changes nothing, if the key has to be hot first.
+    [[nodiscard]] static std::optional<packed_key> count_unlisted(keyspace& of,
+                                                                  const map_store& objects,
+                                                                  const expiry_store& moments,
+                                                                  packed_key given);
+    static void list_counted(keyspace& of, std::span<const packed_key> keys);
     void set_sink(std::shared_ptr<block_sink> sink) { table_.set_sink(std::move(sink)); }
     void set_listener(sibling_listener* listener) { listener_.one = listener; }
     [[nodiscard]] const unpackable_memory& staying() const { return sweep_.staying.all(); }
@@ -187,7 +198,7 @@ private:
                                       batch& into);
     void pack(keyspace& of, const std::string& key, const object_weight& of_objects,
               std::uint8_t marks, batch& into);
-    void flush(keyspace& of, batch& packed);
+    static void flush(keyspace& of, batch& packed);
 
     std::shared_ptr<key_cache> cache_;
     block_table table_;

@@ -29,4 +29,9 @@ void job_pager::keep_budget(keyspace& state, hlc newest) {
     hot_bytes_max_ = std::max(goal_bytes, state.evictable_bytes()) + slice_bytes;
 }
 
+void job_pager::note_packed(std::uint64_t state_bytes) {
+    const std::uint64_t least = std::min(*hot_bytes_max_, pages_.cache->budget_bytes() / 8);
+    *hot_bytes_max_ -= std::min(state_bytes, *hot_bytes_max_ - least);
+}
+
 } // namespace weft

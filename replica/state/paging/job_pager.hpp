@@ -36,6 +36,10 @@ public:
         key_ = key;
         keep_budget(state);
     }
+    // Whether the state has outgrown the cache, so that a key which is added will be packed.
+    [[nodiscard]] bool is_packing() const { return has_branched_; }
+    // The job has packed keys of that size by itself. As many hot ones go at the next call.
+    void note_packed(std::uint64_t state_bytes);
 
 private:
     paging pages_;

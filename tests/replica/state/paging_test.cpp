@@ -236,6 +236,31 @@ void compare_differences(const twin_states& mine, const twin_states& theirs, std
     BOOST_REQUIRE_EQUAL(paged.problem(theirs.image_of(theirs.plain)), "");
 }
 
+// Beyond its budget, a loader keeps the bytes of most keys. Without a budget it loads each part into the tree.
+// Gives how many objects are packed.
+std::size_t compare_loads(const std::vector<bytes>& chunks, random_generator& dice) {
+    const std::string unwanted = dice.chance(0.7) ? "" : "k" + std::to_string(dice.below(6));
+    auto loaded = [&](paging pages) {
+        keyspace out;
+        const auto load = part_loader(out, std::move(pages), [&](std::string_view key) {
+            return unwanted.empty() || !key.starts_with(unwanted);
+        });
+        for (const bytes& chunk : chunks) read_image_chunk(chunk, load).value();
+        return out;
+    };
+    twin_states both{loaded({}), loaded({std::make_shared<key_cache>(512 * dice.below(20))}), {}};
+    auto totals = [](const keyspace& of) {
+        return std::tuple(of.digest(), of.state_bytes(), of.objects(), of.expiries().size(),
+                          of.expiries().had_carried(), of.may_hold_level_4(), of.may_hold_sums());
+    };
+    const std::size_t packed = packed_objects(both.paged);
+    BOOST_REQUIRE(totals(both.paged) == totals(both.plain));
+    both.paged.check_invariants();
+    BOOST_REQUIRE(chunks_of(both.paged) == chunks_of(both.plain));
+    both.pass_time(never_ms - 1);
+    return packed;
+}
+
 struct packing_member {
     sim::simulation world{{}};
     sim::host& a =
@@ -282,6 +307,38 @@ BOOST_AUTO_TEST_CASE(packing_cannot_be_observed) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_load_beyond_the_budget_gives_the_same_state) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        BOOST_TEST_INFO_SCOPE("seed " << seed);
+        random_generator dice(seed);
+        std::size_t packed = 0;
+        for (const twin_states& one : replay(two_logs(dice)[0], dice)) {
+            for (const std::size_t chunk_bytes : {1'000U, 4'000U, 1U << 20U})
+                packed += compare_loads(chunks_of(one.plain, chunk_bytes), dice);
+        }
+        BOOST_TEST(packed > 0U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_load_beyond_the_budget_joins_parts_that_are_out_of_order) {
+    random_generator dice(1);
+    for (int round = 0; round < 200; ++round) {
+        BOOST_TEST_INFO_SCOPE("round " << round);
+        bytes chunk;
+        for (std::uint64_t counter = 1; counter <= 60; ++counter) {
+            const std::string key = "k" + std::to_string(10 + counter / 4 + dice.below(3));
+            const std::string field(1, static_cast<char>('a' + dice.below(3)));
+            const std::array<std::string_view, 2> path{key, field};
+            keyspace alone;
+            (void)alone.apply(
+                operation_at(path, type_kind::lww_register, action::write, value(round)),
+                {replica_id{counter}, 1}, {}, {}, nullptr);
+            std::ranges::copy(chunks_of(alone).at(0), std::back_inserter(chunk));
+        }
+        (void)compare_loads({chunk, chunk}, dice);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_job_packs_only_a_state_that_does_not_fit) {
     constexpr std::uint64_t budget_bytes = 2U << 20U;
     keyspace source;
@@ -307,7 +364,12 @@ BOOST_AUTO_TEST_CASE(a_job_packs_only_a_state_that_does_not_fit) {
     grow_to(budget_bytes / 3);
     BOOST_TEST(!loaded().is_paged());
     grow_to(3 * budget_bytes);
-    BOOST_TEST(loaded().evictable_bytes() <= budget_bytes / 4 + 2'000);
+    const keyspace large = loaded();
+    BOOST_TEST(large.evictable_bytes() <= budget_bytes / 4 + 2'000);
+    // An eviction would have begun with older keys, so most of these have never been in the tree.
+    BOOST_TEST(std::ranges::count_if(large.keys_from("k99", 10), [&](const auto& key) {
+                   return large.decoded(key) != nullptr;
+               }) >= 7);
 }
 
 BOOST_AUTO_TEST_CASE(a_replay_keeps_large_keys_hot_for_a_minute_of_its_changes) {
