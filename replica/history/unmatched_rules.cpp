@@ -101,6 +101,8 @@ void unmatched_rules::note_key(std::span<const std::string_view> path, type_id t
 }
 
 void unmatched_rules::note_counter(std::span<const std::string_view> path, type_id type) {
+    // A bound without a type is one of registers, and the rules find those without a search.
+    if (untyped_bounds_.empty() || !in_force_->may_bound(path, {type_kind::lww_register})) return;
     const auto found = std::ranges::find_if(
         untyped_bounds_, [&](const rule* one) { return one->fits_key(path.front()); });
     if (found == untyped_bounds_.end()) return;

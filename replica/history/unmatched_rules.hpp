@@ -19,7 +19,8 @@ inline constexpr std::string_view unmatched_rule_event = "rules.unmatched";
 // Finds rules that name an object, but do not apply to it: the object is a nested record or has another type,
 // or the key lacks its star. Each such rule is reported once. It changes no decision.
 //
-//   cost    a look-up for each part of the path. For a counter also O(r), for r bounds without a type
+//   cost    a look-up for each part of the path. For a counter whose key has a bound also O(r), for r
+//           bounds without a type
 class unmatched_rules {
 public:
     // Begins anew. `in_force` must stay unchanged until the next call.
