@@ -33,7 +33,8 @@ template <class T>
         return struct_codec::is_plain_value<T>();
     } else if constexpr (is_optional<T>) {
         to.reset();
-        return !from || struct_codec::copy_stored(*from, to.emplace());
+        // Clang has no `emplace()` for a nested struct with a default member initializer.
+        return !from || struct_codec::copy_stored(*from, to.emplace(typename T::value_type()));
     } else if constexpr (has_fields<T>) {
         return std::apply(
             [&](const auto&... line) {

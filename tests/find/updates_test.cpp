@@ -29,6 +29,14 @@ struct part {
 struct offer {
     cents price{0};
 };
+struct delivery {
+    struct address {
+        int zip = 0;
+        static constexpr auto weft_fields = std::tuple(field("zip", &address::zip));
+    };
+    std::optional<address> to;
+    static constexpr auto weft_fields = std::tuple(field("to", &delivery::to));
+};
 struct machine {
     std::string title;
     std::int64_t millis = 0;
@@ -175,6 +183,13 @@ BOOST_AUTO_TEST_CASE(only_changed_members_are_described_unless_they_cannot_be_co
     const member_tree after = std::move(members).compare(one).second;
     for (const member_tree& described : after.parts) names += described.name + ' ';
     BOOST_TEST(names == "millis state price ");
+}
+
+BOOST_FIXTURE_TEST_CASE(an_optional_may_hold_a_nested_struct, lone_member) {
+    auto parcel = a->map("d");
+    parcel.put(delivery{delivery::address{1}}).value();
+    parcel.update<delivery>([](delivery& one) { ++one.to.value().zip; }).value();
+    BOOST_TEST(parcel.map("to").get<int>("zip").value().value() == 2);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
