@@ -432,8 +432,10 @@ bool cold_keys::is_unknown(const keyspace& of, std::string_view key) const {
 std::optional<packed_key> cold_keys::count_unlisted(keyspace& of, const map_store& objects,
                                                     const expiry_store& moments, packed_key given) {
     given.moment_ms = moments.moment_ms();
-    // The index of expiries takes note of the first moment, and of carried and past ones.
-    if (!moments.empty() && (!of.may_hold_expiries() || moments.has_carried() ||
+    // The index of expiries takes note of the first moment and of the first carried one. It also watches keys
+    // that are hidden, or have only carried moments.
+    if (!moments.empty() && (!of.may_hold_expiries() || moments.is_only_carried() ||
+                             (moments.has_carried() && !of.expiries_.had_carried()) ||
                              given.moment_ms <= of.expiries_.hidden_upto_ms()))
         return std::nullopt;
     const key_window entries{nullptr, objects.children().begin()};
