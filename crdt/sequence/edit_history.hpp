@@ -1,11 +1,10 @@
 #pragma once
-#include "crdt/sequence/sequence_target.hpp"
+#include "crdt/sequence/recorded_edit.hpp"
 
 #include <functional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace weft {
@@ -38,31 +37,26 @@ public:
         grouped_ = false;
         group_has_edit_ = false;
     }
+    // An anchor in deleted text stays at that place. This gives the anchor in the text that an undo has
+    // written again.
+    [[nodiscard]] text_anchor follow(text_anchor anchor) const {
+        return successors_.follow(anchor);
+    }
 
 private:
-    struct erased_part {
-        item_range items; // as they were; all of them beside each other
-        std::string text;
-        std::vector<value> elements;
-        item_kind kind = item_kind::text;
-        std::vector<std::size_t> empty_objects = {}; // the elements that were shown without content
-    };
-    struct step { // either an insertion or a deletion
-        std::vector<item_range> inserted;
-        std::vector<erased_part> erased;
+    struct step {
+        recorded_edit edit;
         sequence_target::kept_objects objects = nullptr; // the objects among the erased items
     };
     using steps = std::vector<step>;
     class recorder;
 
     result<bool> take_back(std::vector<steps>& from, std::vector<steps>& onto, sequence_target& to);
-    [[nodiscard]] std::vector<item_range> with_successors(std::vector<item_range> items) const;
 
     std::vector<std::string> object_; // the parts of its path, if it is a replica's
     std::vector<steps> undo_stack_;   // the newest last
     std::vector<steps> redo_stack_;
-    // Items that were deleted, and those that were written in their place when that was undone.
-    std::vector<std::pair<item_range, item_range>> successors_;
+    successor_table successors_;
     bool grouped_ = false;
     bool group_has_edit_ = false; // the last edit belongs to the group
 };

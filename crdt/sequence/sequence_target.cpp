@@ -307,7 +307,8 @@ result<void> format_text(sequence_target& to, text_index at, std::uint64_t count
     if (!replaced.empty()) {
         if (auto done = to.erase(replaced); !done) return done;
     }
-    if (!closed && behind != content) {
+    // An erased mark may be the end on which a concurrent format relies, so another one takes its place.
+    if (!closed && (behind != content || !replaced.empty())) {
         if (auto done = insert_mark(to, end, name, behind); !done) return done;
     }
     if (before == content) return {};

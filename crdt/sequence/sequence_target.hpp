@@ -61,6 +61,11 @@ struct text_anchor {
     bool operator==(const text_anchor&) const = default;
 };
 
+// An anchor as a short text, to keep it or to send it to another replica.
+[[nodiscard]] std::string to_string(const text_anchor& anchor);
+// Reads what `to_string` gives. invalid_argument for any other text.
+[[nodiscard]] result<text_anchor> parse_anchor(std::string_view text);
+
 // A part of a text that is formatted alike, or something embedded.
 struct text_part {
     std::string text;

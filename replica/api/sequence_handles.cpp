@@ -288,6 +288,8 @@ result<text_anchor> sequence_handle::anchor(text_index at, bool behind) const {
 }
 
 result<std::size_t> sequence_handle::index(text_anchor anchor) const {
+    if (history_ != nullptr && history_->is_of(object_path::parts(path_)))
+        anchor = history_->follow(anchor);
     std::size_t out = 0;
     auto done = see_shown([&](const list_content& shown) {
         out = shown.position_of(static_cast<std::uint32_t>(index_of(shown.items(), anchor)));

@@ -13,3 +13,4 @@
 #include "tests/crdt/sequence_test.cpp"
 #include "tests/crdt/set_test.cpp"
 #include "tests/crdt/value_test.cpp"
+#include "tests/crdt/formats_test.cpp"

@@ -1,0 +1,53 @@
+#pragma once
+#include "crdt/sequence/successor_table.hpp"
+
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// What some marks of one attribute have changed for readers.
+//
+// Later formats rely on the marks that they find: one inside a bold part leaves the end of that part to the
+// older closing mark. So taking the marks away is not enough for an undo, which asks this class what readers
+// have to see afterwards.
+class format_change {
+public:
+    // The marks of one attribute, in order. Each gives the value from its position on.
+    using mark_list = std::vector<sequence::placed_mark>;
+
+    explicit format_change(std::string name) : name_(std::move(name)) {}
+    // The attribute.
+    [[nodiscard]] const std::string& name() const { return name_; }
+
+    // Call these before and after the marks are written. Nothing else of the text may change in between.
+    void begin(const sequence& items) { before_ = items.marks_named(name_); }
+    void finish(const sequence& items);
+
+    // The formatting after an undo.
+    struct undone {
+        mark_list marks;
+        bool keeps_some = false; // somebody has given a part another value since, which stays
+    };
+    // The present formatting, but with the former values wherever the text still has those of this change.
+    [[nodiscard]] undone without(const sequence& items, const successor_table& successors) const;
+    // Formats the text wherever it differs from `wanted`.
+    result<void> enforce(sequence_target& to, const mark_list& wanted) const;
+
+    // About the memory that it owns.
+    [[nodiscard]] std::size_t memory_bytes() const;
+
+private:
+    struct stretch {
+        text_anchor first;
+        text_anchor end;
+        value before;
+        value after;
+    };
+
+    std::string name_;
+    mark_list before_; // until `finish`
+    std::vector<stretch> stretches_;
+};
+
+} // namespace weft
