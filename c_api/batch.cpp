@@ -89,7 +89,7 @@ void write_list::add(kind what, weft_names path, const weft_value& content, std:
     for (; path != nullptr && path[one.depth] != nullptr; ++one.depth)
         bytes_.append(path[one.depth], std::strlen(path[one.depth]) + 1);
     if (one.depth == 0 && what != kind::area && what != kind::json && what != kind::type &&
-        what != kind::kept)
+        what != kind::kept && what != kind::attribute)
         misuse("the path is empty: it needs a key");
     if (what == kind::edit && content.kind != WEFT_TEXT) misuse("weft_edit takes a text");
     bool has_bytes = content.kind == WEFT_TEXT || content.kind == WEFT_BYTES;
@@ -138,6 +138,7 @@ void write_list::apply_to(transaction& change) const {
     std::vector<std::string_view> path;
     std::optional<type_id> next_type;
     std::set<value> kept;
+    std::string_view attribute;
     for (const write& one : writes_) {
         std::optional<type_id> type = one.depth > 0 ? std::exchange(next_type, {}) : std::nullopt;
         if ((type && one.what == kind::set_register) || (next_type && one.what == kind::json))
@@ -160,6 +161,10 @@ void write_list::apply_to(transaction& change) const {
             if (!next_type) misuse("no type '" + std::string(data) + "'; see docs/types.md");
         } else if (one.what == kind::kept) {
             kept.insert(std::move(content));
+        } else if (one.what == kind::attribute) {
+            attribute = data;
+        } else if (one.what == kind::format) {
+            must(object_place(place_of(*to, path)).format(one.at, one.count, attribute, content));
         } else if (one.what == kind::record) {
             const transaction::blind_reads of_types(*to);
             place_below place = place_of(*to, path);
@@ -201,9 +206,7 @@ void write_list::apply_untyped(const write& one, std::span<const std::string_vie
     if (one.what == kind::set && !place.is_value && content.as_json())
         check_array_for_list(place.at, content);
     if (one.what == kind::set) return must(place.set(content));
-    if (place.is_value)
-        throw error{errc::wrong_type,
-                    "that element of " + place.at.place() + " is a value, and no object"};
+    (void)object_place(place);
     if (one.what == kind::increment) return (void)must(place.at.add_number(content));
     if (one.what == kind::add) return must(place.at.add({&content, 1}));
     if (one.what == kind::remove) {
@@ -247,6 +250,13 @@ extern "C" weft_code weft_add(weft_batch* batch, weft_names path, weft_value ele
 extern "C" weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
                                weft_value text) {
     return add_write(batch, batch_kind::edit, path, text, at, count);
+}
+extern "C" weft_code weft_format(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
+                                 const char* name, weft_value content) {
+    return add_to(batch, [&](write_list& writes) {
+        writes.add(batch_kind::attribute, nullptr, weft_text(name));
+        writes.add(batch_kind::format, path, content, at, count);
+    });
 }
 extern "C" weft_code weft_insert(weft_batch* batch, weft_names path, uint64_t at,
                                  weft_value element) {

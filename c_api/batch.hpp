@@ -17,6 +17,8 @@ public:
         type,
         kept, // for the next `retain`
         retain,
+        attribute, // for the next `format`
+        format,
         insert,
         set,
         set_register,

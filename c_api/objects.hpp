@@ -10,6 +10,14 @@ namespace weft::c {
 [[nodiscard]] place_below place_of(const object_scope& in, std::span<const std::string_view> path,
                                    std::optional<type_id> asked = {});
 
+// The handle of a place. Throws wrong_type if that is a plain value in a list.
+[[nodiscard]] inline untyped_handle object_place(const place_below& place) {
+    if (place.is_value)
+        throw error{errc::wrong_type,
+                    "that element of " + place.at.place() + " is a value, and no object"};
+    return place.at;
+}
+
 struct found_object {
     const state_view& now;
     std::span<const std::string_view> path;

@@ -96,11 +96,7 @@ public:
         return place_of(scope(), names);
     }
     void visit(const std::function<void(const found_object&)>& visitor) {
-        place_below found = place();
-        if (found.is_value)
-            throw error{errc::wrong_type,
-                        "that element of " + found.at.place() + " is a value, and no object"};
-        visit_known(found.at, visitor);
+        visit_known(object_place(place()), visitor);
     }
     void visit_keys(std::string_view prefix, const member_visitor& visitor) {
         visit_state([&](const state_view& now) { for_each_key(now, prefix, visitor); });
@@ -251,6 +247,47 @@ extern "C" weft_code weft_count_keys(weft_replica* replica, const char* prefix, 
     return guarded([&] {
         given(out, "out");
         *out = reading(replica, nullptr).count_keys(given(prefix, "the prefix"));
+    });
+}
+
+extern "C" weft_code weft_parts(weft_replica* replica, weft_names path, const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        const std::vector<text_part> parts =
+            must(object_place(reading(replica, path).place()).parts());
+        *out = hand_out_value([&](value_tree& tree) {
+            auto scalar = [&](std::string_view, const value& content) {
+                return tree.scalar(content);
+            };
+            return tree.array(parts, [&](const text_part& part) {
+                const bool is_text = part.embedded.is_absent();
+                const std::array<std::pair<std::string_view, weft_value>, 2> both{
+                    {{is_text ? "text" : "embedded",
+                      is_text ? tree.text(part.text) : tree.scalar(part.embedded)},
+                     {"attributes", tree.fields(part.attributes, scalar)}}};
+                return tree.fields(both,
+                                   [](std::string_view, const weft_value& made) { return made; });
+            });
+        });
+    });
+}
+
+extern "C" weft_code weft_anchor(weft_replica* replica, weft_names path, uint64_t at, int behind,
+                                 const weft_value** out) {
+    return guarded([&] {
+        given(out, "out");
+        const text_anchor made =
+            must(object_place(reading(replica, path).place()).anchor(at, behind != 0));
+        *out = hand_out_value([&](value_tree& tree) { return tree.text(to_string(made)); });
+    });
+}
+
+extern "C" weft_code weft_index(weft_replica* replica, weft_names path, const char* anchor,
+                                uint64_t* out) {
+    return guarded([&] {
+        given(out, "out");
+        const text_anchor parsed = must(parse_anchor(given(anchor, "the anchor")));
+        *out = must(object_place(reading(replica, path).place()).index(parsed));
     });
 }
 

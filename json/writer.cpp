@@ -60,6 +60,7 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"reverse", {}},
         {"convert", {}},
         {"edit", {"items", "changes"}},
+        {"format", {"at", "count", "name", "value"}},
         {"put", {"value", "as", "key_field"}},
         {"delete", {}},
         {"expect", {"value"}},
@@ -343,6 +344,22 @@ result<void> erase_at(const untyped_handle& target, const json::object& operatio
     return target.erase(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*count));
 }
 
+result<void> format_part(const untyped_handle& text, const json::object& operation) {
+    auto at = integer_at(operation, "at", -1);
+    auto count = integer_at(operation, "count", -1);
+    if (!at || !count) return fail(at ? count.error() : at.error());
+    auto name = text_at(operation, "name");
+    const json::value* given = operation.if_contains("value");
+    if (*at < 0 || *count < 0 || !name || given == nullptr)
+        return bad("\"format\" needs \"at\" and \"count\" in code points, the attribute's "
+                   "\"name\", and its "
+                   "\"value\", which is null to take it away");
+    auto content = whole_value_of(*given);
+    if (!content) return failure_at(text, content.error());
+    return text.format(static_cast<std::uint64_t>(*at), static_cast<std::uint64_t>(*count), *name,
+                       *content);
+}
+
 result<void> move_in_list(const untyped_handle& list, const json::object& operation) {
     auto at = integer_at(operation, "at", -1);
     auto to = integer_at(operation, "to", -1);
@@ -521,6 +538,8 @@ result<json::value> json_writer::write(std::string_view what, std::string_view k
         done = target.reverse();
     } else if (what == "edit") {
         done = merge_changes(target, operation);
+    } else if (what == "format") {
+        done = format_part(target, operation);
     } else if (what == "convert") {
         auto kind = asked.value_or(type_id{type_kind::list}).kind;
         if (!is_sequence(kind) && kind != type_kind::map && kind != type_kind::add_wins_set)

@@ -173,6 +173,9 @@ weft_code weft_add(weft_batch* batch, weft_names path, weft_value element);
 // Erases `count` code points from `at` on, and inserts `text` there. To append, `at` is UINT64_MAX.
 weft_code weft_edit(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
                     weft_value text);
+// Gives `count` code points of a text the attribute `name`. weft_null() takes it away.
+weft_code weft_format(weft_batch* batch, weft_names path, uint64_t at, uint64_t count,
+                      const char* name, weft_value content);
 // Inserts an element into a list. UINT64_MAX is the end.
 weft_code weft_insert(weft_batch* batch, weft_names path, uint64_t at, weft_value element);
 // Removes an element of a set, if it is there.
@@ -220,6 +223,14 @@ weft_code weft_keys(weft_replica* replica, weft_names path, const char* prefix,
 weft_code weft_count(weft_replica* replica, weft_names path, uint64_t* out);
 // Counts the keys that begin with `prefix`. It reads few of the records that lie on disk.
 weft_code weft_count_keys(weft_replica* replica, const char* prefix, uint64_t* out);
+// A text with its formatting: an array of objects, each with "attributes", and with "text" or "embedded".
+weft_code weft_parts(weft_replica* replica, weft_names path, const weft_value** out);
+// An anchor for a position of a text or list: a place that stays right while others edit, as a WEFT_TEXT. It
+// sticks to what is in front of the position, or with `behind` 0 to what follows.
+weft_code weft_anchor(weft_replica* replica, weft_names path, uint64_t at, int behind,
+                      const weft_value** out);
+// The position that an anchor has now. The anchor may come from another replica.
+weft_code weft_index(weft_replica* replica, weft_names path, const char* anchor, uint64_t* out);
 // Whether a set has that element: 1 or 0.
 weft_code weft_contains(weft_replica* replica, weft_names path, weft_value element, int* out);
 // Gives an object with the arrays "columns", "rows" and "notes". Each ? takes one of `parameters`.

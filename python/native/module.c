@@ -244,10 +244,11 @@ enum {
     write_insert,
     write_delete,
     write_record,
+    write_format,
     write_kinds
 };
-static const char* const formats[write_kinds] = {"t",  "t",  "t",    "nv",  "ni", "nv",
-                                                 "nv", "nV", "niiv", "niv", "n",  "nsrrni"};
+static const char* const formats[write_kinds] = {"t",  "t",    "t",   "nv", "ni",     "nv",   "nv",
+                                                 "nV", "niiv", "niv", "n",  "nsrrni", "niitv"};
 
 static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
     weft_names path = a->names[0];
@@ -263,6 +264,8 @@ static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
         case write_retain: return weft_retain(to, path, a->values, a->count);
         case write_edit: return weft_edit(to, path, at, (uint64_t)a->numbers[1], a->value);
         case write_insert: return weft_insert(to, path, at, a->value);
+        case write_format:
+            return weft_format(to, path, at, (uint64_t)a->numbers[1], a->texts[0], a->value);
         case write_record:
             return weft_write(to, path, a->shape,
                               a->records[0].kind == WEFT_NULL ? NULL : &a->records[0],
@@ -370,6 +373,25 @@ FUNCTION(count, "hn") {
 FUNCTION(count_keys, "ht") {
     uint64_t out = 0;
     weft_code code = SHORT(weft_count_keys(a->handle, a->texts[0], &out));
+    return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
+}
+
+FUNCTION(parts, "hn") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_parts(a->handle, a->names[0], &out));
+    return new_value(code, out);
+}
+
+FUNCTION(anchor, "hnii") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(
+        weft_anchor(a->handle, a->names[0], (uint64_t)a->numbers[0], a->numbers[1] != 0, &out));
+    return new_value(code, out);
+}
+
+FUNCTION(index, "hnt") {
+    uint64_t out = 0;
+    weft_code code = SHORT(weft_index(a->handle, a->names[0], a->texts[0], &out));
     return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
 }
 
@@ -542,16 +564,17 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),        LISTED(begin_exit),  LISTED(open),           LISTED(area),
-    LISTED(close),         LISTED(free),        LISTED(serve),          LISTED(link),
-    LISTED(commit),        LISTED(transact),    LISTED(in_transaction), LISTED(wait),
-    LISTED(get),           LISTED(peek),        LISTED(keys),           LISTED(count),
-    LISTED(contains),      LISTED(sql),         LISTED(attach),         LISTED(read_attachment),
-    LISTED(ask),           LISTED(watch),       LISTED(when),           LISTED(next),
-    LISTED(descriptor),    LISTED(shape),       LISTED(read),           LISTED(find),
-    LISTED(last_write),    LISTED(log),         LISTED(accept_tls),     LISTED(check_resolver),
-    LISTED(end_resolvers), LISTED(before_fork), LISTED(after_fork),     LISTED(count_keys),
-    LISTED(live),          LISTED(next_live),   {NULL, NULL, 0, NULL},
+    LISTED(set_up),        LISTED(begin_exit),    LISTED(open),           LISTED(area),
+    LISTED(close),         LISTED(free),          LISTED(serve),          LISTED(link),
+    LISTED(commit),        LISTED(transact),      LISTED(in_transaction), LISTED(wait),
+    LISTED(get),           LISTED(peek),          LISTED(keys),           LISTED(count),
+    LISTED(contains),      LISTED(sql),           LISTED(attach),         LISTED(read_attachment),
+    LISTED(ask),           LISTED(watch),         LISTED(when),           LISTED(next),
+    LISTED(descriptor),    LISTED(shape),         LISTED(read),           LISTED(find),
+    LISTED(last_write),    LISTED(log),           LISTED(accept_tls),     LISTED(check_resolver),
+    LISTED(end_resolvers), LISTED(before_fork),   LISTED(after_fork),     LISTED(count_keys),
+    LISTED(live),          LISTED(next_live),     LISTED(parts),          LISTED(anchor),
+    LISTED(index),         {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

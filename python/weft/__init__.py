@@ -17,7 +17,7 @@ from ._errors import (BoundExceeded, Closed, DatabaseError, DataError, Error, Fo
                       OperationalError, Outdated, ProgrammingError, TimedOut, Warning, WrongKey, WrongType)
 from ._fields import Formerly, Key, Whole
 from ._live import Difference, LiveResult
-from ._objects import Counter, List, Map, Set, Text
+from ._objects import Counter, List, Map, Set, Text, TextPart
 from ._pending import Pending
 from ._query import Condition, Gaps, Page, WriteStamp, collated, folded, search, where
 from ._replica import Replica, connect, open
@@ -30,9 +30,9 @@ __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "
            "Forbidden", "Formerly", "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument",
            "Key", "List", "LiveResult", "Locked", "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError",
            "OperationalError", "Outdated", "Page", "Pending", "ProgrammingError", "Replica", "Resolver", "Set",
-           "Sibling", "Text", "TimedOut", "VoidChange", "Wait", "Warning", "Watch", "Whole", "WriteStamp", "Written",
-           "WrongKey", "WrongType", "check_resolver", "collated", "connect", "folded", "open", "register_converter",
-           "resolver", "search", "where"]
+           "Sibling", "Text", "TextPart", "TimedOut", "VoidChange", "Wait", "Warning", "Watch", "Whole",
+           "WriteStamp", "Written", "WrongKey", "WrongType", "check_resolver", "collated", "connect", "folded", "open",
+           "register_converter", "resolver", "search", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

@@ -6,12 +6,12 @@ import operator
 from collections.abc import (ItemsView, Iterable, Iterator, Mapping, MutableMapping, MutableSequence, MutableSet,
                              Set as AbstractSet, ValuesView)
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from . import _native
 from ._errors import NotFound, WrongType
 from ._native import peek
-from ._store import (ADD, DELETE, EDIT, END, INCREMENT, INSERT, REMOVE, SET, TYPE, Path, Pending, Store, Write,
+from ._store import (ADD, DELETE, EDIT, END, FORMAT, INCREMENT, INSERT, REMOVE, SET, TYPE, Path, Pending, Store, Write,
                      operation, retention, text_assignment)
 from ._values import SIMPLE, encode, for_maps, frozen, needs_maps
 
@@ -114,6 +114,14 @@ class Counter(Place):
     __int__ = read
 
 
+class TextPart(NamedTuple):
+    """A part of a text that is formatted alike. An embedded value has the text U+FFFC."""
+
+    text: str
+    attributes: dict[str, Any]
+    embedded: Any = None
+
+
 class Text(Place):
     """A string whose concurrent edits merge. Positions count code points from 0."""
 
@@ -140,6 +148,28 @@ class Text(Place):
     def assign(self, text: str) -> None:
         """Writes the edits after which it reads as `text`."""
         self._store.write(*text_assignment(self._path, _text(text)))
+
+    def format(self, at: int, count: int, name: str, value: Any) -> None:
+        """Gives `count` code points from `at` on the attribute `name`. `None` takes it away."""
+        if at < 0 or count < 0:
+            raise IndexError("positions and counts in a text are not negative")
+        self._store.write((FORMAT, self._path, at, count, _text(name), encode(value)))
+
+    def parts(self) -> builtins.list[TextPart]:
+        """The text with its formatting, cut wherever that changes."""
+        return [TextPart(one.get("text", "\ufffc"), one["attributes"], one.get("embedded"))
+                for one in _native.parts(self._store.handle, self._path)]
+
+    def anchor(self, at: int, *, behind: bool = True) -> str:
+        """A place that stays right while others edit, such as a cursor. It sticks to the character in front of
+        `at`, or with `behind=False` to the one that follows."""
+        if at < 0:
+            raise IndexError("positions in a text are not negative")
+        return _native.anchor(self._store.handle, self._path, at, behind)
+
+    def index(self, anchor: str) -> int:
+        """The position that an anchor has now. The anchor may come from another replica."""
+        return _native.index(self._store.handle, self._path, _text(anchor))
 
     def read(self) -> str:
         """The whole text."""

@@ -11,7 +11,8 @@ from ._waiting import wait
 T = TypeVar("T")
 Path = tuple[str, ...]
 Write = tuple[Any, ...]
-AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, RECORD = range(12)  # as in module.c
+# The kinds of writes, as in module.c.
+AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, RECORD, FORMAT = range(13)
 END = -1  # of a text or list
 
 

@@ -336,6 +336,45 @@ result<void> untyped_handle::edit_only(type_kind kind, const edit_history::edit&
     });
 }
 
+result<void> untyped_handle::format(std::uint64_t at, std::uint64_t count, std::string_view name,
+                                    const value& content) const {
+    return access_->together([&](store_access& all) -> result<void> {
+        if (asked_ && asked_->kind != type_kind::text)
+            return fail(errc::wrong_type,
+                        place() + ": only a text has formats, and no " + to_string(*asked_));
+        return untyped_handle(all, path_)
+            .as(asked_)
+            .edit_only(type_kind::text, [&](sequence_target& to) {
+                return format_text(to, at, count, name, content);
+            });
+    });
+}
+
+result<std::vector<text_part>> untyped_handle::parts() const {
+    const type_kind kind = type_kind::text;
+    const auto type = choose(*access_, {&kind, 1}, {kind});
+    return type ? text_handle(access_, path_).parts() : fail(type.error());
+}
+
+result<sequence_handle> untyped_handle::text_or_list() const {
+    const auto type = choose(*access_, kinds_taking(write_kind::position), {type_kind::text});
+    if (!type) return fail(type.error());
+    if (!is_sequence(type->kind))
+        return fail(errc::wrong_type, place() + " is neither a text nor a list");
+    if (type->kind == type_kind::text) return sequence_handle(text_handle(access_, path_));
+    return sequence_handle(list_handle<value>(access_, path_));
+}
+
+result<text_anchor> untyped_handle::anchor(std::uint64_t at, bool behind) const {
+    const auto items = text_or_list();
+    return items ? items->anchor(at, behind) : fail(items.error());
+}
+
+result<std::size_t> untyped_handle::index(text_anchor anchor) const {
+    const auto items = text_or_list();
+    return items ? items->index(anchor) : fail(items.error());
+}
+
 result<void> untyped_handle::merge(const std::vector<item_range>& shown,
                                    const std::vector<older_edit>& edits) const {
     bool has_expired = false;

@@ -91,6 +91,13 @@ public:
                        const std::vector<older_edit>& edits) const;
     // Sets a whole text, with its formatting.
     result<void> set_parts(const std::vector<text_part>& wanted) const;
+    // `format` and `parts` are those of text_handle.
+    result<void> format(std::uint64_t at, std::uint64_t count, std::string_view name,
+                        const value& content) const;
+    [[nodiscard]] result<std::vector<text_part>> parts() const;
+    // `anchor` and `index` are those of the text or list of this name.
+    [[nodiscard]] result<text_anchor> anchor(std::uint64_t at, bool behind = true) const;
+    [[nodiscard]] result<std::size_t> index(text_anchor anchor) const;
     // Converts the register of this name, or the registers in the map of this name: JSON arrays into lists or
     // sets, strings into texts, or JSON objects and arrays of them into maps and lists of maps. Returns how
     // many were converted. Do it at one replica only: two replicas would write everything twice.
@@ -167,6 +174,7 @@ private:
     [[nodiscard]] bool counts(const store_access& all, const value& content) const;
     result<std::uint64_t> convert_to_maps() const;
     result<void> edit_only(type_kind kind, const edit_history::edit& how) const;
+    [[nodiscard]] result<sequence_handle> text_or_list() const;
     result<void> change_members(std::span<const value> members, action what) const;
     [[nodiscard]] result<void> check_known(const store_access& all, type_id counter,
                                            std::int64_t by) const;

@@ -18,6 +18,7 @@
 #include "server/http/routes.hpp"
 #include "server/http/sql_api.hpp"
 #include "server/http/status_json.hpp"
+#include "server/http/text_reading.hpp"
 #include "server/listen_places.hpp"
 
 #include <algorithm>
@@ -421,6 +422,9 @@ http_response api::object_at(const http_request& request) const {
     if (!siblings) return refusal(siblings.error());
     auto items = flag(request, "items");
     if (!items) return refusal(items.error());
+    auto parts = flag(request, "parts");
+    auto behind = request.find_parameter("behind") ? flag(request, "behind") : true;
+    if (!parts || !behind) return refusal(parts ? behind.error() : parts.error());
     json::value below;
     if (auto field = request.find_parameter("field")) {
         auto parsed = parse_json(*field);
@@ -477,6 +481,8 @@ http_response api::object_at(const http_request& request) const {
         if (there.front().kind == type_kind::bounded_counter)
             describe_bound(*out, chosen, now.rights);
         if (*items && is_sequence(there.front().kind)) describe_items(*out, chosen, there.front());
+        if (auto told = describe_text(*out, to->at, request, {*parts, *behind}); !told)
+            refused = refusal(told.error());
         bool map = there.front().kind == type_kind::map;
         if (*siblings && (map || is_register(there.front().kind))) {
             auto all = siblings_of(chosen, there.front(), now.conflicts);

@@ -190,6 +190,36 @@ class Answers(Doors):
                 self.assertEqual(json.loads(said.stdout)["error"]["code"], "over_limit")
 
 
+class Texts(Doors):
+    def write(self, *operations):
+        return self.ask("POST", "/v1/ops", json.dumps([{"key": "t", **one} for one in operations]).encode())
+
+    def test_formats_and_cursors(self):
+        self.write({"op": "set", "type": "text", "value": "one two"})
+        anchors = self.ask("GET", "/v1/objects/t?anchors=4,7")[1]["anchors"]
+        anchors += self.ask("GET", "/v1/objects/t?anchors=0&behind=false")[1]["anchors"]
+        self.write({"op": "format", "at": 4, "count": 3, "name": "link", "value": {"to": "x"}},
+                   {"op": "insert", "at": 0, "values": ["> "]})
+        read = self.ask("GET", f"/v1/objects/t?parts=true&indexes={','.join(anchors)}")[1]
+        self.assertEqual(read["indexes"], [6, 9, 2])
+        self.assertEqual(read["parts"], [{"text": "> one ", "attributes": {}},
+                                         {"text": "two", "attributes": {"link": {"to": "x"}}}])
+
+    def test_mistakes_are_named(self):
+        self.write({"op": "set", "type": "text", "value": "one"}, {"op": "insert", "key": "l", "values": [1]})
+        bold = {"op": "format", "at": 0, "count": 1, "name": "bold", "value": True}
+        for (status, answer), words in (
+                (self.ask("GET", "/v1/objects/t?anchors=x"), "no position"),
+                (self.ask("GET", "/v1/objects/t?anchors=4"), "past the end"),
+                (self.ask("GET", "/v1/objects/t?indexes=4"), "no anchor"),
+                (self.ask("GET", "/v1/objects/l?parts=true"), "list"),
+                (self.write({"op": "format", "at": 0, "count": 1, "name": "bold"}), "null to take it away"),
+                (self.write({**bold, "key": "l"}), "list"),
+                (self.write({**bold, "key": "l", "type": "list"}), "only a text")):
+            self.assertEqual(status // 100, 4, answer)
+            self.assertIn(words, answer["error"]["detail"])
+
+
 class Packed(Doors):
     lines = b'{"id":1,"x":"a"}\n{"id":2,"x":"b"}\n'
 

@@ -90,6 +90,29 @@ def test_a_text_counts_code_points(r):
     pytest.raises(TypeError, text.append, (4, "x"))
 
 
+def test_a_text_has_formats_and_cursors(r):
+    text = r.map("page").text("body")
+    assert (text.parts(), text.anchor(0), text.index("end")) == ([], "start", 0)
+    text.append("😀 one two")
+    cursor, ahead = text.anchor(6), text.anchor(6, behind=False)
+    text.format(2, 7, "bold", True)
+    text.format(6, 3, "link", {"to": "x"})
+    text.format(5, 1, "bold", None)
+    assert text.parts() == [("😀 ", {}, None), ("one", {"bold": True}, None), (" ", {}, None),
+                            weft.TextPart("two", {"bold": True, "link": {"to": "x"}})]
+    text.insert(6, "and ")
+    text.insert(0, ">")
+    assert (text.index(cursor), text.index(ahead)) == (7, 11)
+    with pytest.raises(weft.InvalidArgument, match="no anchor"):
+        text.index("7")
+    for past_the_end in (lambda: text.anchor(99), lambda: text.format(0, 99, "bold", True)):
+        pytest.raises(weft.InvalidArgument, past_the_end)
+    r["number"] = 1
+    for misuse in (r.text("number").parts, lambda: r.text("number").anchor(0),
+                   lambda: r.text("number").format(0, 0, "bold", True)):
+        pytest.raises(weft.WrongType, misuse)
+
+
 def test_no_change_of_a_copy_is_lost_silently(r):
     r.update(json=[{"n": 1}], a={"n": 1}, b={"n": 2}, tags={"x"})
     pytest.raises(TypeError, r["json"].append, 2)

@@ -15,6 +15,7 @@
 #include "server/http/members_api.cpp"
 #include "server/http/members_json.cpp"
 #include "server/http/object_pages.cpp"
+#include "server/http/text_reading.cpp"
 #include "server/http/page.cpp"
 #include "server/http/pending_api.cpp"
 #include "server/http/position_text.cpp"
