@@ -80,9 +80,9 @@ private:
     byte_writer field_sizes_;
 };
 
-// Once the state is beyond its budget, a key that came into the tree would only be packed again, into the bytes
-// in which it has come. So such a key is built aside, to check and to hash it, and its bytes go into a block.
-// Every other key, and the last one of each chunk, is loaded part by part.
+// Once the state is beyond its budget, a key that came into the tree would only be packed again, into the
+// bytes in which it has come. So such a key is built aside, to check and to hash it, and its bytes go into a
+// block. Every other key, and the last one of each chunk, is loaded part by part.
 class image_loader {
 public:
     image_loader(keyspace& into, paging pages, key_filter wanted)

@@ -236,8 +236,8 @@ void compare_differences(const twin_states& mine, const twin_states& theirs, std
     BOOST_REQUIRE_EQUAL(paged.problem(theirs.image_of(theirs.plain)), "");
 }
 
-// Beyond its budget, a loader keeps the bytes of most keys. Without a budget it loads each part into the tree.
-// Gives how many objects are packed.
+// Beyond its budget, a loader keeps the bytes of most keys. Without a budget it loads each part into the
+// tree. Gives how many objects are packed.
 std::size_t compare_loads(const std::vector<bytes>& chunks, random_generator& dice) {
     const std::string unwanted = dice.chance(0.7) ? "" : "k" + std::to_string(dice.below(6));
     auto loaded = [&](paging pages) {
