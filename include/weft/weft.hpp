@@ -35,4 +35,5 @@
 #include "replica/api/rules_in_force.hpp"
 #include "replica/api/scoped_subscription.hpp"
 #include "replica/api/verification.hpp"
+#include "replica/undo/undo_stack.hpp"
 // IWYU pragma: end_exports

@@ -133,6 +133,8 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
         if (auto whole = c.data.changes.check_end(); !whole) return fail(whole.error());
         core::committed made = c.end_change(true);
         unless_committed.open = nullptr;
+        if (t.observer_ != nullptr) [[unlikely]]
+            t.observer_->on_commit();
         return commit_of(made.first, made.end, made.stamp, waited_for || is_acknowledged);
     });
     if (wait_ms > 0) [[unlikely]] {

@@ -35,7 +35,8 @@ public:
     // Creates the object if it is not there: an empty text is there, too.
     result<void> create();
 
-    // An anchor is a place that stays right while others edit. `index` gives its current position.
+    // An anchor is a place that stays right while others edit. `index` gives its current position. With a
+    // history, that is in the restored text once a deletion around the anchor was undone.
     [[nodiscard]] result<text_anchor> anchor(text_index at, bool behind = true) const;
     [[nodiscard]] result<std::size_t> index(text_anchor anchor) const;
 
@@ -74,6 +75,7 @@ protected:
     result<void> assign_all(const std::vector<value>& wanted);
 
 private:
+    friend class undo_stack;
     result<bool> take_back(result<bool> (edit_history::*which)(sequence_target&));
     // As `see`, with the elements or characters that readers see.
     [[nodiscard]] result<void>

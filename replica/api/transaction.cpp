@@ -41,7 +41,8 @@ result<void> transaction::write(operation&& op) {
     if (op.what == action::transfer) [[unlikely]] {
         if (auto known = check_taker(op); !known) return fail(*(failure_ = known.error()));
     }
-    auto done = core_.apply(std::move(op));
+    auto done =
+        observer_ == nullptr ? core_.apply(std::move(op)) : observer_->write(core_, std::move(op));
     if (!done) failure_ = done.error();
     return done;
 }
@@ -69,7 +70,11 @@ result<void> transaction::together(const std::function<result<void>(store_access
 
 result<void> transaction::resolve(const conflict& seen, const resolution& how) {
     if (failure_) return fail(*failure_);
-    auto done = core_.data.resolutions.resolve(seen, how);
+    auto done =
+        observer_ == nullptr
+            ? core_.data.resolutions.resolve(seen, how)
+            : fail(errc::wrong_type, "the resolution of a conflict cannot be undone. Make it in a "
+                                     "transaction that is not made through the undo_stack");
     if (!done) failure_ = done.error();
     return done;
 }

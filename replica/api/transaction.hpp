@@ -18,6 +18,16 @@ struct joint_transaction {
     std::map<std::string, transaction*, std::less<>> parts; // by area
 };
 
+// Stands between a transaction and its replica, and so sees each operation before it is applied.
+class write_observer {
+public:
+    virtual ~write_observer() = default;
+    // Applies the operation to `into`, or refuses it.
+    virtual result<void> write(core& into, operation&& op) = 0;
+    // The change has ended, and the replica is still locked.
+    virtual void on_commit() = 0;
+};
+
 // One atomic change in the making, across any number of objects. Reads see its own writes and one stable
 // state. The first write that is refused fails the whole transaction, also if its result is ignored.
 // So does a read that finds nothing before the replica has its first state: not_here_yet.
@@ -74,6 +84,7 @@ public:
 
 private:
     friend class replica; // for `together`
+    friend class undo_stack;
     result<void> write(operation&& op) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;
     result<void> read(const std::function<void(const state_view&)>& visitor) const override;
@@ -88,6 +99,7 @@ private:
     core& core_;
     lifetime_token* life_ = nullptr;
     joint_transaction* part_of_ = nullptr;
+    write_observer* observer_ = nullptr;
     bool reads_blind_ = false;
     bool has_areas_ = false; // the member has
     mutable std::optional<error> failure_;

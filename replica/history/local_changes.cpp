@@ -6,6 +6,7 @@
 #include "replica/state/fork_notes.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/operation_checks.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "replica/state/start_marks.hpp"
 
 #include <algorithm>
@@ -82,20 +83,6 @@ result<void> check_no_twin(const keyspace& state, const operation& op) {
     return fail(errc::wrong_type,
                 shown(op.path) + " is a " + to_string(*twin) + ", and a " + to_string(op.type) +
                     " would be a second set of that name; use the same element type");
-}
-
-// Whether an element of a list stands for the object at `path`. Mostly that is the item that first did.
-bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
-    const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
-    if (list == nullptr) return false;
-    const sequence& items = list->as<sequence_store>().items();
-    bool found = items.is_shown(item_in_object_name(path.back()));
-    if (found) return true;
-    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
-        found = element != nullptr && element->as_object() == path.back();
-        return !found;
-    });
-    return found;
 }
 
 // The live counters, incremented registers, texts and lists at and below a path. A removal says of each what

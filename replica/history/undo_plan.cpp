@@ -436,6 +436,10 @@ private:
             run.values = std::span(elements).subspan(at, makes_object ? 1 : count);
             add(type, action::insert, value::of_bytes(encoded(run, at > 0)));
             out_.steps.back().makes_object = makes_object;
+            out_.steps.back().restores =
+                run.kind == item_kind::element
+                    ? item_range{part.author, part.first + at, part.first + at + run.values.size()}
+                    : part;
             at += run.values.size();
         } while (at < elements.size());
     }

@@ -18,7 +18,8 @@ struct back_step {
     std::int64_t amount = 0;
     bool makes_object = false; // it inserts one new object, which is named when the step is made
     bool needs_insertion =
-        false; // it writes into an object that another step puts back into its list
+        false;                // it writes into an object that another step puts back into its list
+    item_range restores = {}; // the deleted items of which it inserts copies
 
     // Whether the step has twice the effect if it is made twice.
     [[nodiscard]] bool adds_up() const {

@@ -333,6 +333,16 @@ void add_referenced_hashes(const keyspace& state, std::string_view key,
                           [&](std::string_view sha256, std::string_view) { into.emplace(sha256); });
 }
 
+void add_referenced_hashes(const value& content, std::set<std::string>& into) {
+    find_references_in(content,
+                       [&](std::string_view sha256, std::string_view) { into.emplace(sha256); });
+}
+
+void add_referenced_hashes(const child_entry& child, std::set<std::string>& into) {
+    find_references_in(child,
+                       [&](std::string_view sha256, std::string_view) { into.emplace(sha256); });
+}
+
 std::optional<attachment> reference_under(const keyspace& state, std::string_view key,
                                           std::string_view sha256) {
     constexpr std::string_view characters = "abcdefghijklmnopqrstuvwxyz0123456789:/.+-_";

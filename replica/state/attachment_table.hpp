@@ -109,6 +109,9 @@ void add_referenced_hashes(const keyspace& state, std::string_view key,
 [[nodiscard]] std::set<std::string> all_referenced_hashes(const keyspace& state);
 // The same for the key at whose first entry a cursor stands.
 void add_referenced_hashes(const key_cursor& at, std::set<std::string>& into);
+// The same for one value, and for one object.
+void add_referenced_hashes(const value& content, std::set<std::string>& into);
+void add_referenced_hashes(const child_entry& child, std::set<std::string>& into);
 
 // A reference with that hash in the objects of `key`. It has only the hash if the rest is malformed.
 [[nodiscard]] std::optional<attachment> reference_under(const keyspace& state, std::string_view key,

@@ -170,6 +170,20 @@ list_content content_of_list(const state_view& now, std::span<const std::string_
     return content_of_list(*now.objects.around(path), *list, path, &now.conflicts);
 }
 
+// Mostly the element is the item that first stood for the object.
+bool is_listed(const keyspace& state, std::span<const std::string_view> path) {
+    const object* list = state.find(path.first(path.size() - 1), {type_kind::list});
+    if (list == nullptr) return false;
+    const sequence& items = list->as<sequence_store>().items();
+    bool found = items.is_shown(item_in_object_name(path.back()));
+    if (found) return true;
+    items.for_each_shown(0, [&](item_id, std::string_view, const value* element) {
+        found = element != nullptr && element->as_object() == path.back();
+        return !found;
+    });
+    return found;
+}
+
 bool is_in_shown_elements(const state_view& now, std::span<const std::string_view> path) {
     for (std::size_t depth = 1; depth < path.size(); ++depth) {
         std::string_view name = path[depth];

@@ -78,6 +78,8 @@ find_shown(const state_view& now, std::span<const std::string_view> path, type_i
 // The same for a list of a state. It has no elements if it is not there.
 [[nodiscard]] list_content content_of_list(const state_view& now,
                                            std::span<const std::string_view> path);
+// Whether an element of a list stands for the object at `path`, also if that has no content.
+[[nodiscard]] bool is_listed(const keyspace& state, std::span<const std::string_view> path);
 // Whether each list on a path shows the object that the path leads through. A concurrent write into a deleted
 // element is stored, and nobody reads it.
 [[nodiscard]] bool is_in_shown_elements(const state_view& now,

@@ -1,0 +1,27 @@
+#pragma once
+#include "replica/state/conflicts.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace weft {
+
+// What readers see in an object, without who has written it and when. So a copy that an undo has written has
+// the hash of the original. A counter at zero, an empty text and an empty list count as absent, because an
+// undo can leave them behind.
+struct object_summary {
+    std::uint64_t content_hash = 0;
+    bool has_siblings = false;         // a register in it has concurrent values
+    std::size_t remove_operations = 1; // about how many its removal takes
+};
+
+// `there` is the object at `path`, and readers see it.
+//
+//   cost   O(size of the object)
+[[nodiscard]] object_summary summary_of(const state_view& now,
+                                        std::span<const std::string_view> path, type_id type,
+                                        const object& there);
+
+} // namespace weft

@@ -1,0 +1,274 @@
+#include "replica/undo/step_recorder.hpp"
+
+#include "crdt/sequence/sequence_edit.hpp"
+#include "replica/core.hpp"
+#include "replica/state/operation_checks.hpp"
+#include "replica/undo/content_hash.hpp"
+#include "replica/undo/part_reading.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace weft {
+namespace {
+
+auto refuse_recording(const operation& op, const std::string& what) {
+    return fail(errc::wrong_type,
+                shown(op.path) + ": " + what +
+                    " cannot be undone. Write it in a transaction that is not made through "
+                    "the undo_stack");
+}
+
+// The expiry of objects that are gone or hidden means nothing for the next ones.
+std::int64_t shown_moment(const state_view& now, std::string_view key) {
+    const std::int64_t moment_ms = now.objects.moment_of(key);
+    return moment_ms != never_ms && now.objects.shows_expirable(key) ? moment_ms : never_ms;
+}
+
+dot newest_increment(const object& number, replica_id self) {
+    dot out{self, 0};
+    auto take = [&](const auto& rows) {
+        for (const auto& row : rows) {
+            if (row.replica == self) out.counter = std::max(out.counter, row.last_op);
+        }
+    };
+    number.summed() != nullptr ? take(number.summed()->rows())
+                               : take(number.as<counter_store>().rows());
+    return out;
+}
+
+} // namespace
+
+result<void> step_recorder::write(core& into, operation&& op) {
+    if (op.type.kind == type_kind::bounded_counter)
+        return refuse_recording(op, "a change of a bounded counter");
+    const path_view path = op.path; // outlives the operation
+    const bool is_expiry = op.type.kind == type_kind::expiry;
+    if (is_format_open_ && !is_sequence(op.type.kind)) finish_format(into.view());
+    const bool gives_moment = is_expiry || op.moment > 0;
+    if (gives_moment || !adds_state(op.what)) moment_ms_ = shown_moment(into.view(), path[0]);
+    const bool ends_hidden = is_expiry && op.what == action::reset;
+    auto done = is_expiry ? into.apply(std::move(op)) : write_object(into, std::move(op));
+    if (!done || !gives_moment || ends_hidden) return done;
+    if (const std::int64_t after_ms = into.view().objects.moment_of(path[0]);
+        after_ms != moment_ms_)
+        step_.parts.push_back(
+            {{std::string(path[0])}, {type_kind::expiry}, moment_change{moment_ms_, after_ms}});
+    return {};
+}
+
+result<void> step_recorder::write_object(core& into, operation&& op) {
+    if (is_inside_creation(op)) return into.apply(std::move(op));
+    const bool removes = op.what == action::remove || op.what == action::reset;
+    if (adds_state(op.what) && begin_record(into.view(), op.path, op.type))
+        return into.apply(std::move(op));
+    // Also those beside the path: what a removal leaves of the maps above it depends on them.
+    if (!adds_state(op.what)) finish_creations(into.view(), op.path.first(1));
+
+    if (op.what == action::create) return into.apply(std::move(op)); // of a document that is there
+    if (op.what == action::retract || op.what == action::resolve)
+        return refuse_recording(op, std::string(to_string(op.what)));
+    if (!removes &&
+        (op.type.kind == type_kind::grow_set || op.type.kind == type_kind::grow_counter))
+        return refuse_recording(op, "a change of a " + to_string(op.type));
+    if (!applies_to(op.what, op.type.kind)) return into.apply(std::move(op)); // which refuses it
+    const bool is_single = is_register(op.type.kind) ||
+                           op.type.kind == type_kind::enable_wins_flag ||
+                           op.type.kind == type_kind::disable_wins_flag;
+    if (removes && !is_single) return write_removal(into, std::move(op));
+    if (op.what == action::increment) return write_number(into, std::move(op));
+    return is_sequence(op.type.kind) ? write_items(into, std::move(op))
+                                     : write_value(into, std::move(op));
+}
+
+// ---- creations
+
+// The removal of a created object itself is not inside it.
+bool step_recorder::is_inside_creation(const operation& op) const {
+    const bool removes = op.what == action::remove || op.what == action::reset;
+    for (std::size_t depth = 0;
+         !open_creations_.empty() && depth + (removes ? 1 : 0) < op.path.size(); ++depth) {
+        type_id type = type_at(op.path, op.type, depth);
+        if (type.kind == type_kind::list_objects) type = {type_kind::list};
+        for (auto [one, end] = open_creations_.equal_range(op.path.first(depth + 1)); one != end;
+             ++one) {
+            if (step_.parts[one->second].type == type) return true;
+        }
+    }
+    return false;
+}
+
+// Whether a write at `path` makes a record, or an object in a list. Other maps go back field by field.
+bool step_recorder::begin_record(const state_view& now, path_view path, type_id type) {
+    for (std::size_t depth = 0; depth < path.size(); ++depth) {
+        const type_id here = type_at(path, type, depth);
+        const bool is_record =
+            depth == 0 ? here.kind == type_kind::map : is_object_name(path[depth]);
+        if (!is_record || here.kind == type_kind::list_objects ||
+            find_shown(now, path.first(depth + 1), here) != nullptr)
+            continue;
+        finish_format(now);
+        begin_creation(path.first(depth + 1), here);
+        return true;
+    }
+    return false;
+}
+
+void step_recorder::note_creation(const state_view& now, path_view path, type_id type) {
+    finish_format(now);
+    operation first = operation_at(path, type.kind, action::write);
+    first.type = type;
+    if (!is_inside_creation(first) && !begin_record(now, path, type)) begin_creation(path, type);
+}
+
+void step_recorder::begin_creation(path_view path, type_id type) {
+    open_creations_.emplace(owned_path(path), step_.parts.size());
+    step_.parts.push_back({owned_path(path), type, object_creation()});
+}
+
+void step_recorder::finish_creations(const state_view& now, path_view below) {
+    auto is_below = [&](const std::vector<std::string>& path) {
+        return path.size() >= below.size() && std::equal(below.begin(), below.end(), path.begin());
+    };
+    for (auto one = open_creations_.lower_bound(below);
+         one != open_creations_.end() && is_below(one->first); one = open_creations_.erase(one)) {
+        step_part& part = step_.parts[one->second];
+        const std::vector<std::string_view> path = path_views(part.path);
+        const object* there = find_shown(now, path, part.type);
+        if (there == nullptr) {
+            note_vacancy(now, path, part);
+            continue;
+        }
+        const object_summary content = summary_of(now, path, part.type, *there);
+        part.what = object_creation{content.content_hash};
+        step_.cost.undo_operations += content.remove_operations;
+    }
+}
+
+// ---- other parts
+
+void step_recorder::note_vacancy(const state_view& now, path_view path, step_part& of) const {
+    const std::size_t depth = shown_depth(now, path, of.type);
+    if (depth < path.size()) of.left = {depth, shown_types(now, path.first(depth + 1)), moment_ms_};
+}
+
+result<void> step_recorder::write_value(core& into, operation&& op) {
+    const path_view path = op.path;
+    value_change change;
+    if (is_set(op.type.kind)) change.element = value(op.argument);
+    change.before = shown_value(into.view(), path, op.type, change.element);
+    change.after = op.what == action::write ? value(op.argument)
+                   : !adds_state(op.what)   ? value::absent()
+                                            : value(op.what != action::disable);
+    const type_id type = op.type;
+    auto done = into.apply(std::move(op));
+    if (!done || change.before == change.after) return done;
+    const bool is_gone = change.after.is_absent();
+    step_part& part =
+        step_.parts.emplace_back(step_part{owned_path(path), type, std::move(change)});
+    if (is_gone) note_vacancy(into.view(), path, part);
+    return {};
+}
+
+result<void> step_recorder::write_number(core& into, operation&& op) {
+    const path_view path = op.path;
+    const type_id type = op.type;
+    const value by = op.argument.kind() == value_kind::null ? value(op.amount) : value(op.argument);
+    if (by.as_int() == INT64_MIN)
+        return fail(errc::over_limit, shown(path) + ": an increment by -2^63 cannot be undone");
+    number_change change{shown_value(into.view(), path, type),
+                         {},
+                         by.as_int() ? value(-*by.as_int()) : value(-by.as_double().value_or(0)),
+                         {}};
+    if (auto done = into.apply(std::move(op)); !done) return done;
+    const state_view now = into.view();
+    change.after = shown_value(now, path, type);
+    const object* number = now.objects.find(path, type);
+    if (number == nullptr || change.before == change.after) return {};
+    change.at = newest_increment(*number, now.self);
+    step_.parts.push_back({owned_path(path), type, std::move(change)});
+    return {};
+}
+
+result<void> step_recorder::write_items(core& into, operation&& op) {
+    const path_view path = op.path;
+    const type_id type = op.type;
+    const state_view now = into.view();
+    const object* there = now.objects.find_record(path, type);
+    const sequence& items = sequence_items_in(there);
+    byte_reader in(op.argument.as_binary().value_or(byte_view()));
+    const author_id self = author_of(now.self);
+    items_change change{{}, op.what == action::insert && (there == nullptr || !there->live())};
+    if (op.what == action::insert) {
+        change.edit = recorded_edit::of_insertion(items, self, decode_insertion(in, self).run);
+    } else {
+        change.edit =
+            recorded_edit::of_erasure(items, decode_ranges(in, self), [&](std::string_view name) {
+                return type.kind != type_kind::list ||
+                       shown_object_in(now.objects.find_record(path, {type_kind::list_objects}),
+                                       path, name, &now.conflicts) != nullptr;
+            });
+    }
+    const auto open = [&]() -> recorded_edit& {
+        return std::get<items_change>(step_.parts.back().what).edit;
+    };
+    const bool joins = is_format_open_ && std::ranges::equal(step_.parts.back().path, path) &&
+                       step_.parts.back().type == type && open().continues_with(change.edit);
+    if (!joins) {
+        finish_format(now);
+        change.edit.begin(items);
+    }
+    if (auto done = into.apply(std::move(op)); !done) return done;
+    if (joins) {
+        open().join(std::move(change.edit));
+    } else if (!change.edit.inserted.empty() || !change.edit.erased.empty()) {
+        is_format_open_ = change.edit.format.has_value();
+        step_.parts.push_back({owned_path(path), type, std::move(change)});
+    }
+    return {};
+}
+
+void step_recorder::finish_format(const state_view& now) {
+    if (!std::exchange(is_format_open_, false)) return;
+    step_part& last = step_.parts.back();
+    std::get<items_change>(last.what).edit.finish(
+        sequence_items_in(now.objects.find_record(path_views(last.path), last.type)));
+}
+
+result<void> step_recorder::write_removal(core& into, operation&& op) {
+    const path_view path = op.path;
+    const type_id type = op.type;
+    const state_view now = into.view();
+    finish_format(now);
+    if (find_shown(now, path, type) == nullptr) return into.apply(std::move(op));
+    object_removal removal;
+    auto keep = [&](type_id one) {
+        if (const object* there = now.objects.find_record(path, one)) {
+            const child_ref name{path.back(), one};
+            removal.around.settle(name, removal.around.append(name, object(*there)), false);
+        }
+    };
+    keep(type);
+    if (type.kind == type_kind::list) keep({type_kind::list_objects});
+    if (auto done = into.apply(std::move(op)); !done) return done;
+
+    // An element is erased before its object is removed. An undo has to put it back into its list first, too.
+    auto place = step_.parts.end();
+    if (is_object_name(path.back()) && !step_.parts.empty() &&
+        std::holds_alternative<items_change>(step_.parts.back().what) &&
+        std::ranges::equal(step_.parts.back().path, path.first(path.size() - 1)))
+        --place;
+    place = step_.parts.insert(place, {owned_path(path), type, std::move(removal)});
+    note_vacancy(into.view(), path, *place);
+    return {};
+}
+
+const recorded_step& step_recorder::finish(core& of) {
+    // A read applies the pending writes, which most transactions leave for later.
+    if (is_format_open_) finish_format(of.view());
+    if (!open_creations_.empty()) finish_creations(of.view(), {});
+    for (const step_part& part : step_.parts) step_.cost.add(cost_of(part));
+    return step_;
+}
+
+} // namespace weft

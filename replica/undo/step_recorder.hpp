@@ -1,0 +1,61 @@
+#pragma once
+#include "replica/api/transaction.hpp"
+#include "replica/undo/recorded_step.hpp"
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+// Turns the writes of one transaction into the parts of a step. It reads the target of each operation before
+// the operation is applied.
+class step_recorder final : public write_observer {
+public:
+    // `committed` gets the step once the change has ended, under the replica's lock.
+    explicit step_recorder(std::function<void(recorded_step&&)> committed)
+        : committed_(std::move(committed)) {}
+
+    // The object at `path` is about to be written anew. Its writes become one part.
+    void note_creation(const state_view& now, std::span<const std::string_view> path, type_id type);
+    // After the last write.
+    const recorded_step& finish(core& of);
+
+    result<void> write(core& into, operation&& op) override;
+    void on_commit() override { committed_(std::move(step_)); }
+
+private:
+    using path_view = std::span<const std::string_view>;
+    // Compares owned and borrowed paths.
+    struct path_less {
+        using is_transparent = void;
+        bool operator()(const auto& one, const auto& other) const {
+            return std::ranges::lexicographical_compare(one, other, std::less<std::string_view>());
+        }
+    };
+
+    [[nodiscard]] bool is_inside_creation(const operation& op) const;
+    [[nodiscard]] bool begin_record(const state_view& now, path_view path, type_id type);
+    void begin_creation(path_view path, type_id type);
+    void finish_creations(const state_view& now, path_view below);
+    void finish_format(const state_view& now);
+
+    [[nodiscard]] result<void> write_object(core& into, operation&& op);
+    [[nodiscard]] result<void> write_value(core& into, operation&& op);
+    [[nodiscard]] result<void> write_number(core& into, operation&& op);
+    [[nodiscard]] result<void> write_items(core& into, operation&& op);
+    [[nodiscard]] result<void> write_removal(core& into, operation&& op);
+    void note_vacancy(const state_view& now, path_view path, step_part& of) const;
+
+    std::function<void(recorded_step&&)> committed_;
+    recorded_step step_;
+    // The parts that are object_creations, and have no hash yet.
+    std::multimap<std::vector<std::string>, std::size_t, path_less> open_creations_;
+    bool is_format_open_ = false;       // the last part is one
+    std::int64_t moment_ms_ = never_ms; // of the key, before an operation that may end or change it
+};
+
+} // namespace weft

@@ -1,0 +1,363 @@
+#include "replica/undo/step_reverser.hpp"
+
+#include "crdt/sequence/sequence_edit.hpp"
+#include "replica/history/undo_plan.hpp"
+#include "replica/state/attachment_table.hpp"
+#include "replica/undo/content_hash.hpp"
+#include "replica/undo/part_reading.hpp"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+namespace weft {
+namespace {
+
+using why_kept = kept_part::reason;
+
+// The values of the concurrent writes of a register, a flag or an element of a set.
+std::vector<value> siblings_in(const object* there, const std::optional<value>& element) {
+    std::vector<value> out;
+    if (there == nullptr) return out;
+    if (const auto* writes = there->writes()) {
+        for (const auto& one : *writes) out.push_back(one.payload.content);
+    } else if (const auto* flag = std::get_if<flag_store>(&there->data())) {
+        for (const auto& one : *flag) out.emplace_back(one.payload);
+    } else if (const auto* adds = std::get_if<add_wins_store<value>>(&there->data())) {
+        if (const dot_set* dots = adds->find(element.value_or(value())))
+            out.resize(dots->size(), true);
+    } else if (const flag_store* marks =
+                   there->as<remove_wins_elements>().marks().find(element.value_or(value()))) {
+        for (const auto& one : *marks) out.push_back(one.payload ? value(true) : value::absent());
+    }
+    return out;
+}
+
+// Whether no write, reset or removal has taken that increment away.
+bool still_counts(const object& number, dot increment) {
+    if (const auto* count = std::get_if<counter_store>(&number.data())) {
+        const counter_store::row* own = count->find(increment.replica);
+        return own != nullptr && own->reset_op < increment.counter;
+    }
+    return number.summed() != nullptr &&
+           std::ranges::any_of(number.summed()->rows(), [&](const sum_row& row) {
+               return row.replica == increment.replica && row.first_op <= increment.counter &&
+                      increment.counter <= row.last_op && row.taken_op < increment.counter;
+           });
+}
+
+// The items of a list that are not erased, by the objects that they name.
+std::multimap<std::string, item_id, std::less<>> items_by_object(const sequence& items) {
+    std::multimap<std::string, item_id, std::less<>> out;
+    items.for_each_shown(0, [&](item_id item, std::string_view, const value* element) {
+        if (const auto name = element == nullptr ? std::nullopt : element->as_object())
+            out.emplace(*name, item);
+        return true;
+    });
+    return out;
+}
+
+bool has_item(const std::vector<item_range>& ranges, item_id item) {
+    return std::ranges::any_of(ranges, [&](const item_range& one) {
+        return one.author == item.author && one.first <= item.clock && item.clock < one.end;
+    });
+}
+
+class step_reverser {
+public:
+    step_reverser(const recorded_step& step, store_access& all, step_recorder& recorder,
+                  step_history& history, undo_report& report)
+        : step_(step), all_(all), recorder_(recorder), history_(history), report_(report) {}
+
+    result<void> run() {
+        for (auto part = step_.parts.rbegin(); part != step_.parts.rend(); ++part) {
+            part_ = &*part;
+            path_ = path_views(part->path);
+            if (auto done = reverse_part(); !done) return done;
+        }
+        std::ranges::reverse(report_.kept);
+        for (const std::string& sha256 : references_) {
+            if (!find_attachment_entry(now().objects, sha256))
+                report_.missing_attachments.push_back(sha256);
+        }
+        return {};
+    }
+
+private:
+    // What is found in it is valid until the next write.
+    [[nodiscard]] state_view now() const {
+        std::optional<state_view> out;
+        (void)all_.read(
+            [&](const state_view& state) { out.emplace(state); }); // a transaction always reads
+        return out.value();
+    }
+
+    void keep(why_kept why, std::string_view below = {}) {
+        std::vector<std::string> path = part_->path;
+        if (!below.empty()) path.emplace_back(below);
+        if (kept_paths_.insert(path).second) report_.kept.push_back({std::move(path), why});
+    }
+
+    result<void> leave(why_kept why) {
+        keep(why);
+        return {};
+    }
+
+    result<void> write(action what, value argument = {}, std::int64_t amount = 0) {
+        return all_.write({path_, part_->type, what, false, std::move(argument), amount, nullptr});
+    }
+
+    result<void> reverse_part() {
+        if (const auto why = obstacle()) return leave(*why);
+        const std::string_view key = path_[0];
+        const bool was_gone = part_->left && !now().objects.shows_expirable(key);
+        auto done = std::visit([this](const auto& what) { return reverse(what); }, part_->what);
+        // A key loses its expiry with its last object, and gets it back with that.
+        if (!done || !was_gone || !now().objects.shows_expirable(key) ||
+            now().objects.moment_of(key) == part_->left->moment_ms)
+            return done;
+        return all_.write(operation_at({&key, 1}, type_kind::expiry, action::write,
+                                       value::of_time_ms(part_->left->moment_ms)));
+    }
+
+    // What has happened to the place of the part, whatever it holds.
+    [[nodiscard]] std::optional<why_kept> obstacle() const {
+        const state_view state = now();
+        const std::span<const std::string_view> path = path_;
+        if (state.objects.is_hidden(path[0])) return why_kept::expired;
+        if (part_->type.kind == type_kind::expiry) return std::nullopt;
+        const std::optional<vacancy>& left = part_->left;
+        const std::size_t depth = shown_depth(state, path, part_->type);
+        // Whatever a creation has made is gone already.
+        if (depth < path.size() && std::holds_alternative<object_creation>(part_->what))
+            return std::nullopt;
+        if (depth < (left ? left->depth : path.size())) return why_kept::removed;
+        for (std::size_t at = 1; at < path.size(); ++at) {
+            if (is_object_name(path[at]) && !is_listed(state.objects, path.first(at + 1)))
+                return why_kept::removed;
+        }
+        if (!left) return std::nullopt;
+        if (depth == 0 && left->moment_ms <= state.now_ms) return why_kept::expired;
+        for (type_id there : shown_types(state, path.first(left->depth + 1))) {
+            if (there != type_at(path, part_->type, left->depth) &&
+                std::ranges::count(left->others, there) == 0)
+                return why_kept::changed;
+        }
+        return std::nullopt;
+    }
+
+    [[nodiscard]] bool has_waiting_conflict(const state_view& state) const {
+        const auto open = state.conflicts.conflict_at(state.objects, path_, part_->type);
+        return open && open->waits();
+    }
+
+    result<void> reverse(const value_change& change) {
+        const state_view state = now();
+        std::vector<value> others =
+            siblings_in(state.objects.find_record(path_, part_->type), change.element);
+        if (others.size() > 1 && has_waiting_conflict(state)) return leave(why_kept::conflict);
+        const value present = shown_value(state, path_, part_->type, change.element);
+        if (present == change.before) return {};
+        if (present != change.after) return leave(why_kept::changed);
+        if (others.size() <= 1) return put_back(change, change.before);
+        // The step has won against a concurrent write. Without the step, readers would see that write.
+        std::erase(others, change.after);
+        if (others.size() != 1) return leave(why_kept::changed);
+        return put_back(change, others.front());
+    }
+
+    result<void> put_back(const value_change& change, const value& content) {
+        if (change.element) {
+            if (!content.is_absent()) add_referenced_hashes(*change.element, references_);
+            return write(content.is_absent() ? action::remove_element : action::add,
+                         *change.element);
+        }
+        if (content.is_absent()) return write(action::remove);
+        if (!is_register(part_->type.kind))
+            return write(content == value(true) ? action::enable : action::disable);
+        add_referenced_hashes(content, references_);
+        return write(action::write, content);
+    }
+
+    result<void> reverse(const moment_change& change) {
+        const state_view state = now();
+        const std::int64_t present_ms = state.objects.moment_of(path_[0]);
+        if (present_ms == change.before_ms || !state.objects.shows_expirable(path_[0])) return {};
+        if (present_ms != change.after_ms) return leave(why_kept::changed);
+        if (change.before_ms <= state.now_ms) return leave(why_kept::expired);
+        return write(action::write, value::of_time_ms(change.before_ms));
+    }
+
+    result<void> reverse(const number_change& change) {
+        const state_view state = now();
+        const object& number = *state.objects.find(path_, part_->type);
+        const bool is_untouched = shown_value(state, path_, part_->type) == change.after;
+        if (number.writes() != nullptr && number.writes()->size() > 1)
+            return leave(why_kept::conflict);
+        if (!is_untouched && !still_counts(number, change.at)) return leave(why_kept::changed);
+        if (is_untouched && change.before.is_absent()) return write(action::remove);
+        const auto whole = change.inverse.as_int();
+        auto done =
+            whole ? write(action::increment, {}, *whole) : write(action::increment, change.inverse);
+        // A fraction that is added and subtracted can leave a rounding error.
+        if (done && is_untouched && shown_value(now(), path_, part_->type) != change.before)
+            done = write(action::write, change.before);
+        return done;
+    }
+
+    result<void> reverse(const items_change& change) {
+        for (const recorded_edit::erased_part& one : change.edit.erased) {
+            add_referenced_hashes(value::lent(value_kind::text, as_bytes(one.text)), references_);
+            for (const value& element : one.elements) add_referenced_hashes(element, references_);
+        }
+        bool is_empty = false;
+        auto done = edit_object(all_, path_, part_->type, [&](sequence_target& to) {
+            return history_.with_successors(
+                part_->path, part_->type, [&](successor_table& successors) -> result<void> {
+                    const auto is_whole = part_->type.kind == type_kind::list
+                                              ? without_claimed_objects(change.edit, to, successors)
+                                                    .take_back(to, successors)
+                                              : change.edit.take_back(to, successors);
+                    if (!is_whole) return fail(is_whole.error());
+                    if (!*is_whole) keep(why_kept::changed);
+                    is_empty = to.items().size().points == 0;
+                    return {};
+                });
+        });
+        return done && change.created && is_empty ? write(action::remove) : done;
+    }
+
+    // An inserted element stays if its object still has content, which is then somebody else's. An erased one
+    // stays away if somebody has moved its object since.
+    recorded_edit without_claimed_objects(const recorded_edit& edit, const sequence_target& list,
+                                          const successor_table& successors) {
+        const sequence& items = list.items();
+        const auto places =
+            items.has_moved_objects() ? items_by_object(items) : decltype(items_by_object(items))();
+        recorded_edit out;
+        for (const item_range& range : items.shown_in(successors.with_successors(edit.inserted))) {
+            std::string text;
+            std::vector<value> elements;
+            items.content_of(range, text, elements);
+            out.inserted.push_back(range);
+            for (std::size_t at = 0; at < elements.size(); ++at) {
+                const auto name = elements[at].as_object();
+                if (!name || !list.has_content(*name) || places.count(*name) > 1) continue;
+                keep(why_kept::changed, *name);
+                out.inserted.back().end = range.first + at;
+                out.inserted.push_back({range.author, range.first + at + 1, range.end});
+            }
+        }
+        for (const recorded_edit::erased_part& part : edit.erased)
+            add_returning(part, places, successors, out);
+        return out;
+    }
+
+    void add_returning(const recorded_edit::erased_part& part,
+                       const std::multimap<std::string, item_id, std::less<>>& places,
+                       const successor_table& successors, recorded_edit& into) {
+        if (part.kind != item_kind::element) return into.erased.push_back(part);
+        bool goes_on = false;
+        for (std::size_t at = 0; at < part.elements.size(); ++at) {
+            const auto name = part.elements[at].as_object();
+            const auto [first, end] = places.equal_range(name.value_or(""));
+            if (std::any_of(first, end, [&](const auto& place) {
+                    return !has_item(inserted_by_step(successors), place.second);
+                })) {
+                keep(why_kept::changed, name.value_or(""));
+                goes_on = false;
+                continue;
+            }
+            const std::uint64_t clock = part.items.first + at;
+            if (!std::exchange(goes_on, true))
+                into.erased.push_back(
+                    {{part.items.author, clock, clock}, {}, {}, item_kind::element});
+            recorded_edit::erased_part& last = into.erased.back();
+            // An empty object would get a new name, by which the steps that fill it would not find it.
+            if (std::ranges::count(part.empty_objects, at) > 0 &&
+                !history_.names_object(name.value_or("")))
+                last.empty_objects.push_back(last.elements.size());
+            last.elements.push_back(part.elements[at]);
+            ++last.items.end;
+        }
+    }
+
+    // In the list of the present part.
+    [[nodiscard]] std::vector<item_range>
+    inserted_by_step(const successor_table& successors) const {
+        std::vector<item_range> out;
+        for (const step_part& one : step_.parts) {
+            const auto* edited = std::get_if<items_change>(&one.what);
+            if (edited != nullptr && one.type == part_->type && one.path == part_->path)
+                std::ranges::copy(edited->edit.inserted, std::back_inserter(out));
+        }
+        return successors.with_successors(std::move(out));
+    }
+
+    result<void> reverse(const object_creation& change) {
+        const state_view state = now();
+        const object* there = find_shown(state, path_, part_->type);
+        if (there == nullptr || part_->left) return {};
+        const object_summary content = summary_of(state, path_, part_->type, *there);
+        if (content.has_siblings || content.content_hash != change.content_hash)
+            return leave(why_kept::changed);
+        return write(action::remove);
+    }
+
+    result<void> reverse(const object_removal& change) {
+        const state_view state = now();
+        if (find_shown(state, path_, part_->type) != nullptr) return leave(why_kept::changed);
+        undo_plan plan;
+        for (const child_entry& one : change.around.children()) {
+            const object_times times{&one.value, nullptr,
+                                     state.objects.find_record(path_, one.key.type()),
+                                     &change.around, state.objects.around(path_)};
+            make_undo_plan(part_->path, one.key.type(), times, {}, state.conflicts, plan);
+        }
+        if (!plan.impossible.empty()) return leave(why_kept::conflict);
+        for (const child_entry& one : change.around.children())
+            add_referenced_hashes(one, references_);
+        recorder_.note_creation(state, path_, part_->type);
+        for (const back_step& one : plan.steps) {
+            if (auto done = write_again(one); !done) return done;
+        }
+        return {};
+    }
+
+    result<void> write_again(const back_step& step) {
+        const state_view state = now();
+        const std::vector<std::string_view> path = path_views(step.path);
+        if (step.restores.first < step.restores.end) {
+            const author_id self = author_of(state.self);
+            const item_id fresh{
+                self,
+                sequence_items_in(state.objects.find_record(path, step.type)).next_clock(self)};
+            (void)history_.with_successors(step.path, step.type, [&](successor_table& successors) {
+                successors.add(step.restores, fresh);
+                return result<void>();
+            });
+        }
+        return all_.write(step.at(path, state.objects, state.self));
+    }
+
+    const recorded_step& step_;
+    store_access& all_;
+    step_recorder& recorder_;
+    step_history& history_;
+    undo_report& report_;
+    const step_part* part_ = nullptr; // that is taken back
+    std::vector<std::string_view> path_;
+    std::set<std::vector<std::string>> kept_paths_;
+    std::set<std::string> references_; // to attachments, in what has come back
+};
+
+} // namespace
+
+result<void> reverse_step(const recorded_step& step, store_access& all, step_recorder& recorder,
+                          step_history& history, undo_report& report) {
+    return step_reverser(step, all, recorder, history, report).run();
+}
+
+} // namespace weft

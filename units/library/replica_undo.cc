@@ -1,0 +1,7 @@
+#include "replica/undo/content_hash.cpp"
+#include "replica/undo/recorded_step.cpp"
+#include "replica/undo/step_history.cpp"
+#include "replica/undo/step_recorder.cpp"
+#include "replica/undo/step_reverser.cpp"
+#include "replica/undo/undo_report.cpp"
+#include "replica/undo/undo_stack.cpp"

@@ -1,0 +1,2 @@
+#include "tests/replica/undo/model_test.cpp"
+#include "tests/replica/undo/undo_stack_test.cpp"
