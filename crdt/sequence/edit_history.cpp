@@ -93,7 +93,7 @@ result<bool> edit_history::take_back(std::vector<steps>& from, std::vector<steps
     recorder noting(to);
     const steps& last = from.back();
     for (auto each = last.rbegin(); each != last.rend(); ++each) {
-        if (auto done = each->edit.take_back(noting, successors_); !done) return done;
+        if (auto done = each->edit.take_back(noting, successors_); !done) return fail(done.error());
         if (auto done = to.bring_back(each->objects); !done) return fail(done.error());
     }
     from.pop_back();

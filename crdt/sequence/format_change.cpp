@@ -1,6 +1,7 @@
 #include "crdt/sequence/format_change.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace weft {
@@ -71,6 +72,24 @@ format_change::undone format_change::without(const sequence& items,
             out.keeps_some = out.keeps_some || now.one != changed.before;
         }
         out.marks.push_back({no_item, now.first, std::move(now.one)});
+    }
+    return out;
+}
+
+std::vector<item_range> format_change::marks_to_erase(const sequence& items,
+                                                      const std::vector<item_range>& own) const {
+    std::set<item_id> is_own;
+    for (const item_range& one : own) is_own.insert({one.author, one.first}); // each mark is a run
+    const mark_list all = items.marks_named(name_);
+    std::vector<item_range> out;
+    value in_force;
+    for (const sequence::placed_mark& mark : all) {
+        const bool ends_last = &mark == &all.back() && mark.content == value();
+        if (is_own.contains(mark.item) && mark.content != in_force && !ends_last) {
+            out.push_back({mark.item.author, mark.item.clock, mark.item.clock + 1});
+        } else {
+            in_force = mark.content;
+        }
     }
     return out;
 }

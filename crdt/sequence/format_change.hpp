@@ -31,6 +31,10 @@ public:
     };
     // The present formatting, but with the former values wherever the text still has those of this change.
     [[nodiscard]] undone without(const sequence& items, const successor_table& successors) const;
+    // Those of its `own` marks that an undo erases. The others say what holds without them, or end the last
+    // format. They stay, because a concurrent format may rely on them as its end.
+    [[nodiscard]] std::vector<item_range> marks_to_erase(const sequence& items,
+                                                         const std::vector<item_range>& own) const;
     // Formats the text wherever it differs from `wanted`.
     result<void> enforce(sequence_target& to, const mark_list& wanted) const;
 

@@ -49,6 +49,12 @@ result<void> write_again(sequence_target& to, const erased_part& part,
     return done;
 }
 
+std::uint64_t count_of(const std::vector<item_range>& ranges) {
+    std::uint64_t out = 0;
+    for (const item_range& one : ranges) out += one.end - one.first;
+    return out;
+}
+
 } // namespace
 
 recorded_edit recorded_edit::of_insertion(const sequence& items, author_id author,
@@ -87,11 +93,16 @@ result<bool> recorded_edit::take_back(sequence_target& to, successor_table& succ
         if (auto done = write_again(to, part, successors); !done) return fail(done.error());
     }
     // Afterwards, because one format may insert a mark that the next one deletes.
-    const std::vector<item_range> left = to.items().shown_in(successors.with_successors(inserted));
+    std::vector<item_range> left = to.items().shown_in(successors.with_successors(inserted));
+    std::uint64_t missing = count_of(inserted) - std::min(count_of(inserted), count_of(left));
+    if (format) {
+        left = format->marks_to_erase(to.items(), left);
+        missing = 0;
+    }
     auto done = left.empty() ? result<void>() : to.erase(left);
     if (done && format) done = format->enforce(to, wanted.marks);
     if (!done) return fail(done.error());
-    return !wanted.keeps_some;
+    return !wanted.keeps_some && missing == 0;
 }
 
 std::size_t recorded_edit::memory_bytes() const {

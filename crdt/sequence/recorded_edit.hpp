@@ -51,7 +51,7 @@ struct recorded_edit {
     }
 
     // Writes the deleted items again at their old places, and deletes the inserted ones that are still there.
-    // False if a part of a format stays, because somebody has changed it since.
+    // False if somebody has changed a part of the format since, or has deleted some of the inserted items.
     result<bool> take_back(sequence_target& to, successor_table& successors) const;
 
     // About the memory that it owns.

@@ -351,27 +351,29 @@ result<void> untyped_handle::format(std::uint64_t at, std::uint64_t count, std::
 }
 
 result<std::vector<text_part>> untyped_handle::parts() const {
-    const type_kind kind = type_kind::text;
-    const auto type = choose(*access_, {&kind, 1}, {kind});
-    return type ? text_handle(access_, path_).parts() : fail(type.error());
+    const auto items = text_or_list(false);
+    return items ? text_handle(access_, path_).parts() : fail(items.error());
 }
 
-result<sequence_handle> untyped_handle::text_or_list() const {
-    const auto type = choose(*access_, kinds_taking(write_kind::position), {type_kind::text});
-    if (!type) return fail(type.error());
-    if (!is_sequence(type->kind))
-        return fail(errc::wrong_type, place() + " is neither a text nor a list");
-    if (type->kind == type_kind::text) return sequence_handle(text_handle(access_, path_));
-    return sequence_handle(list_handle<value>(access_, path_));
+// Where nothing is, that is an empty text.
+result<sequence_handle> untyped_handle::text_or_list(bool takes_list) const {
+    const auto there = types();
+    if (!there) return fail(there.error());
+    auto has = [&](type_kind kind) { return std::ranges::count(*there, type_id{kind}) > 0; };
+    if (there->empty() || has(type_kind::text)) return sequence_handle(text_handle(access_, path_));
+    if (takes_list && has(type_kind::list))
+        return sequence_handle(list_handle<value>(access_, path_));
+    return fail(errc::wrong_type, place() + " is a " + to_string(there->front()) +
+                                      (takes_list ? ", and no text or list" : ", and no text"));
 }
 
 result<text_anchor> untyped_handle::anchor(std::uint64_t at, bool behind) const {
-    const auto items = text_or_list();
+    const auto items = text_or_list(true);
     return items ? items->anchor(at, behind) : fail(items.error());
 }
 
 result<std::size_t> untyped_handle::index(text_anchor anchor) const {
-    const auto items = text_or_list();
+    const auto items = text_or_list(true);
     return items ? items->index(anchor) : fail(items.error());
 }
 

@@ -174,7 +174,7 @@ private:
     [[nodiscard]] bool counts(const store_access& all, const value& content) const;
     result<std::uint64_t> convert_to_maps() const;
     result<void> edit_only(type_kind kind, const edit_history::edit& how) const;
-    [[nodiscard]] result<sequence_handle> text_or_list() const;
+    [[nodiscard]] result<sequence_handle> text_or_list(bool takes_list) const;
     result<void> change_members(std::span<const value> members, action what) const;
     [[nodiscard]] result<void> check_known(const store_access& all, type_id counter,
                                            std::int64_t by) const;

@@ -52,11 +52,20 @@ value counters_of(const keyspace& state) {
     return static_cast<std::int64_t>(sum);
 }
 
+const object* mark_of_removal(const keyspace& state) {
+    const std::array<std::string_view, 2> path{removed_area_key, "counters"};
+    return state.find(path, {type_kind::lww_register});
+}
+
 } // namespace
 
+dot last_removal_of_area(const keyspace& state) {
+    const object* mark = mark_of_removal(state);
+    return mark == nullptr ? dot() : latest(*mark->writes())->at;
+}
+
 bool is_removed_area(const keyspace& state) {
-    const std::array<std::string_view, 2> path{removed_area_key, "counters"};
-    const object* left = state.find(path, {type_kind::lww_register});
+    const object* left = mark_of_removal(state);
     if (left == nullptr) return false;
     // Each live object that is packed can be deleted.
     if (state.objects() != state.resident().live_children()) return false;

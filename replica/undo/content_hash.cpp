@@ -1,5 +1,6 @@
 #include "replica/undo/content_hash.hpp"
 
+#include "crdt/sequence/sequence_target.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
 

@@ -13,7 +13,7 @@ constexpr std::size_t bytes_per_insertion =
 
 // Of a value that one operation writes again.
 step_cost cost_of_write(std::size_t content_bytes, std::size_t operations = 1) {
-    return {content_bytes, operations, (operations * operation_bytes) + content_bytes};
+    return {content_bytes, {operations, (operations * operation_bytes) + content_bytes}};
 }
 
 step_cost cost_of_items(std::string_view text, std::span<const value> elements) {
@@ -25,7 +25,7 @@ step_cost cost_of_items(std::string_view text, std::span<const value> elements) 
 // `name_bytes`: of the names that its first operation has to spell out.
 void add_restoration(const object& one, type_kind kind, std::size_t name_bytes, step_cost& out) {
     out.memory_bytes += stored_entry_bytes;
-    out.undo_bytes += name_bytes;
+    out.undo.bytes += name_bytes;
     if (const auto* map = std::get_if<map_store>(&one.data())) {
         for (const child_entry& child : map->children())
             add_restoration(child.value, child.key.type().kind, child.key.name().size(), out);
@@ -57,7 +57,7 @@ step_cost cost_of(const step_part& part) {
     step_cost out{sizeof part};
     for (const std::string& name : part.path) {
         out.memory_bytes += sizeof name + name.size();
-        out.undo_bytes += name.size();
+        out.undo.bytes += name.size();
     }
     if (const auto* changed = std::get_if<value_change>(&part.what)) {
         out.add(cost_of_write(changed->before.content_bytes() +

@@ -50,14 +50,21 @@ struct object_removal {
 // Of a record, of an object in a list, or of whatever an undo has written again. It goes back as a whole or
 // not at all, so that nobody is left with a fragment. Later writes of the transaction below it are no parts.
 struct object_creation {
-    std::uint64_t content_hash = 0; // replica/undo/content_hash.hpp
+    std::uint64_t content_hash = 0;    // replica/undo/content_hash.hpp
+    std::int64_t moment_ms = never_ms; // the expiry of an object with a key of its own
+};
+
+// What tells the object of a key from a later one under that key.
+struct key_life {
+    std::optional<dot> document = {}; // one of its creations
+    std::int64_t moment_ms =
+        never_ms; // when it expires, or would have expired if the part has removed it
 };
 
 // Where a write has left nothing: the first name of its path without the object that the path needs.
 struct vacancy {
-    std::size_t depth = 0;             // how many names are before it
-    std::vector<type_id> others = {};  // what readers saw under that name
-    std::int64_t moment_ms = never_ms; // when the key would have expired
+    std::size_t depth = 0;            // how many names are before it
+    std::vector<type_id> others = {}; // what readers saw under that name
 };
 
 struct step_part {
@@ -66,7 +73,11 @@ struct step_part {
     std::variant<value_change, moment_change, number_change, items_change, object_removal,
                  object_creation>
         what;
+    key_life life = {};
     std::optional<vacancy> left = {};
+
+    // Whether the part has left no object of its type under its key.
+    [[nodiscard]] bool ends_key() const { return left && left->depth == 0; }
 };
 
 // The type of the object at the first `depth` + 1 names of a path.
@@ -75,16 +86,27 @@ struct step_part {
     return depth + 1 == path.size() ? last : container_of(path[depth + 1]);
 }
 
+// What one change takes.
+struct change_cost {
+    std::size_t operations = 0;
+    std::size_t bytes = 0; // encoded
+
+    void add(const change_cost& more) {
+        operations += more.operations;
+        bytes += more.bytes;
+    }
+};
+
 // Upper estimates.
 struct step_cost {
     std::size_t memory_bytes = 0;
-    std::size_t undo_operations = 0;
-    std::size_t undo_bytes = 0; // encoded
+    change_cost undo = {};
+    change_cost redo = {};
 
     void add(const step_cost& more) {
         memory_bytes += more.memory_bytes;
-        undo_operations += more.undo_operations;
-        undo_bytes += more.undo_bytes;
+        undo.add(more.undo);
+        redo.add(more.redo);
     }
 };
 
@@ -95,7 +117,7 @@ struct recorded_step {
     std::uint64_t serial = 0; // grows with each step of a stack
 };
 
-// Without what the removal of an object_creation takes.
+// Without the redo, and without what the removal of an object_creation takes.
 [[nodiscard]] step_cost cost_of(const step_part& part);
 
 } // namespace weft

@@ -46,12 +46,15 @@ std::optional<std::size_t> step_history::replaced_by(const step_part& part) cons
                                                             : std::nullopt;
 }
 
+bool step_history::only_replaces(const recorded_step& more) const {
+    return std::ranges::all_of(
+        more.parts, [this](const step_part& one) { return replaced_by(one).has_value(); });
+}
+
 step_cost step_history::cost_with(const recorded_step& more) const {
     if (!group_ || !group_->has_step) return more.cost;
     step_cost out = done_.back().cost;
-    if (!std::ranges::all_of(more.parts,
-                             [this](const step_part& one) { return replaced_by(one).has_value(); }))
-        out.add(more.cost);
+    if (!only_replaces(more)) out.add(more.cost);
     return out;
 }
 
@@ -63,6 +66,7 @@ void step_history::join_group(recorded_step&& more) {
     }
     recorded_step& step = done_.back();
     step_bytes_ -= step.cost.memory_bytes;
+    if (only_replaces(more)) more.cost.redo = {};
     step.cost.add(more.cost);
     for (step_part& part : more.parts) {
         if (const auto earlier = replaced_by(part)) {
@@ -72,8 +76,8 @@ void step_history::join_group(recorded_step&& more) {
             last = std::move(std::get<value_change>(part.what).after);
             step.cost.memory_bytes +=
                 last.content_bytes() - old_bytes - saved.memory_bytes; // wraps around
-            step.cost.undo_operations -= saved.undo_operations;
-            step.cost.undo_bytes -= saved.undo_bytes;
+            step.cost.undo.operations -= saved.undo.operations;
+            step.cost.undo.bytes -= saved.undo.bytes;
             continue;
         }
         if (is_register_write(part)) {

@@ -65,6 +65,7 @@ private:
     };
 
     [[nodiscard]] std::optional<std::size_t> replaced_by(const step_part& part) const;
+    [[nodiscard]] bool only_replaces(const recorded_step& more) const;
     void join_group(recorded_step&& more);
     void push(std::deque<recorded_step>& onto, recorded_step&& step);
     void drop_oldest(std::deque<recorded_step>& of);

@@ -19,10 +19,19 @@ auto refuse_recording(const operation& op, const std::string& what) {
                     "the undo_stack");
 }
 
-// The expiry of objects that are gone or hidden means nothing for the next ones.
-std::int64_t shown_moment(const state_view& now, std::string_view key) {
-    const std::int64_t moment_ms = now.objects.moment_of(key);
-    return moment_ms != never_ms && now.objects.shows_expirable(key) ? moment_ms : never_ms;
+key_life life_of(const state_view& now, std::string_view key) {
+    key_life out;
+    if (const creation_store* made = now.objects.creations_of(key))
+        out.document = made->all().front().at;
+    if (now.objects.expiries().size() > 0) out.moment_ms = now.objects.moment_of(key);
+    // The expiry of objects that are gone or hidden means nothing for the next ones.
+    if (out.moment_ms != never_ms && !now.objects.shows_expirable(key)) out.moment_ms = never_ms;
+    return out;
+}
+
+void note_vacancy(const state_view& now, std::span<const std::string_view> path, step_part& of) {
+    const std::size_t depth = shown_depth(now, path, of.type);
+    if (depth < path.size()) of.left = {depth, shown_types(now, path.first(depth + 1))};
 }
 
 dot newest_increment(const object& number, replica_id self) {
@@ -46,19 +55,30 @@ result<void> step_recorder::write(core& into, operation&& op) {
     const bool is_expiry = op.type.kind == type_kind::expiry;
     if (is_format_open_ && !is_sequence(op.type.kind)) finish_format(into.view());
     const bool gives_moment = is_expiry || op.moment > 0;
-    if (gives_moment || !adds_state(op.what)) moment_ms_ = shown_moment(into.view(), path[0]);
+    const bool is_inside = !is_expiry && is_inside_creation(op);
+    if (is_inside && !gives_moment) return into.apply(std::move(op));
+
+    life_ = life_of(into.view(), path[0]);
     const bool ends_hidden = is_expiry && op.what == action::reset;
-    auto done = is_expiry ? into.apply(std::move(op)) : write_object(into, std::move(op));
-    if (!done || !gives_moment || ends_hidden) return done;
+    auto done =
+        is_expiry || is_inside ? into.apply(std::move(op)) : write_object(into, std::move(op));
+    if (!done || !gives_moment || ends_hidden || is_new_key(into.view(), path.first(1)))
+        return done;
     if (const std::int64_t after_ms = into.view().objects.moment_of(path[0]);
-        after_ms != moment_ms_)
-        step_.parts.push_back(
-            {{std::string(path[0])}, {type_kind::expiry}, moment_change{moment_ms_, after_ms}});
+        after_ms != life_.moment_ms)
+        step_.parts.push_back({{std::string(path[0])},
+                               {type_kind::expiry},
+                               moment_change{life_.moment_ms, after_ms},
+                               life_});
     return {};
 }
 
+// Then the expiry belongs to the creation, and stays if that stays.
+bool step_recorder::is_new_key(const state_view& now, path_view key) const {
+    return open_creations_.contains(key) && now.objects.types_at(key).size() == 1;
+}
+
 result<void> step_recorder::write_object(core& into, operation&& op) {
-    if (is_inside_creation(op)) return into.apply(std::move(op));
     const bool removes = op.what == action::remove || op.what == action::reset;
     if (adds_state(op.what) && begin_record(into.view(), op.path, op.type))
         return into.apply(std::move(op));
@@ -107,23 +127,25 @@ bool step_recorder::begin_record(const state_view& now, path_view path, type_id 
         if (!is_record || here.kind == type_kind::list_objects ||
             find_shown(now, path.first(depth + 1), here) != nullptr)
             continue;
-        finish_format(now);
-        begin_creation(path.first(depth + 1), here);
+        begin_creation(now, path.first(depth + 1), here);
         return true;
     }
     return false;
 }
 
 void step_recorder::note_creation(const state_view& now, path_view path, type_id type) {
-    finish_format(now);
+    life_ = life_of(now, path[0]);
     operation first = operation_at(path, type.kind, action::write);
     first.type = type;
-    if (!is_inside_creation(first) && !begin_record(now, path, type)) begin_creation(path, type);
+    if (!is_inside_creation(first) && !begin_record(now, path, type))
+        begin_creation(now, path, type);
 }
 
-void step_recorder::begin_creation(path_view path, type_id type) {
+void step_recorder::begin_creation(const state_view& now, path_view path, type_id type) {
+    finish_format(now);
+    finish_creations(now, path); // what they had made is gone again
     open_creations_.emplace(owned_path(path), step_.parts.size());
-    step_.parts.push_back({owned_path(path), type, object_creation()});
+    step_.parts.push_back({owned_path(path), type, object_creation(), life_});
 }
 
 void step_recorder::finish_creations(const state_view& now, path_view below) {
@@ -140,17 +162,15 @@ void step_recorder::finish_creations(const state_view& now, path_view below) {
             continue;
         }
         const object_summary content = summary_of(now, path, part.type, *there);
-        part.what = object_creation{content.content_hash};
-        step_.cost.undo_operations += content.remove_operations;
+        part.what = object_creation{content.content_hash,
+                                    path.size() == 1 ? now.objects.moment_of(path[0]) : never_ms};
+        step_.cost.undo.operations += content.remove_operations;
+        step_.cost.redo.operations +=
+            content.remove_operations; // a text that returns takes one more
     }
 }
 
 // ---- other parts
-
-void step_recorder::note_vacancy(const state_view& now, path_view path, step_part& of) const {
-    const std::size_t depth = shown_depth(now, path, of.type);
-    if (depth < path.size()) of.left = {depth, shown_types(now, path.first(depth + 1)), moment_ms_};
-}
 
 result<void> step_recorder::write_value(core& into, operation&& op) {
     const path_view path = op.path;
@@ -165,7 +185,7 @@ result<void> step_recorder::write_value(core& into, operation&& op) {
     if (!done || change.before == change.after) return done;
     const bool is_gone = change.after.is_absent();
     step_part& part =
-        step_.parts.emplace_back(step_part{owned_path(path), type, std::move(change)});
+        step_.parts.emplace_back(step_part{owned_path(path), type, std::move(change), life_});
     if (is_gone) note_vacancy(into.view(), path, part);
     return {};
 }
@@ -186,7 +206,7 @@ result<void> step_recorder::write_number(core& into, operation&& op) {
     const object* number = now.objects.find(path, type);
     if (number == nullptr || change.before == change.after) return {};
     change.at = newest_increment(*number, now.self);
-    step_.parts.push_back({owned_path(path), type, std::move(change)});
+    step_.parts.push_back({owned_path(path), type, std::move(change), life_});
     return {};
 }
 
@@ -223,7 +243,7 @@ result<void> step_recorder::write_items(core& into, operation&& op) {
         open().join(std::move(change.edit));
     } else if (!change.edit.inserted.empty() || !change.edit.erased.empty()) {
         is_format_open_ = change.edit.format.has_value();
-        step_.parts.push_back({owned_path(path), type, std::move(change)});
+        step_.parts.push_back({owned_path(path), type, std::move(change), life_});
     }
     return {};
 }
@@ -258,9 +278,21 @@ result<void> step_recorder::write_removal(core& into, operation&& op) {
         std::holds_alternative<items_change>(step_.parts.back().what) &&
         std::ranges::equal(step_.parts.back().path, path.first(path.size() - 1)))
         --place;
-    place = step_.parts.insert(place, {owned_path(path), type, std::move(removal)});
+    place = step_.parts.insert(place, {owned_path(path), type, std::move(removal), life_});
     note_vacancy(into.view(), path, *place);
     return {};
+}
+
+// The earlier writes of a key live as long as the transaction has said last.
+void step_recorder::note_last_moments() {
+    std::map<std::string_view, std::int64_t> moments;
+    for (auto part = step_.parts.rbegin(); part != step_.parts.rend(); ++part) {
+        if (const auto* changed = std::get_if<moment_change>(&part->what))
+            moments.try_emplace(part->path[0], changed->after_ms);
+        if (part->ends_key()) moments.erase(part->path[0]);
+        if (const auto last = moments.find(part->path[0]); last != moments.end())
+            part->life.moment_ms = last->second;
+    }
 }
 
 const recorded_step& step_recorder::finish(core& of) {
@@ -268,6 +300,10 @@ const recorded_step& step_recorder::finish(core& of) {
     if (is_format_open_) finish_format(of.view());
     if (!open_creations_.empty()) finish_creations(of.view(), {});
     for (const step_part& part : step_.parts) step_.cost.add(cost_of(part));
+    note_last_moments();
+    // A redo writes about what this transaction has written.
+    const open_change& made = of.data.history.own();
+    step_.cost.redo.add({made.run().change_operations(), made.run().change_bytes()});
     return step_;
 }
 

@@ -39,23 +39,24 @@ private:
 
     [[nodiscard]] bool is_inside_creation(const operation& op) const;
     [[nodiscard]] bool begin_record(const state_view& now, path_view path, type_id type);
-    void begin_creation(path_view path, type_id type);
+    void begin_creation(const state_view& now, path_view path, type_id type);
     void finish_creations(const state_view& now, path_view below);
     void finish_format(const state_view& now);
 
+    [[nodiscard]] bool is_new_key(const state_view& now, path_view key) const;
     [[nodiscard]] result<void> write_object(core& into, operation&& op);
     [[nodiscard]] result<void> write_value(core& into, operation&& op);
     [[nodiscard]] result<void> write_number(core& into, operation&& op);
     [[nodiscard]] result<void> write_items(core& into, operation&& op);
     [[nodiscard]] result<void> write_removal(core& into, operation&& op);
-    void note_vacancy(const state_view& now, path_view path, step_part& of) const;
+    void note_last_moments();
 
     std::function<void(recorded_step&&)> committed_;
     recorded_step step_;
     // The parts that are object_creations, and have no hash yet.
     std::multimap<std::vector<std::string>, std::size_t, path_less> open_creations_;
-    bool is_format_open_ = false;       // the last part is one
-    std::int64_t moment_ms_ = never_ms; // of the key, before an operation that may end or change it
+    bool is_format_open_ = false; // the last part is one
+    key_life life_;               // of the key that is written, before the operation
 };
 
 } // namespace weft

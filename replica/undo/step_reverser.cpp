@@ -17,6 +17,31 @@ namespace {
 
 using why_kept = kept_part::reason;
 
+// The object at the first `depth` + 1 names of a part's path is gone.
+struct loss {
+    std::size_t depth = 0;
+    why_kept why = why_kept::removed;
+};
+
+// A document that an undo writes again has a new creation, which succeeds the old one as a copy does an item.
+constexpr type_id document_type{type_kind::remove_wins_map};
+item_id item_of_creation(dot at) { return {author_of(at.replica), at.counter}; }
+
+// Adds a write of each value in `hidden` that has lost against a removal, by a rule that keeps removals.
+void add_beaten_writes(const object& hidden, type_id type, std::vector<std::string>& path,
+                       undo_plan& to) {
+    if (const auto* map = std::get_if<map_store>(&hidden.data())) {
+        for (const child_entry& one : map->children()) {
+            path.emplace_back(one.key.name());
+            if (one.value.live()) add_beaten_writes(one.value, one.key.type(), path, to);
+            path.pop_back();
+        }
+    } else if (const auto* newest =
+                   hidden.writes() == nullptr ? nullptr : latest(*hidden.writes())) {
+        to.steps.push_back({path, type, action::write, newest->payload.content});
+    }
+}
+
 // The values of the concurrent writes of a register, a flag or an element of a set.
 std::vector<value> siblings_in(const object* there, const std::optional<value>& element) {
     std::vector<value> out;
@@ -110,42 +135,70 @@ private:
     }
 
     result<void> reverse_part() {
-        if (const auto why = obstacle()) return leave(*why);
+        if (const auto gone = find_loss()) {
+            // Earlier parts would find the vacancies that they have left, and bring old content back.
+            lost_.try_emplace(owned_path(std::span(path_).first(gone->depth + 1)), gone->why);
+            return std::holds_alternative<object_creation>(part_->what) ? result<void>()
+                                                                        : leave(gone->why);
+        }
+        if (is_name_taken()) return leave(why_kept::changed);
         const std::string_view key = path_[0];
-        const bool was_gone = part_->left && !now().objects.shows_expirable(key);
+        const bool was_gone = part_->ends_key() && !now().objects.shows_expirable(key);
         auto done = std::visit([this](const auto& what) { return reverse(what); }, part_->what);
         // A key loses its expiry with its last object, and gets it back with that.
         if (!done || !was_gone || !now().objects.shows_expirable(key) ||
-            now().objects.moment_of(key) == part_->left->moment_ms)
+            now().objects.moment_of(key) == part_->life.moment_ms)
             return done;
         return all_.write(operation_at({&key, 1}, type_kind::expiry, action::write,
-                                       value::of_time_ms(part_->left->moment_ms)));
+                                       value::of_time_ms(part_->life.moment_ms)));
     }
 
-    // What has happened to the place of the part, whatever it holds.
-    [[nodiscard]] std::optional<why_kept> obstacle() const {
+    // Whether the object of the part, or one above it, is no longer the one that the step has written.
+    [[nodiscard]] std::optional<loss> find_loss() const {
         const state_view state = now();
         const std::span<const std::string_view> path = path_;
-        if (state.objects.is_hidden(path[0])) return why_kept::expired;
-        if (part_->type.kind == type_kind::expiry) return std::nullopt;
-        const std::optional<vacancy>& left = part_->left;
-        const std::size_t depth = shown_depth(state, path, part_->type);
-        // Whatever a creation has made is gone already.
-        if (depth < path.size() && std::holds_alternative<object_creation>(part_->what))
-            return std::nullopt;
-        if (depth < (left ? left->depth : path.size())) return why_kept::removed;
-        for (std::size_t at = 1; at < path.size(); ++at) {
-            if (is_object_name(path[at]) && !is_listed(state.objects, path.first(at + 1)))
-                return why_kept::removed;
+        for (std::size_t depth = 0; !lost_.empty() && depth < path.size(); ++depth) {
+            if (const auto known = lost_.find(owned_path(path.first(depth + 1)));
+                known != lost_.end())
+                return loss{depth, known->second};
         }
-        if (!left) return std::nullopt;
-        if (depth == 0 && left->moment_ms <= state.now_ms) return why_kept::expired;
-        for (type_id there : shown_types(state, path.first(left->depth + 1))) {
-            if (there != type_at(path, part_->type, left->depth) &&
-                std::ranges::count(left->others, there) == 0)
-                return why_kept::changed;
+        if (state.objects.is_hidden(path[0]) || part_->life.moment_ms <= state.now_ms)
+            return loss{0, why_kept::expired};
+        if (!part_->ends_key() && !is_same_document(state)) return loss{0};
+        if (part_->type.kind == type_kind::expiry) return std::nullopt;
+        const bool is_creation = std::holds_alternative<object_creation>(part_->what);
+        if (is_creation && part_->left) return std::nullopt; // nothing was left of it
+        if (const std::size_t depth = shown_depth(state, path, part_->type);
+            depth < (part_->left ? part_->left->depth : path.size()))
+            return loss{depth};
+        for (std::size_t depth = 1; depth < path.size(); ++depth) {
+            if (is_object_name(path[depth]) && !is_listed(state.objects, path.first(depth + 1)))
+                return loss{depth};
         }
         return std::nullopt;
+    }
+
+    [[nodiscard]] bool is_same_document(const state_view& state) const {
+        if (!part_->life.document) return true;
+        item_id wanted = item_of_creation(*part_->life.document);
+        if (const successor_table* renewed =
+                history_.successors_of({part_->path[0]}, document_type))
+            wanted = renewed->follow({wanted}).item;
+        const creation_store* made = state.objects.creations_of(path_[0]);
+        return made != nullptr && std::ranges::any_of(made->all(), [&](const auto& one) {
+                   return item_of_creation(one.at) == wanted;
+               });
+    }
+
+    // Whether somebody has put an object of another type where the part has left nothing.
+    [[nodiscard]] bool is_name_taken() const {
+        const std::optional<vacancy>& left = part_->left;
+        if (!left || std::holds_alternative<object_creation>(part_->what)) return false;
+        return std::ranges::any_of(shown_types(now(), std::span(path_).first(left->depth + 1)),
+                                   [&](type_id there) {
+                                       return there != type_at(path_, part_->type, left->depth) &&
+                                              std::ranges::count(left->others, there) == 0;
+                                   });
     }
 
     [[nodiscard]] bool has_waiting_conflict(const state_view& state) const {
@@ -160,7 +213,9 @@ private:
         if (others.size() > 1 && has_waiting_conflict(state)) return leave(why_kept::conflict);
         const value present = shown_value(state, path_, part_->type, change.element);
         if (present == change.before) return {};
-        if (present != change.after) return leave(why_kept::changed);
+        // A rule may read a single value otherwise than it was written.
+        if (present != change.after && others != std::vector{change.after})
+            return leave(why_kept::changed);
         if (others.size() <= 1) return put_back(change, change.before);
         // The step has won against a concurrent write. Without the step, readers would see that write.
         std::erase(others, change.after);
@@ -301,7 +356,9 @@ private:
         const object* there = find_shown(state, path_, part_->type);
         if (there == nullptr || part_->left) return {};
         const object_summary content = summary_of(state, path_, part_->type, *there);
-        if (content.has_siblings || content.content_hash != change.content_hash)
+        const bool has_its_expiry =
+            path_.size() > 1 || state.objects.moment_of(path_[0]) == change.moment_ms;
+        if (content.has_siblings || content.content_hash != change.content_hash || !has_its_expiry)
             return leave(why_kept::changed);
         return write(action::remove);
     }
@@ -317,13 +374,33 @@ private:
             make_undo_plan(part_->path, one.key.type(), times, {}, state.conflicts, plan);
         }
         if (!plan.impossible.empty()) return leave(why_kept::conflict);
+        if (const object* hidden = state.objects.find(path_, part_->type)) {
+            std::vector<std::string> path = part_->path;
+            add_beaten_writes(*hidden, part_->type, path, plan);
+        }
         for (const child_entry& one : change.around.children())
             add_referenced_hashes(one, references_);
         recorder_.note_creation(state, path_, part_->type);
         for (const back_step& one : plan.steps) {
             if (auto done = write_again(one); !done) return done;
         }
+        const auto* map = std::get_if<map_store>(&change.around.children().begin()->value.data());
+        if (map != nullptr && map->creations() != nullptr) renew_document(*map->creations());
         return {};
+    }
+
+    void renew_document(const creation_store& old) {
+        const creation_store* fresh = now().objects.creations_of(path_[0]);
+        if (fresh == nullptr) return;
+        (void)history_.with_successors(
+            part_->path, document_type, [&](successor_table& successors) {
+                for (const auto& one : old.all()) {
+                    const item_id was = item_of_creation(one.at);
+                    successors.add({was.author, was.clock, was.clock + 1},
+                                   item_of_creation(fresh->all().front().at));
+                }
+                return result<void>();
+            });
     }
 
     result<void> write_again(const back_step& step) {
@@ -350,7 +427,8 @@ private:
     const step_part* part_ = nullptr; // that is taken back
     std::vector<std::string_view> path_;
     std::set<std::vector<std::string>> kept_paths_;
-    std::set<std::string> references_; // to attachments, in what has come back
+    std::map<std::vector<std::string>, why_kept> lost_; // objects that later parts have found gone
+    std::set<std::string> references_;                  // to attachments, in what has come back
 };
 
 } // namespace

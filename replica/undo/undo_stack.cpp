@@ -1,6 +1,7 @@
 #include "replica/undo/undo_stack.hpp"
 
 #include "base/bytes_text.hpp"
+#include "replica/areas/area_removal.hpp"
 #include "replica/core.hpp"
 #include "replica/state/limits.hpp"
 #include "replica/undo/step_history.hpp"
@@ -12,7 +13,7 @@
 namespace weft {
 namespace {
 
-// An undo is one change, so a step that would need more is refused before it is made.
+// An undo or a redo is one change, so a step that would need more is refused before it is made.
 result<void> check_cost(const step_cost& cost, std::size_t memory_bytes_max, bool is_device) {
     constexpr std::size_t own_operations = 4; // such as a start mark
     const std::size_t operations_max =
@@ -22,13 +23,14 @@ result<void> check_cost(const step_cost& cost, std::size_t memory_bytes_max, boo
                                       ? limits::device_change_bytes_max
                                       : limits::change_bytes_max - (2 * limits::value_bytes_max);
     const char* remedy = ". Split it into smaller steps, or write it without the undo_stack";
-    if (cost.undo_operations > operations_max || cost.undo_bytes > bytes_max) {
-        return fail(errc::over_limit, "the undo of this step would take about " +
-                                          std::to_string(cost.undo_operations) +
-                                          " operations and " + rounded_bytes(cost.undo_bytes) +
-                                          ", but one change may have only " +
-                                          std::to_string(operations_max) + " and " +
-                                          rounded_bytes(bytes_max) + remedy);
+    for (const auto& [what, one] : {std::pair("undo", cost.undo), std::pair("redo", cost.redo)}) {
+        if (one.operations <= operations_max && one.bytes <= bytes_max) continue;
+        return fail(errc::over_limit,
+                    std::string("the ") + what + " of this step would take about " +
+                        std::to_string(one.operations) + " operations and " +
+                        rounded_bytes(one.bytes) + ", but one change may have only " +
+                        std::to_string(operations_max) + " and " + rounded_bytes(bytes_max) +
+                        remedy);
     }
     if (cost.memory_bytes <= memory_bytes_max) return {};
     return fail(errc::over_limit, "this step would take " + rounded_bytes(cost.memory_bytes) +
@@ -52,12 +54,17 @@ struct undo_stack::state {
         // Under a new id the replica may have other items, and has no rows of the old increments.
         if (const replica_id now = t.core_.data.ids.id(); std::exchange(self, now) != now)
             history->clear();
+        // Nothing of a removed area is to come back.
+        if (const dot now = last_removal_of_area(t.core_.data.history.objects());
+            std::exchange(area_removal, now) != now)
+            history->clear();
         t.observer_ = &recorder;
     }
 
     replica area;
     std::shared_ptr<step_history> history;
     replica_id self{};
+    dot area_removal;
 };
 
 undo_group& undo_group::operator=(undo_group&& other) noexcept {

@@ -52,7 +52,7 @@ private:
 //   edits.undo();
 //
 //   lifetime  the steps live in memory. The stack keeps its area open, and must not outlive its replica.
-//             It drops its steps when the replica gets a new id, as after a reset
+//             It drops its steps after a reset, and after the removal of its area
 //   threads   one thread at a time
 //   errors    as of replica::transact. After an error the stack is as it was, unless the change was made and
 //             only its acknowledgement has timed out
@@ -69,7 +69,7 @@ public:
     // be redone then. A transaction that changes nothing is no step.
     //
     //   wrong_type   it writes a bounded counter or a grow-only type, or resolves a conflict
-    //   over_limit   its undo would not fit one change, or undo_limits::bytes_max
+    //   over_limit   its undo or its redo would not fit one change, or undo_limits::bytes_max
     template <class Change>
     result<commit> transact(std::string_view label, Change change) {
         static_assert(std::is_invocable_v<Change&, transaction&>,

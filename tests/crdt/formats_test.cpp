@@ -64,6 +64,24 @@ BOOST_AUTO_TEST_CASE(of_two_concurrent_formats_none_runs_to_the_end) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(no_format_runs_to_the_end_beside_a_concurrent_undo_or_redo) {
+    random_generator dice(3);
+    for (int pair = 0; pair < 2'000; ++pair) {
+        text mine = formatted_letters(dice);
+        edit_history my_edits;
+        edit_history their_edits;
+        mine.edit(me, my_edits, any_format(dice, dice.between(0, 2))).value();
+        const bool is_redo = dice.chance(0.3);
+        if (is_redo) mine.undo(me, my_edits).value();
+        text theirs = mine;
+        (is_redo ? mine.redo(me, my_edits) : mine.undo(me, my_edits)).value();
+        theirs.edit(other, their_edits, any_format(dice, dice.between(0, 2))).value();
+        mine.join(theirs);
+        BOOST_REQUIRE_MESSAGE(weights_in(mine).back() == '0',
+                              "pair " << pair << ": " << weights_in(mine));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(an_undo_changes_exactly_the_letters_that_still_have_its_value) {
     random_generator dice(2);
     for (int round = 0; round < 2'000; ++round) {
