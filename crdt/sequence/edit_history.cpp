@@ -35,10 +35,7 @@ public:
 private:
     result<void> note(step next, const std::function<result<void>()>& make) {
         const bool joins = is_last_open_ && noted_.back().edit.continues_with(next.edit);
-        if (!joins) {
-            finish_last();
-            next.edit.begin(items());
-        }
+        if (!joins) finish_last();
         if (auto done = make(); !done) return done;
         if (joins) {
             noted_.back().edit.join(std::move(next.edit));

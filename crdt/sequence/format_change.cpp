@@ -1,7 +1,6 @@
 #include "crdt/sequence/format_change.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 namespace weft {
@@ -40,11 +39,43 @@ std::vector<valued_stretch> side_by_side(const mark_list& one, const mark_list& 
     return out;
 }
 
+// Each range is one mark. The result is sorted.
+std::vector<item_id> marks_in(const std::vector<item_range>& ranges) {
+    std::vector<item_id> out;
+    out.reserve(ranges.size());
+    for (const item_range& one : ranges) out.push_back({one.author, one.first});
+    std::ranges::sort(out);
+    return out;
+}
+
 } // namespace
 
-void format_change::finish(const sequence& items) {
-    for (valued_stretch& one :
-         side_by_side(std::exchange(before_, {}), items.marks_named(name_), items.size().points)) {
+void format_change::finish(const sequence& items, const std::vector<item_range>& inserted,
+                           const std::map<item_id, value>& erased) {
+    const std::vector<item_id> fresh = marks_in(inserted);
+    std::vector<item_id> gone;
+    gone.reserve(erased.size());
+    for (const auto& [item, content] : erased) gone.push_back(item);
+    auto is_fresh = [&](const auto& mark) { return std::ranges::binary_search(fresh, mark.item); };
+    auto is_changed = [&](const auto& mark) {
+        return is_fresh(mark) || std::ranges::binary_search(gone, mark.item);
+    };
+
+    // Only the text from the first changed mark to the first mark behind the last one can differ.
+    const mark_list all = items.marks_named(name_, gone);
+    const auto first = std::ranges::find_if(all, is_changed);
+    const auto behind = std::find_if(all.rbegin(), all.rend(), is_changed).base();
+    mark_list before;
+    mark_list after;
+    for (auto mark = first == all.begin() ? first : first - 1; mark < behind; ++mark) {
+        const auto old = erased.find(mark->item);
+        if (old == erased.end()) after.push_back(*mark);
+        if (!is_fresh(*mark))
+            before.push_back(
+                {mark->item, mark->position, old == erased.end() ? mark->content : old->second});
+    }
+    for (valued_stretch& one : side_by_side(
+             before, after, behind == all.end() ? items.size().points : behind->position)) {
         if (one.one == one.other) continue;
         stretches_.push_back({anchor_at(items, one.first, false).value(),
                               anchor_at(items, one.end, true).value(), std::move(one.one),
@@ -78,14 +109,14 @@ format_change::undone format_change::without(const sequence& items,
 
 std::vector<item_range> format_change::marks_to_erase(const sequence& items,
                                                       const std::vector<item_range>& own) const {
-    std::set<item_id> is_own;
-    for (const item_range& one : own) is_own.insert({one.author, one.first}); // each mark is a run
+    const std::vector<item_id> own_marks = marks_in(own);
     const mark_list all = items.marks_named(name_);
     std::vector<item_range> out;
     value in_force;
     for (const sequence::placed_mark& mark : all) {
         const bool ends_last = &mark == &all.back() && mark.content == value();
-        if (is_own.contains(mark.item) && mark.content != in_force && !ends_last) {
+        if (std::ranges::binary_search(own_marks, mark.item) && mark.content != in_force &&
+            !ends_last) {
             out.push_back({mark.item.author, mark.item.clock, mark.item.clock + 1});
         } else {
             in_force = mark.content;

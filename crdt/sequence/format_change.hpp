@@ -1,6 +1,7 @@
 #pragma once
 #include "crdt/sequence/successor_table.hpp"
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,13 +17,15 @@ public:
     // The marks of one attribute, in order. Each gives the value from its position on.
     using mark_list = std::vector<sequence::placed_mark>;
 
+    // For the marks of the attribute `name`.
     explicit format_change(std::string name) : name_(std::move(name)) {}
     // The attribute.
     [[nodiscard]] const std::string& name() const { return name_; }
 
-    // Call these before and after the marks are written. Nothing else of the text may change in between.
-    void begin(const sequence& items) { before_ = items.marks_named(name_); }
-    void finish(const sequence& items);
+    // Call it once the marks are written, before anything else of the text changes. `erased` has the values
+    // that those marks had.
+    void finish(const sequence& items, const std::vector<item_range>& inserted,
+                const std::map<item_id, value>& erased);
 
     // The formatting after an undo.
     struct undone {
@@ -50,7 +53,6 @@ private:
     };
 
     std::string name_;
-    mark_list before_; // until `finish`
     std::vector<stretch> stretches_;
 };
 

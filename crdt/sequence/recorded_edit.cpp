@@ -86,6 +86,14 @@ void recorded_edit::join(recorded_edit&& next) {
     std::ranges::move(next.erased, std::back_inserter(erased));
 }
 
+void recorded_edit::finish(const sequence& items) {
+    if (!format) return;
+    std::map<item_id, value> values;
+    for (const erased_part& mark : erased)
+        values.emplace(item_id{mark.items.author, mark.items.first}, mark.elements[1]);
+    format->finish(items, inserted, values);
+}
+
 result<bool> recorded_edit::take_back(sequence_target& to, successor_table& successors) const {
     const format_change::undone wanted =
         format ? format->without(to.items(), successors) : format_change::undone();

@@ -12,8 +12,7 @@ namespace weft {
 // What it takes to undo one insertion or one deletion in a text or list, or one format.
 //
 // A format is several insertions and deletions of marks. A recorder joins them: it asks `continues_with` of
-// the edit before, and then calls either `join`, or `finish` of that edit and `begin` of the new one. It also
-// calls `finish` at its end.
+// the edit before, and then calls either its `join` or its `finish`. It also calls `finish` at its end.
 struct recorded_edit {
     // Deleted items that readers saw in a row, or one mark.
     struct erased_part {
@@ -28,9 +27,10 @@ struct recorded_edit {
     std::vector<erased_part> erased = {};
     std::optional<format_change> format = {}; // if all its items are marks of one attribute
 
-    // These two take the items as they are before the edit. `has_content` is as in sequence_target.
+    // `items` are as they are before the edit.
     [[nodiscard]] static recorded_edit of_insertion(const sequence& items, author_id author,
                                                     const item_run& run);
+    // The same for a deletion. `has_content` is as in sequence_target.
     [[nodiscard]] static recorded_edit
     of_erasure(const sequence& items, const std::vector<item_range>& ranges,
                const std::function<bool(std::string_view)>& has_content);
@@ -41,14 +41,8 @@ struct recorded_edit {
     }
     // Only if `continues_with`.
     void join(recorded_edit&& next);
-    // Right before the edit is made.
-    void begin(const sequence& items) {
-        if (format) format->begin(items);
-    }
-    // Before the next edit is made that is not joined.
-    void finish(const sequence& items) {
-        if (format) format->finish(items);
-    }
+    // After the edit, and before the next one that is not joined.
+    void finish(const sequence& items);
 
     // Writes the deleted items again at their old places, and deletes the inserted ones that are still there.
     // False if somebody has changed a part of the format since, or has deleted some of the inserted items.

@@ -120,8 +120,10 @@ public:
     };
     // Whether anything was ever formatted.
     [[nodiscard]] bool has_marks() const { return marks_ > 0; }
-    // The marks of that attribute that are not deleted, in their order.
-    [[nodiscard]] std::vector<placed_mark> marks_named(std::string_view name) const;
+    // The marks of that attribute that are not deleted, in their order. It also gives these `deleted` marks,
+    // which must be sorted, without their content.
+    [[nodiscard]] std::vector<placed_mark> marks_named(std::string_view name,
+                                                       std::span<const item_id> deleted = {}) const;
     // The effect of a mark: the next `points` code points have its value. Without the mark they would have
     // `before`.
     struct mark_reach {

@@ -185,13 +185,19 @@ const value* sequence::mark_at(item_id item) const {
     return here.kind == item_kind::mark ? &authors_[here.author].values[here.at] : nullptr;
 }
 
-std::vector<sequence::placed_mark> sequence::marks_named(std::string_view name) const {
+std::vector<sequence::placed_mark> sequence::marks_named(std::string_view name,
+                                                         std::span<const item_id> deleted) const {
     std::vector<placed_mark> out;
     std::uint32_t position = 0;
     for (auto at = order_.first(); marks_ > 0 && at.leaf != none; at = order_.next(at)) {
         const run_entry& here = runs_[order_.at(at)];
         position += here.shown().points;
-        if (here.kind != item_kind::mark || here.deleted) continue;
+        if (here.kind != item_kind::mark) continue;
+        if (here.deleted) {
+            const item_id item = id_of({here.author, here.clock});
+            if (std::ranges::binary_search(deleted, item)) out.push_back({item, position});
+            continue;
+        }
         const value* mark = &authors_[here.author].values[here.at];
         if (mark[0].as_text() == name)
             out.push_back({id_of({here.author, here.clock}), position, mark[1]});

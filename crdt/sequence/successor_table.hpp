@@ -16,10 +16,11 @@ class successor_table {
 public:
     // The items from `fresh` on stand for `old`, one by one.
     void add(const item_range& old, item_id fresh);
-    // How many calls of `add` it remembers. The next two forget one of them, which must be there.
+    // How many calls of `add` it remembers.
     [[nodiscard]] std::size_t size() const { return added_.size(); }
+    // Forgets the oldest of them. There must be one.
     void drop_oldest();
-    // See `size`.
+    // The same for the newest.
     void drop_newest();
 
     // These items, their successors, and so on.

@@ -234,10 +234,7 @@ result<void> step_recorder::write_items(core& into, operation&& op) {
     };
     const bool joins = is_format_open_ && std::ranges::equal(step_.parts.back().path, path) &&
                        step_.parts.back().type == type && open().continues_with(change.edit);
-    if (!joins) {
-        finish_format(now);
-        change.edit.begin(items);
-    }
+    if (!joins) finish_format(now);
     if (auto done = into.apply(std::move(op)); !done) return done;
     if (joins) {
         open().join(std::move(change.edit));
