@@ -56,7 +56,7 @@ void add_restoration(const object& one, type_kind kind, std::size_t name_bytes, 
 step_cost cost_of(const step_part& part) {
     step_cost out{sizeof part};
     for (const std::string& name : part.path) {
-        out.memory_bytes += sizeof name + name.size();
+        out.memory_bytes += sizeof(std::string) + name.size();
         out.undo.bytes += name.size();
     }
     if (const auto* changed = std::get_if<value_change>(&part.what)) {

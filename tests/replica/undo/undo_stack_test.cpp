@@ -72,7 +72,7 @@ std::string bracketed(const text_handle& text) {
 BOOST_FIXTURE_TEST_SUITE(undo_stacks, two_editors)
 
 BOOST_AUTO_TEST_CASE(a_later_write_stays_and_the_undo_stops_there) {
-    step([](transaction& t) { t.map("part").put("name", "Leg"); });
+    step([](transaction& t) { (void)t.map("part").put("name", "Leg"); });
     write_x(edits, 1);
     sync();
     write_x(theirs, 2);
@@ -117,9 +117,9 @@ BOOST_AUTO_TEST_CASE(against_a_write_that_has_not_arrived_the_last_writer_wins) 
 
 BOOST_AUTO_TEST_CASE(a_record_that_somebody_has_removed_stays_removed) {
     step([](transaction& t) {
-        t.map("part").put("x", 1);
-        t.map("part").remove_field("name");
-        t.map("part").counter("uses").increment();
+        (void)t.map("part").put("x", 1);
+        (void)t.map("part").remove_field("name");
+        (void)t.map("part").counter("uses").increment();
     });
     sync();
     b->remove("part").value();
@@ -131,7 +131,8 @@ BOOST_AUTO_TEST_CASE(a_record_that_somebody_has_removed_stays_removed) {
 
 BOOST_AUTO_TEST_CASE(a_created_record_stays_if_somebody_has_edited_it) {
     step([](transaction& t) {
-        for (const char* key : {"edited", "plain"}) t.remove_wins_map(key).put({{"name", "Hand"}});
+        for (const char* key : {"edited", "plain"})
+            (void)t.remove_wins_map(key).put({{"name", "Hand"}});
     });
     sync();
     b->map("edited").put("colour", "red").value();
@@ -143,8 +144,8 @@ BOOST_AUTO_TEST_CASE(a_created_record_stays_if_somebody_has_edited_it) {
 BOOST_AUTO_TEST_CASE(a_created_record_stays_with_its_expiry) {
     step([](transaction& t) {
         for (const char* key : {"edited", "persisted"}) {
-            t.map(key).put("x", 1);
-            t.map(key).expire_after(std::chrono::hours(1));
+            (void)t.map(key).put("x", 1);
+            (void)t.map(key).expire_after(std::chrono::hours(1));
         }
     });
     sync();
@@ -157,8 +158,8 @@ BOOST_AUTO_TEST_CASE(a_created_record_stays_with_its_expiry) {
 
 BOOST_AUTO_TEST_CASE(a_replaced_record_does_not_return_once_its_replacement_is_removed) {
     step([](transaction& t) {
-        t.remove("part");
-        t.map("part").put("x", 1);
+        (void)t.remove("part");
+        (void)t.map("part").put("x", 1);
     });
     sync();
     b->remove("part").value();
@@ -171,7 +172,7 @@ BOOST_AUTO_TEST_CASE(nothing_of_an_earlier_record_enters_a_new_one_under_its_key
     for (const char* field : {"name", "role"}) a->map("login").put(field, 1).value();
     a->map("login").expire_after(std::chrono::seconds(1)).value();
     step([](transaction& t) {
-        for (const char* key : {"document", "login"}) t.map(key).remove_field("role");
+        for (const char* key : {"document", "login"}) (void)t.map(key).remove_field("role");
     });
     run_ms(2'000);
     b->remove("document").value();
@@ -184,9 +185,9 @@ BOOST_AUTO_TEST_CASE(nothing_of_an_earlier_record_enters_a_new_one_under_its_key
 }
 
 BOOST_AUTO_TEST_CASE(typing_that_somebody_else_has_written_again_is_reported) {
-    step([](transaction& t) { t.map("part").text("note").append("typo"); });
+    step([](transaction& t) { (void)t.map("part").text("note").append("typo"); });
     sync();
-    theirs.transact("Delete", [](transaction& t) { t.remove("part"); }).value();
+    theirs.transact("Delete", [](transaction& t) { (void)t.remove("part"); }).value();
     theirs.undo().value();
     sync();
     BOOST_TEST((edits.undo()->kept == kept_list{{{"part", "note"}, why::changed}}));
@@ -198,7 +199,7 @@ BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_double_its_counters_and_texts) {
     sync();
     later_apart();
     for (undo_stack* one : {&edits, &theirs}) {
-        one->transact("Delete", [](transaction& t) { t.remove("part"); }).value();
+        one->transact("Delete", [](transaction& t) { (void)t.remove("part"); }).value();
         one->undo().value();
     }
     sync();
@@ -208,8 +209,8 @@ BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_double_its_counters_and_texts) {
 
 BOOST_AUTO_TEST_CASE(an_increment_is_subtracted_unless_somebody_has_replaced_it) {
     step([](transaction& t) {
-        for (const char* key : {"added", "reset"}) t.counter(key).increment(5);
-        t.map("part").lww_register<int>("x").increment(5);
+        for (const char* key : {"added", "reset"}) (void)t.counter(key).increment(5);
+        (void)t.map("part").lww_register<int>("x").increment(5);
     });
     sync();
     b->counter("reset").reset().value();
@@ -229,9 +230,9 @@ BOOST_AUTO_TEST_CASE(an_element_stays_where_somebody_has_edited_or_moved_it) {
     };
     step([](transaction& t) {
         for (const char* id : {"d", "c", "b", "a"})
-            t.list("l").insert_object(0, type_kind::map)->map().put("id", id);
+            (void)t.list("l").insert_object(0, type_kind::map)->map().put("id", id);
     });
-    step([](transaction& t) { t.list("l").move(0, 1); });
+    step([](transaction& t) { (void)t.list("l").move(0, 1); });
     sync();
     b->list("l").move(1, 3).value();
     b->list("l").object_at(1)->map().put("done", true).value();
@@ -241,8 +242,8 @@ BOOST_AUTO_TEST_CASE(an_element_stays_where_somebody_has_edited_or_moved_it) {
 }
 
 BOOST_AUTO_TEST_CASE(an_object_that_was_inserted_empty_is_filled_again) {
-    step([](transaction& t) { t.list("l").insert_object(0, type_kind::map); });
-    step([](transaction& t) { t.list("l").object_at(0)->map().put("id", 1); });
+    step([](transaction& t) { (void)t.list("l").insert_object(0, type_kind::map); });
+    step([](transaction& t) { (void)t.list("l").object_at(0)->map().put("id", 1); });
     for (const bool is_redo : {false, false, true, true})
         BOOST_TEST((is_redo ? edits.redo() : edits.undo())->kept.empty());
     BOOST_TEST((a->list("l").size() == 1U && a->list("l").object_at(0)->map().get<int>("id") == 1));
@@ -251,9 +252,9 @@ BOOST_AUTO_TEST_CASE(an_object_that_was_inserted_empty_is_filled_again) {
 BOOST_AUTO_TEST_CASE(typing_and_cursors_outlive_the_removal_of_their_record) {
     text_handle note = a->map("part").text("note");
     note.append("one three").value();
-    step([](transaction& t) { t.map("part").text("note").insert(4, "two "); });
+    step([](transaction& t) { (void)t.map("part").text("note").insert(4, "two "); });
     const text_anchor cursor = note.anchor(10).value();
-    step([](transaction& t) { t.remove("part"); });
+    step([](transaction& t) { (void)t.remove("part"); });
     edits.undo().value();
     BOOST_TEST((note.str() == "one two three" && edits.index(note, cursor) == 10U));
     edits.undo().value();
@@ -262,7 +263,7 @@ BOOST_AUTO_TEST_CASE(typing_and_cursors_outlive_the_removal_of_their_record) {
 
 BOOST_AUTO_TEST_CASE(an_undone_format_leaves_later_formats_and_nothing_else) {
     a->text("t").append("one two three four").value();
-    step([](transaction& t) { t.text("t").format(0, 13, "bold", true); });
+    step([](transaction& t) { (void)t.text("t").format(0, 13, "bold", true); });
     sync();
     b->text("t").format(4, 3, "bold", "very").value();
     sync();
@@ -274,12 +275,12 @@ BOOST_AUTO_TEST_CASE(an_undone_format_leaves_later_formats_and_nothing_else) {
 
 BOOST_AUTO_TEST_CASE(a_whole_undo_writes_nothing_if_a_part_would_stay) {
     step([](transaction& t) {
-        t.map("part").put("x", 1);
-        t.text("t").append("abc");
+        (void)t.map("part").put("x", 1);
+        (void)t.text("t").append("abc");
     });
     step([](transaction& t) {
-        t.text("t").erase(1);
-        t.map("part").put("x", 2);
+        (void)t.text("t").erase(1);
+        (void)t.map("part").put("x", 2);
     });
     write_x(theirs, 3);
     later_apart();
@@ -319,14 +320,15 @@ BOOST_AUTO_TEST_CASE(a_group_is_one_step_with_the_first_and_the_last_value) {
 
 BOOST_AUTO_TEST_CASE(what_cannot_be_undone_is_refused_before_it_is_written) {
     a->bounded_counter("stock").create_at_least(0, 5).value();
-    BOOST_TEST((refusal([](transaction& t) { t.bounded_counter("stock").decrement(); }) ==
+    BOOST_TEST((refusal([](transaction& t) { (void)t.bounded_counter("stock").decrement(); }) ==
                 errc::wrong_type));
-    BOOST_TEST(
-        (refusal([](transaction& t) { t.grow_set<int>("seen").add(1); }) == errc::wrong_type));
-    BOOST_TEST((refusal([](transaction& t) { t.map("part").grow_counter("n").increment(); }) ==
+    BOOST_TEST((refusal([](transaction& t) { (void)t.grow_set<int>("seen").add(1); }) ==
                 errc::wrong_type));
-    BOOST_TEST((refusal([](transaction& t) { t.resolve({}, {}); }) == errc::wrong_type));
-    BOOST_TEST((refusal([](transaction& t) { t.area("other").counter("n").increment(); }) ==
+    BOOST_TEST((refusal([](transaction& t) {
+                    (void)t.map("part").grow_counter("n").increment();
+                }) == errc::wrong_type));
+    BOOST_TEST((refusal([](transaction& t) { (void)t.resolve({}, {}); }) == errc::wrong_type));
+    BOOST_TEST((refusal([](transaction& t) { (void)t.area("other").counter("n").increment(); }) ==
                 errc::invalid_argument));
     BOOST_TEST((refusal([&](transaction&) { (void)edits.undo(); }) == errc::nested_transaction));
     BOOST_TEST((!edits.undo_label() && a->keys()->size() == 2U &&
@@ -339,9 +341,9 @@ BOOST_AUTO_TEST_CASE(old_steps_drop_out_and_a_step_beyond_the_memory_is_refused)
     while (edits.undo()->label) edits.check_invariants();
     BOOST_TEST(x() == 2);
     a->text("t").append(std::string(20'000, 'x')).value();
-    BOOST_TEST((refusal([](transaction& t) { t.remove("t"); }) == errc::over_limit));
+    BOOST_TEST((refusal([](transaction& t) { (void)t.remove("t"); }) == errc::over_limit));
     for (int round = 0; round < 4; ++round)
-        step([](transaction& t) { t.text("t").erase(0, 4'000); });
+        step([](transaction& t) { (void)t.text("t").erase(0, 4'000); });
     for (int round = 0; round < 500; ++round) {
         edits.undo().value();
         edits.redo().value();
@@ -352,14 +354,14 @@ BOOST_AUTO_TEST_CASE(old_steps_drop_out_and_a_step_beyond_the_memory_is_refused)
 }
 
 BOOST_AUTO_TEST_CASE(a_rollback_or_a_full_disk_leaves_the_stack_as_it_was) {
-    step([](transaction& t) { t.text("t").append(std::string(3'000, 'x')); });
-    step([](transaction& t) { t.text("t").erase(0, 2'000); });
+    step([](transaction& t) { (void)t.text("t").append(std::string(3'000, 'x')); });
+    step([](transaction& t) { (void)t.text("t").erase(0, 2'000); });
     write_x(edits, 1);
     edits.undo().value();
     const std::size_t before = edits.memory_bytes();
     auto write_and = [](auto then) {
         return [then](transaction& t) {
-            t.text("t").erase(0);
+            (void)t.text("t").erase(0);
             then(t);
         };
     };
@@ -377,8 +379,9 @@ BOOST_AUTO_TEST_CASE(a_rollback_or_a_full_disk_leaves_the_stack_as_it_was) {
          }());
          ++number)
         run_ms(100);
-    BOOST_TEST((refusal([](transaction& t) { t.text("t").append(std::string(3'000, 'y')); }) ==
-                errc::disk_full));
+    BOOST_TEST((refusal([](transaction& t) {
+                    (void)t.text("t").append(std::string(3'000, 'y'));
+                }) == errc::disk_full));
     BOOST_TEST((edits.undo().error().code == errc::disk_full));
     edits.check_invariants();
     BOOST_TEST((edits.memory_bytes() == before && edits.redo_label() == "x"));
@@ -397,9 +400,9 @@ BOOST_AUTO_TEST_CASE(nothing_returns_that_has_expired) {
     }
     const auto moment = a->map("back").expires_at().value();
     step([](transaction& t) {
-        t.remove("gone");
-        t.remove("back");
-        t.map("edited").remove_field("x");
+        (void)t.remove("gone");
+        (void)t.remove("back");
+        (void)t.map("edited").remove_field("x");
     });
     run_ms(1'500);
     BOOST_TEST((edits.undo()->kept ==
@@ -410,12 +413,12 @@ BOOST_AUTO_TEST_CASE(nothing_returns_that_has_expired) {
 BOOST_AUTO_TEST_CASE(a_reference_whose_file_is_gone_is_reported) {
     const attachment photo{std::string(64, 'a'), 12, "image/png"};
     a->map("part").put("photo", photo.text()).value();
-    step([](transaction& t) { t.remove("part"); });
+    step([](transaction& t) { (void)t.remove("part"); });
     BOOST_TEST(edits.undo()->missing_attachments == std::vector{photo.sha256});
 }
 
 BOOST_AUTO_TEST_CASE(a_reset_clears_the_stack) {
-    step([](transaction& t) { t.text("t").append("mine"); });
+    step([](transaction& t) { (void)t.text("t").append("mine"); });
     sync();
     std::optional<result<reset_summary>> done;
     a->reset({.from = "b"}, [&](result<reset_summary> outcome) { done = std::move(outcome); });
@@ -435,7 +438,7 @@ BOOST_AUTO_TEST_CASE(a_conflict_that_waits_is_kept) {
     world.sync();
     world.b->mv_register<int>("m").set(2).value();
     world.later_apart();
-    world.step([](transaction& t) { t.mv_register<int>("m").set(1); });
+    world.step([](transaction& t) { (void)t.mv_register<int>("m").set(1); });
     world.sync();
     BOOST_TEST((world.edits.undo()->kept == kept_list{{{"m"}, why::conflict}}));
 }
@@ -445,7 +448,7 @@ BOOST_AUTO_TEST_CASE(a_write_that_has_lost_against_the_removal_of_its_record_ret
         {{.key = "*", .how = *parse_resolver("last_writer_wins"), .keeps_removes = true}});
     two_editors::write_x(world.theirs, 2);
     world.later_apart();
-    world.step([](transaction& t) { t.remove("part"); });
+    world.step([](transaction& t) { (void)t.remove("part"); });
     world.sync();
     BOOST_TEST(!world.has("part"));
     BOOST_TEST((world.edits.undo()->kept.empty() && world.x() == 2 &&
@@ -457,7 +460,7 @@ BOOST_AUTO_TEST_CASE(the_removal_of_its_area_clears_a_stack) {
     sim::host& a = world.open("a", {});
     a->area("site").map("k").put("x", 1).value();
     undo_stack edits(a->area("site"));
-    edits.transact("Delete", [](transaction& t) { t.remove("k"); }).value();
+    edits.transact("Delete", [](transaction& t) { (void)t.remove("k"); }).value();
     a->remove_area("site").value();
     BOOST_TEST((!edits.undo()->label && a->areas()->empty()));
 }
@@ -472,9 +475,9 @@ BOOST_AUTO_TEST_CASE(a_step_stays_if_only_its_acknowledgement_times_out) {
     world.run_ms(2'000);
     world.cut("a", "b");
     undo_stack edits(a->area(""));
-    BOOST_TEST(
-        (edits.transact("Count", [](transaction& t) { t.counter("n").increment(); }).error().code ==
-         errc::timed_out));
+    BOOST_TEST((edits.transact("Count", [](transaction& t) { (void)t.counter("n").increment(); })
+                    .error()
+                    .code == errc::timed_out));
     BOOST_TEST((edits.undo().error().code == errc::timed_out && edits.redo_label() == "Count" &&
                 a->counter("n").read() == 0));
 }
@@ -485,29 +488,30 @@ BOOST_AUTO_TEST_CASE(a_device_refuses_what_it_could_not_undo_and_keeps_a_step_wi
     for (int first = 0; first < 12'000; first += 4'000) {
         world.hub->area("site")
             .transact([&](transaction& t) {
-                for (int at = first; at < first + 4'000; ++at) t.set<int>("many").add(at);
+                for (int at = first; at < first + 4'000; ++at) (void)t.set<int>("many").add(at);
             })
             .value();
     }
     sim::device_story::add_in(world.hub, "site");
     world.expect_count(tablet, "site", 1);
     undo_stack edits(tablet->area("site"));
-    BOOST_TEST((edits.transact("Clear", [](transaction& t) { t.remove("many"); }).error().code ==
-                errc::over_limit));
+    BOOST_TEST(
+        (edits.transact("Clear", [](transaction& t) { (void)t.remove("many"); }).error().code ==
+         errc::over_limit));
 
     {
         const undo_group import = edits.group("Import"); // its undo is small, but its redo is not
         int records = 0;
         while (edits.transact("", [&](transaction& t) {
             for (int field = 0; field < 100; ++field)
-                t.map("r" + std::to_string(records)).put(std::to_string(field), 1);
+                (void)t.map("r" + std::to_string(records)).put(std::to_string(field), 1);
         }))
             ++records;
         BOOST_TEST((records > 90 && records < 100));
     }
     BOOST_TEST((edits.undo().has_value() && edits.redo().has_value()));
 
-    edits.transact("Count", [](transaction& t) { t.counter("n").increment(); }).value();
+    edits.transact("Count", [](transaction& t) { (void)t.counter("n").increment(); }).value();
     world.expect_count(world.hub, "site", 2);
     world.grant("tablet", {.read = {"site"}});
     world.run_ms(20'000);
