@@ -60,7 +60,9 @@ class Examples(unittest.TestCase):
         self.assertEqual(self.output("simulator"), ["the shop counts 3"])
 
     def test_history_and_undo(self):
-        self.assertEqual(self.output("history"), ["office wrote job:1", "Call first. ", "planned", "Ada cancelled it"])
+        self.assertEqual(self.output("history"), [
+            "office wrote job:1", "Undo Finish", "planned", "'job:1' field 'state' was changed by somebody else", "0",
+            "Drag", "Ada cancelled it"])
 
     def test_the_inspections_pass_their_own_tests(self):
         self.assertEqual(self.output("inspections_tests"), ["60 runs passed, 0 failed"])
