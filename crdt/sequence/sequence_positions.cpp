@@ -188,12 +188,16 @@ const value* sequence::mark_at(item_id item) const {
 std::vector<sequence::placed_mark> sequence::marks_named(std::string_view name,
                                                          std::span<const item_id> deleted) const {
     std::vector<placed_mark> out;
+    // The run numbers of `deleted` rule out most of the deleted marks at once.
+    std::uint32_t least = UINT32_MAX;
+    for (item_id item : deleted) least = std::min(least, run_with(refer(item)));
     std::uint32_t position = 0;
     for (auto at = order_.first(); marks_ > 0 && at.leaf != none; at = order_.next(at)) {
         const run_entry& here = runs_[order_.at(at)];
         position += here.shown().points;
         if (here.kind != item_kind::mark) continue;
         if (here.deleted) {
+            if (deleted.empty() || order_.at(at) < least) continue;
             const item_id item = id_of({here.author, here.clock});
             if (std::ranges::binary_search(deleted, item)) out.push_back({item, position});
             continue;
