@@ -138,7 +138,7 @@ endif
 library_sources = [wire_schema[1]] # transport/wire.cpp includes the other output
 foreach name : ['base', 'crdt', 'decisions', 'transport', 'transport_asio', 'replica_state', 'replica_history',
     'replica_links', 'replica_cluster', 'replica_core', 'replica_runtime', 'replica_areas',
-    'replica_detours', 'replica_features', 'replica_member', 'replica_api', 'replica_undo',
+    'replica_detours', 'replica_features', 'replica_member', 'replica_api', 'trees', 'replica_undo',
     'recovery_disk', 'recovery', 'archive_objects', 'archive_jobs', 'simulator', 'health', 'find', 'yjs']
   library_sources += unit['library' / name]
 endforeach

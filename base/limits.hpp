@@ -354,6 +354,12 @@ inline constexpr std::int64_t follower_pause_ms = 10;      // between two update
 // Size of the keys that a live result has yet to read. Beyond it the result reads its whole collection
 // again.
 inline constexpr std::size_t touched_keys_bytes_max = 4U << 20U;
+inline constexpr std::size_t tree_nodes_max = 1'000'000; // of one tree of records, with its trash
+inline constexpr std::size_t purge_operations =
+    2'000; // after so many, a purge begins another transaction
+// The outline of a tree stays so long after its last handle, for the next handle; at most so many in an area.
+inline constexpr std::int64_t unused_outline_ms = 30'000;
+inline constexpr std::size_t unused_outlines_max = 4;
 inline constexpr std::size_t sql_bytes_max = 100'000; // of a query
 inline constexpr std::int64_t sql_ms_max = 10'000;    // the default for one query
 // The default memory for one query, with its answer.

@@ -11,7 +11,7 @@ bench_support = static_library('bench_support',
   dependencies: [weft, benchmark_dep], include_directories: root, build_by_default: false)
 foreach name : ['types', 'codec', 'log', 'sync', 'latency', 'memory', 'restart', 'snapshot', 'conflicts', 'topologies',
     'archive', 'failover', 'frozen', 'text', 'threads', 'values', 'areas',
-    'presence', 'encryption', 'devices', 'attachments', 'undo'] + (sqlite.found() ? ['find'] : [])
+    'presence', 'encryption', 'devices', 'attachments', 'undo', 'trees'] + (sqlite.found() ? ['find'] : [])
   # They allocate as the program `weft` does. Only what a key takes is measured with the allocator of most
   # applications, the C library's.
   program = executable('bench_' + name, name + '.cpp', link_whole: bench_support,

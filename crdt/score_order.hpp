@@ -43,6 +43,16 @@ public:
         auto [number, at] = find(is_before);
         return members_before(number) + at;
     }
+    // Visits the members from the first for which `is_before` is false, until `visit` returns false.
+    template <class IsBefore, class Visit>
+    void for_each_from(IsBefore is_before, Visit visit) const {
+        if (size_ == 0) return;
+        for (auto [number, at] = find(is_before); number < pages_->all.size(); ++number, at = 0) {
+            for (const page& from = *pages_->all[number]; at < from.size(); ++at) {
+                if (!visit(from[at])) return;
+            }
+        }
+    }
     // How many members come before that one. `name` is as member_name gives it.
     [[nodiscard]] std::size_t rank_of(double score, std::string_view name) const;
     // The members with ranks from `first` on, up to and without `end`.

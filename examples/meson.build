@@ -1,7 +1,7 @@
 # One idea each, whole programs; tests/examples/examples_test.py runs them and reads what they print.
 example_programs = []
 example_needs = [weft, precompiled['program']]
-foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'own_line']
+foreach name : ['chat', 'conflicts', 'counter', 'inventory', 'notes', 'own_line', 'scene']
   example_programs += executable('example_' + name, name + '.cpp',
     dependencies: example_needs, override_options: without_work)
 endforeach

@@ -264,7 +264,6 @@ result<page_end> matches::end_of_page(const frozen_state& state) {
 void matches::show(const frozen_state& state) {
     if (stale_.empty() && !all_stale_) return;
     std::ranges::sort(stale_);
-    const keyspace& objects = state.view().objects;
     unreadable_.clear();
     shown_rows rows;
     auto old = shown_->begin();
@@ -283,11 +282,7 @@ void matches::show(const frozen_state& state) {
         }
         shown_row& row =
             rows.emplace_back(shown_row{at->key, stays ? old->content : state_digest()});
-        if (stays || !is_live_) continue;
-        const read_scope pins(objects);
-        row.content = weigh({}, *objects.root_of(key).find({key, of_map})).digest;
-        // Other rules give the same writes other values.
-        row.content.words[0] ^= state.view().conflicts.hash_of_readings(objects, key);
+        if (!stays && is_live_) row.content = content_digest(state, key);
     }
     shown_ = std::make_shared<const shown_rows>(std::move(rows));
     stale_.clear();

@@ -53,6 +53,15 @@ private:
 
 } // namespace
 
+state_digest content_digest(const frozen_state& state, std::string_view key) {
+    const state_view now = state.view();
+    const read_scope pins(now.objects);
+    state_digest out = weigh({}, *now.objects.root_of(key).find({key, {type_kind::map}})).digest;
+    // Other rules give the same writes other values.
+    out.words[0] ^= now.conflicts.hash_of_readings(now.objects, key);
+    return out;
+}
+
 std::string_view to_string(live_change::kind what) {
     switch (what) {
         case live_change::kind::inserted: return "inserted";

@@ -14,6 +14,9 @@ struct shown_row {
 };
 using shown_rows = std::vector<shown_row>; // in the order of rank_less
 
+// Differs when readers see other content in the map `key`, which must exist. O(size of the map).
+[[nodiscard]] state_digest content_digest(const frozen_state& state, std::string_view key);
+
 // The steps that turn `before` into `now`: first the removals, then the rest from the top. Their `object` is
 // not set.
 //

@@ -34,7 +34,7 @@ programs = {
 foreach folder : ['base', 'clock', 'resolve', 'election', 'topology', 'transport', 'health', 'server', 'records',
     'replica', 'replica/api', 'replica/areas', 'replica/cluster', 'replica/history', 'replica/links',
     'replica/detours', 'replica/presence', 'replica/primary', 'replica/runtime', 'replica/state',
-    'replica/undo']
+    'replica/trees', 'replica/undo']
   programs += {folder: unit['tests' / folder.underscorify()]}
 endforeach
 if on_windows
@@ -73,7 +73,7 @@ foreach folder, sources : programs
       args: ['--color_output=no', '--log_level=test_suite',
         '--run_test=!' + (name == 'records' ? 'record_model' : 'finding_in_packed_keys,lists_on_a_screen')])
   endif
-  if name == 'replica_undo'
+  if name in ['replica_trees', 'replica_undo']
     test(name + '_packed', program, env: {'WEFT_CACHE_BYTES': '0'}, timeout: 2400, suite: [name, 'compiled', 'replica'],
       args: ['--color_output=no', '--log_level=test_suite'])
   endif

@@ -57,7 +57,7 @@ for folder in ("include/weft", "tests", "bench", "examples"):
 # The folders of replica/, lowest first; "." is the core itself. A folder includes only those before it.
 ENGINE_FOLDERS = ["types", "state", "difference", "storage", "step", "history", "presence", "links", "cluster",
                   "primary", "afresh", ".", "runtime", "areas", "detours", "attachments", "devices", "resets",
-                  "member", "structs", "api", "undo"]
+                  "member", "structs", "api", "trees", "undo"]
 # The exceptions: the headers of higher folders that a folder may include.
 UPWARDS = {
     # An open area is a replica. The glance at a device's core says why members refuse it.

@@ -20,6 +20,7 @@
 #include "crdt/value.hpp"
 #include "find/collection.hpp"
 #include "find/sql.hpp"
+#include "find/tree.hpp"
 #include "find/typed_rules.hpp"
 #include "find/yjs.hpp"
 #include "health/health.hpp"

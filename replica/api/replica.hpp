@@ -1,6 +1,7 @@
 #pragma once
 #include "base/duration.hpp"
-#include "replica/api/commit.hpp" // IWYU pragma: export
+#include "replica/api/commit.hpp"        // IWYU pragma: export
+#include "replica/api/finding_types.hpp" // IWYU pragma: export
 #include "replica/api/frozen_state.hpp"
 #include "replica/api/presence_handle.hpp"
 #include "replica/api/scoped_subscription.hpp"
@@ -28,16 +29,11 @@
 
 namespace weft {
 
-class call_gate;
 class core;
 class driver;
 class elector;
 struct catalogue_write;
 struct primary_request;
-template <has_fields Struct>
-class collection_handle; // find/collection.hpp
-struct sql_answer;       // find/sql.hpp
-struct sql_options;
 
 // One copy of the keyspace, running: it logs, syncs and talks to its peers. Made by open_replica
 // (recovery/open_replica.hpp). As a scope it gives handles on its objects.
@@ -270,6 +266,9 @@ public:
     // The same with documents: a removed object stays removed, whatever others change in it meanwhile.
     template <has_fields Struct>
     [[nodiscard]] collection_handle<Struct> documents(std::string prefix) const;
+    // The same documents as a tree whose nodes can move: find/tree.hpp.
+    template <has_fields Struct>
+    [[nodiscard]] tree_handle<Struct> tree(std::string prefix) const;
     // An index orders the keys with that prefix by one field, at every member that holds this area. Each
     // member builds it in the background, and `status` says when it is ready. An index changes no answer.
     // add_index does nothing if the index exists; remove_index is not_found if it does not.
@@ -641,6 +640,7 @@ private:
     friend class presence_handle;
     friend class scoped_subscription;
     friend class touch_feed;
+    friend class tree_access;
     friend class weak_replica;
     void warn(const char* event, const std::string& subject,
               const std::string& text) const override;

@@ -45,6 +45,10 @@ void touch_feed::warn(replica& of, const std::optional<element_fragment>& left_o
     struct_codec::report(of, left_out);
 }
 
+void touch_feed::warn_of_tree(replica& of, const std::string& prefix, const error& why) {
+    of.warn("tree.unreadable", "the changes of the tree of '" + prefix + "' wait", why.detail);
+}
+
 bool touch_feed::is_inside_call(replica& of) {
     return of.engine().inside() || driver::entered_area() != nullptr;
 }

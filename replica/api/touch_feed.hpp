@@ -34,6 +34,8 @@ public:
     // Reports the event `collection.unreadable`, but not often.
     static void warn(replica& of, const std::string& prefix, const unreadable_object& left_out);
     static void warn(replica& of, const std::optional<element_fragment>& left_out);
+    // Reports the event `tree.unreadable`, but not often.
+    static void warn_of_tree(replica& of, const std::string& prefix, const error& why);
     // Whether this thread is inside a transaction or a read of that replica, or of any area.
     [[nodiscard]] static bool is_inside_call(replica& of);
     // Inside a subscriber's callback: whether its subscription, or all events of the replica, have ended.

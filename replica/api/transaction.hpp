@@ -12,6 +12,7 @@ namespace weft {
 
 class core;
 class transaction;
+struct node_move;
 
 // The parts of one transaction in several areas.
 struct joint_transaction {
@@ -24,6 +25,8 @@ public:
     virtual ~write_observer() = default;
     // Applies the operation to `into`, or refuses it.
     virtual result<void> write(core& into, operation&& op) = 0;
+    // A node of a tree was placed, by writes that did not pass `write`.
+    virtual void on_move(core& in, std::string_view key, node_move&& move) = 0;
     // The change has ended, and the replica is still locked.
     virtual void on_commit() = 0;
 };
@@ -84,6 +87,9 @@ public:
 
 private:
     friend class replica; // for `together`
+    friend class tree_access;
+    friend class tree_editor;
+    friend class tree_nodes;
     friend class undo_stack;
     result<void> write(operation&& op) override;
     result<void> together(const std::function<result<void>(store_access&)>& what) override;

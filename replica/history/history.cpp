@@ -239,6 +239,7 @@ open_change::made history::end_part(joint_part of) {
 // Destructors call this. After a failed read nobody reads the state again, so it stays as it is.
 void history::roll_back_change() {
     if (options_.blocks && options_.blocks->folder()->has_failed()) return;
+    if (followers& all = subscribers_.following(); !all.empty()) all.note_roll_back(own_.undo());
     if (!run_replica_task([this] { own_.roll_back(state_); })) return;
     if (!own_.has_pending()) readers_.clear_pending();
     readers_.open();

@@ -37,6 +37,7 @@ public:
     // With `lists` the change keeps a list of what it does, for subscribers.
     void begin(hlc stamp, const version_vector& applied, bool lists);
     [[nodiscard]] bool is_open() const { return open_; }
+    [[nodiscard]] const undo_log& undo() const { return undo_; }
     [[nodiscard]] made so_far() const { return {{self_, first_}, next_counter_, stamp_}; }
     // over_limit if the change cannot take that operation.
     [[nodiscard]] result<void> has_room(const operation& op) const;

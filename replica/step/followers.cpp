@@ -1,6 +1,7 @@
 #include "replica/step/followers.hpp"
 
 #include "base/limits.hpp"
+#include "replica/state/undo_log.hpp"
 
 #include <algorithm>
 #include <array>
@@ -48,7 +49,35 @@ std::shared_ptr<touched_keys> followers::collect(std::string prefix,
 }
 
 std::size_t followers::size() const {
-    return all_.size() - static_cast<std::size_t>(std::ranges::count_if(all_, &follower::is_left));
+    return all_.size() -
+           static_cast<std::size_t>(std::ranges::count_if(all_, &follower::is_left) +
+                                    std::ranges::count_if(outlines_, &shared_outline::is_unused));
+}
+
+void followers::keep_outline(std::string prefix, std::shared_ptr<kept_outline> tree) {
+    auto unused =
+        static_cast<std::size_t>(std::ranges::count_if(outlines_, &shared_outline::is_unused));
+    std::erase_if(outlines_, [&](const shared_outline& one) {
+        return one.is_unused() && unused-- >= limits::unused_outlines_max;
+    });
+    outlines_.push_back({std::move(prefix), std::move(tree)});
+}
+
+std::shared_ptr<kept_outline> followers::find_outline(std::string_view prefix) {
+    const auto found = std::ranges::find(outlines_, prefix, &shared_outline::prefix);
+    if (found == outlines_.end()) return nullptr;
+    found->dropped_at = instant::never();
+    return found->tree;
+}
+
+void followers::drop_unused_outlines(instant now) {
+    std::erase_if(outlines_, [now](const shared_outline& one) { return one.dropped_at <= now; });
+    next_drop_ = instant::never();
+    for (shared_outline& one : outlines_) {
+        if (one.is_unused())
+            one.dropped_at = std::min(one.dropped_at, now.after_ms(limits::unused_outline_ms));
+        next_drop_ = std::min(next_drop_, one.dropped_at);
+    }
 }
 
 void followers::note(std::string_view key, std::string_view field) {
@@ -63,6 +92,10 @@ void followers::note(std::string_view key, std::string_view field) {
     }
 }
 
+void followers::note_roll_back(const undo_log& writes) {
+    for (const undo_step& one : writes.steps) note(writes.name(one.path_at), {});
+}
+
 void followers::note_all() {
     for (follower& one : all_) {
         one.has_news = !one.keys;
@@ -74,8 +107,9 @@ bool followers::has_news() const { return std::ranges::any_of(all_, &follower::h
 
 void followers::tick(step_context& step, bool awaits_state) {
     if (std::exchange(awaited_state_, awaits_state) != awaits_state) note_all();
+    if (!outlines_.empty()) drop_unused_outlines(step.now);
     std::erase_if(all_, std::mem_fn(&follower::is_left));
-    if (step.now < due()) return;
+    if (step.now < next_wake_ || !has_news()) return;
     next_wake_ = step.now.after_ms(limits::follower_pause_ms);
     for (follower& one : all_) {
         if (std::exchange(one.has_news, false))

@@ -3,12 +3,16 @@
 #include "replica/step/step_context.hpp"
 #include "replica/types/subscription.hpp"
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
 namespace weft {
+
+class kept_outline; // replica/trees/kept_outline.hpp
+struct undo_log;
 
 // Keys that changed since their reader took them last. A key may be among them several times.
 class touched_keys {
@@ -37,6 +41,10 @@ public:
     // uses it under the replica's lock. At first all keys count as changed.
     [[nodiscard]] std::shared_ptr<touched_keys> collect(std::string prefix,
                                                         std::vector<std::string> fields);
+    // Shares the outline of a tree, which has called `collect` once. It stays for limits::unused_outline_ms
+    // after its last user, because reading it again takes long.
+    void keep_outline(std::string prefix, std::shared_ptr<kept_outline> tree);
+    [[nodiscard]] std::shared_ptr<kept_outline> find_outline(std::string_view prefix); // or null
     [[nodiscard]] std::size_t size() const; // of those that are still wanted
 
     [[nodiscard]] bool empty() const { return all_.empty(); }
@@ -46,11 +54,15 @@ public:
     }
     // An empty `field` stands for the whole object.
     void note(std::string_view key, std::string_view field);
+    // A reader inside a transaction may have seen the writes that are taken back now.
+    void note_roll_back(const undo_log& writes);
     void note_all();
     [[nodiscard]] bool has_news() const;
 
     void tick(step_context& step, bool awaits_state);
-    [[nodiscard]] instant due() const { return has_news() ? next_wake_ : instant::never(); }
+    [[nodiscard]] instant due() const {
+        return has_news() ? std::min(next_wake_, next_drop_) : next_drop_;
+    }
 
 private:
     struct follower {
@@ -64,7 +76,19 @@ private:
         [[nodiscard]] bool is_left() const { return keys.use_count() == 1; }
     };
 
+    struct shared_outline {
+        std::string prefix;
+        std::shared_ptr<kept_outline> tree;
+        instant dropped_at = instant::never();
+
+        [[nodiscard]] bool is_unused() const { return tree.use_count() == 1; }
+    };
+
+    void drop_unused_outlines(instant now);
+
     std::vector<follower> all_;
+    std::vector<shared_outline> outlines_; // the oldest first
+    instant next_drop_ = instant::never();
     instant next_wake_;
     bool awaited_state_ = false;
 };

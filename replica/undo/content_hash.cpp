@@ -3,6 +3,7 @@
 #include "crdt/sequence/sequence_target.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
+#include "replica/trees/stored_places.hpp"
 
 #include <xxhash.h>
 
@@ -18,6 +19,7 @@ public:
         : conflicts_(conflicts), path_(path.begin(), path.end()) {}
 
     void write(const map_store& around, type_id type, const object& one) {
+        if (type.kind == type_kind::map && path_.size() == 1) write_place(one);
         if (is_container(type.kind)) return write_map(one.as<map_store>());
         if (is_register(type.kind)) {
             summary_.has_siblings = summary_.has_siblings || one.writes()->size() > 1;
@@ -61,9 +63,21 @@ private:
         out_.varint(out_.size() - begin);
     }
 
+    // A node of a tree that has moved back has its parent again, but another rank and other former places.
+    void write_place(const object& record) {
+        const value stored = places_in(record, path_.front(), conflicts_);
+        const std::vector<node_place> places = decode_places(stored);
+        if (!places.empty() && places.front().parent != tree_top) out_.text(places.front().parent);
+        if (places.empty() && stored != value()) encode(out_, stored); // a field of the application
+    }
+
     void write_map(const map_store& map) {
         for (const child_entry& child : map.children()) {
-            if (is_shown(child, path_, &conflicts_)) write_child(map, child, child.key.name());
+            const bool is_place =
+                path_.size() == 1 && child.key.name() == place_field &&
+                (is_register(child.key.type().kind) || child.key.type().kind == type_kind::text);
+            if (!is_place && is_shown(child, path_, &conflicts_))
+                write_child(map, child, child.key.name());
         }
     }
 

@@ -73,6 +73,12 @@ step_cost cost_of(const step_part& part) {
     } else if (const auto* removed = std::get_if<object_removal>(&part.what)) {
         for (const child_entry& one : removed->around.children())
             add_restoration(one.value, one.key.type().kind, 0, out);
+    } else if (const auto* moved = std::get_if<node_move>(&part.what)) {
+        for (const node_place* place : {&moved->before, &moved->after})
+            out.add(cost_of_write(
+                place->parent.size() + (place->position.size() * sizeof(std::int64_t)), 0));
+        out.add(cost_of_write(0));
+        out.undo.bytes *= 2; // the field also has a former place, and ranks
     } else {
         out.add(cost_of_write(0));
     }

@@ -1,6 +1,7 @@
 #pragma once
 #include "crdt/object.hpp"
 #include "crdt/sequence/recorded_edit.hpp"
+#include "replica/trees/node_move.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -71,7 +72,7 @@ struct step_part {
     std::vector<std::string> path;
     type_id type;
     std::variant<value_change, moment_change, number_change, items_change, object_removal,
-                 object_creation>
+                 object_creation, node_move>
         what;
     key_life life = {};
     std::optional<vacancy> left = {};

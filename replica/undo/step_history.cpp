@@ -15,6 +15,25 @@ bool is_register_write(const step_part& part) {
     return changed != nullptr && is_register(part.type.kind) && !changed->after.is_absent();
 }
 
+// Only the last part can be continued: a move between the two may depend on where the node was.
+bool continues_move(const step_part& last, const step_part& part) {
+    const auto* first = std::get_if<node_move>(&last.what);
+    const auto* second = std::get_if<node_move>(&part.what);
+    return first != nullptr && second != nullptr && last.path == part.path &&
+           first->tree == second->tree && first->what == node_move::kind::moved &&
+           second->what == node_move::kind::moved && first->after.is_same_spot(second->before);
+}
+
+// Lets a part end with what a later one has left.
+void take_result(step_part& earlier, step_part&& later) {
+    if (auto* moved = std::get_if<node_move>(&earlier.what)) {
+        moved->after = std::move(std::get<node_move>(later.what).after);
+    } else {
+        std::get<value_change>(earlier.what).after =
+            std::move(std::get<value_change>(later.what).after);
+    }
+}
+
 } // namespace
 
 const recorded_step* step_history::next(bool is_redo) const {
@@ -38,6 +57,8 @@ void step_history::end_group() {
 
 // The write of the group that has left what `part` has found. If somebody wrote in between, both parts stay.
 std::optional<std::size_t> step_history::replaced_by(const step_part& part) const {
+    if (group_ && !done_.back().parts.empty() && continues_move(done_.back().parts.back(), part))
+        return done_.back().parts.size() - 1;
     if (!group_ || !is_register_write(part)) return std::nullopt;
     const auto last = group_->last_writes.find({part.path, part.type});
     if (last == group_->last_writes.end()) return std::nullopt;
@@ -70,12 +91,12 @@ void step_history::join_group(recorded_step&& more) {
     step.cost.add(more.cost);
     for (step_part& part : more.parts) {
         if (const auto earlier = replaced_by(part)) {
-            value& last = std::get<value_change>(step.parts[*earlier].what).after;
+            step_part& kept = step.parts[*earlier];
             const step_cost saved = cost_of(part);
-            const std::size_t old_bytes = last.content_bytes();
-            last = std::move(std::get<value_change>(part.what).after);
+            const std::size_t old_bytes = cost_of(kept).memory_bytes;
+            take_result(kept, std::move(part));
             step.cost.memory_bytes +=
-                last.content_bytes() - old_bytes - saved.memory_bytes; // wraps around
+                cost_of(kept).memory_bytes - old_bytes - saved.memory_bytes; // wraps around
             step.cost.undo.operations -= saved.undo.operations;
             step.cost.undo.bytes -= saved.undo.bytes;
             continue;

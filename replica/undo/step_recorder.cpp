@@ -7,6 +7,7 @@
 #include "replica/undo/part_reading.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace weft {
@@ -278,6 +279,19 @@ result<void> step_recorder::write_removal(core& into, operation&& op) {
     place = step_.parts.insert(place, {owned_path(path), type, std::move(removal), life_});
     note_vacancy(into.view(), path, *place);
     return {};
+}
+
+void step_recorder::on_move(core& in, std::string_view key, node_move&& move) {
+    const path_view path(&key, 1);
+    const type_id type{type_kind::map};
+    const std::array field{key, place_field};
+    if (is_inside_creation(operation_at(field, type_kind::lww_register, action::write))) return;
+    const state_view now = in.view();
+    finish_format(now);
+    const object* node = find_shown(now, path, type);
+    if (node != nullptr && move.what == node_move::kind::inserted)
+        move.content_hash = summary_of(now, path, type, *node).content_hash;
+    step_.parts.push_back({owned_path(path), type, std::move(move), life_of(now, key)});
 }
 
 // The earlier writes of a key live as long as the transaction has said last.

@@ -25,6 +25,7 @@ public:
     const recorded_step& finish(core& of);
 
     result<void> write(core& into, operation&& op) override;
+    void on_move(core& in, std::string_view key, node_move&& move) override;
     void on_commit() override { committed_(std::move(step_)); }
 
 private:

@@ -3,10 +3,13 @@
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/state/attachment_table.hpp"
+#include "replica/trees/kept_outline.hpp"
+#include "replica/trees/tree_editor.hpp"
 #include "replica/undo/content_hash.hpp"
 #include "replica/undo/part_reading.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -92,9 +95,10 @@ bool has_item(const std::vector<item_range>& ranges, item_id item) {
 
 class step_reverser {
 public:
-    step_reverser(const recorded_step& step, store_access& all, step_recorder& recorder,
-                  step_history& history, undo_report& report)
-        : step_(step), all_(all), recorder_(recorder), history_(history), report_(report) {}
+    step_reverser(const recorded_step& step, transaction& open, store_access& all,
+                  step_recorder& recorder, step_history& history, undo_report& report)
+        : step_(step), open_(open), all_(all), recorder_(recorder), history_(history),
+          report_(report) {}
 
     result<void> run() {
         for (auto part = step_.parts.rbegin(); part != step_.parts.rend(); ++part) {
@@ -363,6 +367,47 @@ private:
         return write(action::remove);
     }
 
+    result<void> reverse(const node_move& change) {
+        tree_editor editor(open_, change.tree);
+        const auto read = editor.now();
+        if (!read) return fail(read.error());
+        const std::string_view id = path_[0].substr(change.tree->prefix().size());
+        if (const auto why = why_node_stays(change, **read, id)) return leave(*why);
+        using kind = node_move::kind;
+        const kind inverse = change.what == kind::inserted    ? kind::withdrawn
+                             : change.what == kind::withdrawn ? kind::inserted
+                                                              : kind::moved;
+        return editor.put_back(id, change.before, inverse);
+    }
+
+    [[nodiscard]] std::optional<why_kept>
+    why_node_stays(const node_move& change, const outline& tree, std::string_view id) const {
+        const state_view state = now();
+        const std::array field{path_[0], place_field};
+        const auto open =
+            state.conflicts.conflict_at(state.objects, field, {type_kind::lww_register});
+        if (open && open->waits()) return why_kept::conflict;
+        const bool is_insertion = change.what == node_move::kind::inserted;
+        const node_place present = tree.place_of(id);
+        if (!is_insertion && present.is_same_spot(change.before))
+            return std::nullopt; // such as a move that has yielded
+        if (!present.is_same_spot(change.after))
+            return tree.root_of(id) == tree_trash ? why_kept::removed : why_kept::changed;
+        if (is_insertion) {
+            const object_summary content =
+                summary_of(state, path_, part_->type, *find_shown(state, path_, part_->type));
+            const bool has_other_work = tree.order().has_children(id) || content.has_siblings ||
+                                        content.content_hash != change.content_hash;
+            return has_other_work ? std::optional(why_kept::changed) : std::nullopt;
+        }
+        const std::string& parent = change.before.parent;
+        if (!tree.highest_rank_above(parent, id)) return why_kept::changed;
+        const bool is_gone = parent != tree_top && parent != tree_trash && !tree.contains(parent);
+        if (is_gone || (tree.root_of(parent) == tree_trash && !change.was_in_trash))
+            return why_kept::removed;
+        return std::nullopt;
+    }
+
     result<void> reverse(const object_removal& change) {
         const state_view state = now();
         if (find_shown(state, path_, part_->type) != nullptr) return leave(why_kept::changed);
@@ -420,6 +465,7 @@ private:
     }
 
     const recorded_step& step_;
+    transaction& open_;
     store_access& all_;
     step_recorder& recorder_;
     step_history& history_;
@@ -433,9 +479,9 @@ private:
 
 } // namespace
 
-result<void> reverse_step(const recorded_step& step, store_access& all, step_recorder& recorder,
-                          step_history& history, undo_report& report) {
-    return step_reverser(step, all, recorder, history, report).run();
+result<void> reverse_step(const recorded_step& step, transaction& open, store_access& all,
+                          step_recorder& recorder, step_history& history, undo_report& report) {
+    return step_reverser(step, open, all, recorder, history, report).run();
 }
 
 } // namespace weft

@@ -111,7 +111,7 @@ result<undo_report> undo_stack::take_back(bool is_redo, undo_options options) {
         const recorded_step* step = history.next(is_redo);
         if (step == nullptr) return {};
         report.label = step->label;
-        if (auto done = reverse_step(*step, t, recorder, history, report); !done) return done;
+        if (auto done = reverse_step(*step, t, t, recorder, history, report); !done) return done;
         if (options.whole && !report.kept.empty()) {
             return fail(errc::outdated, "'" + step->label + "' cannot be taken back as a whole: " +
                                             to_string(report.kept.front()) +

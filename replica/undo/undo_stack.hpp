@@ -68,7 +68,7 @@ public:
     // As replica::transact, and records the change as a step with that label. What was undone can no longer
     // be redone then. A transaction that changes nothing is no step.
     //
-    //   wrong_type   it writes a bounded counter or a grow-only type, or resolves a conflict
+    //   wrong_type   it writes a bounded counter or a grow-only type, resolves a conflict, or purges a node
     //   over_limit   its undo or its redo would not fit one change, or undo_limits::bytes_max
     template <class Change>
     result<commit> transact(std::string_view label, Change change) {

@@ -125,6 +125,15 @@ class Examples(unittest.TestCase):
                          ["Meet at the harbour at one.", "Meet at the harbour at noon.", "both have 2 things to buy",
                           'tagged trip: "Boat"', 'tagged trip: "Tax"'])
 
+    def test_two_people_rearrange_one_robot(self):
+        merged = ["  Body", "    Arm", "      Hand", "        Camera"]
+        self.assertEqual(self.output("scene", self.place), [
+            "At first:", "  Body", "    Camera", "    Arm", "      Hand",
+            "Bob's move was the later one, and has yielded:", *merged,
+            "removed part:camera at 0 below part:hand", "removed part:hand at 0 below part:arm",
+            "inserted part:hand at 0 below part:arm", "inserted part:camera at 0 below part:hand",
+            "Ann sees:", *merged])
+
     def test_two_versions_of_a_till_keep_what_the_other_wrote(self):
         self.assertEqual([line.strip() for line in self.output("shop") if line.startswith(" ")], [
             "shop:north order:1 Ada: 2 tea at 350; 1 cake at 420",

@@ -36,6 +36,7 @@ void blocks(byte_view data);     // a block of packed keys, a checkpoint, or a s
 void mdns(byte_view data);       // a packet from the local network
 void links(byte_view data);      // a frame of the map of links
 void detour_frames(byte_view data); // frames of detours, at a relay and at an end
+void places(byte_view data);        // the places of the nodes of a tree
 void yjs(byte_view data);           // an update of an editor
 void admitted(
     byte_view data); // well-formed runs of devices, and the state that the admitted ones make

@@ -14,3 +14,4 @@
 #include "tests/crdt/set_test.cpp"
 #include "tests/crdt/value_test.cpp"
 #include "tests/crdt/formats_test.cpp"
+#include "tests/crdt/tree_test.cpp"

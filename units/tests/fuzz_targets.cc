@@ -15,5 +15,6 @@
 #include "tests/fuzz/sessions.cpp"
 #include "tests/fuzz/stores.cpp"
 #include "tests/fuzz/targets.cpp"
+#include "tests/fuzz/tree_places.cpp"
 #include "tests/fuzz/volumes.cpp"
 #include "tests/fuzz/yjs.cpp"

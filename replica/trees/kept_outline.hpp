@@ -1,0 +1,55 @@
+#pragma once
+#include "base/result.hpp"
+#include "crdt/tree/outline.hpp"
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+namespace weft {
+
+class core;
+class replica;
+class touched_keys;
+struct state_view;
+
+// The outline of one prefix of one area, kept current by the keys that changes and rollbacks touch. All
+// users of that prefix share it. It is guarded by the replica's lock.
+class kept_outline {
+public:
+    // The one that exists, or else a new one that has read nothing yet. Under the lock.
+    [[nodiscard]] static result<std::shared_ptr<kept_outline>> of(core& locked,
+                                                                  const std::string& prefix);
+    kept_outline(std::string prefix, std::shared_ptr<touched_keys> touched)
+        : prefix_(std::move(prefix)), touched_(std::move(touched)) {}
+
+    [[nodiscard]] const std::string& prefix() const { return prefix_; }
+    // The outline of the state, with the writes of the open change. Valid until the next call. Under the
+    // lock. not_here_yet before the first state, and else the errors of read_outline.
+    [[nodiscard]] result<const outline*> now(core& locked);
+    // If `now` would have much to read, this reads it from a frozen state, and so holds up no writer. The
+    // caller must not have the lock.
+    [[nodiscard]] result<void> read_ahead(replica& of);
+
+private:
+    // What has changed since `current_` was read.
+    struct backlog {
+        bool is_all = true;
+        std::vector<std::string> ids = {};
+    };
+
+    void take_touched(core& locked);
+    [[nodiscard]] result<void> read(const state_view& state, const backlog& due,
+                                    outline& into) const;
+
+    const std::string prefix_;
+    std::mutex reading_ahead_; // taken before the replica's lock
+    std::shared_ptr<touched_keys> touched_;
+    outline current_;
+    backlog due_;
+    std::uint64_t takes_ = 0; // how often `due_` was extended
+};
+
+} // namespace weft
