@@ -41,7 +41,8 @@ page_programs = {}
 foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', '../docs/devices.md'],
   'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md'],
   'pending': ['all', '../docs/pending.md'], 'finding': ['first', '../docs/finding.md'],
-  'simulator': ['first', '../docs/simulator.md'], 'history': ['all', '../docs/history.md']}
+  'simulator': ['first', '../docs/simulator.md'], 'history': ['all', '../docs/history.md'],
+  'trees': ['first', '../docs/trees.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
@@ -50,7 +51,8 @@ foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', 
     dependencies: example_needs, override_options: without_work)}
 endforeach
 example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments'],
-  page_programs['pending'], page_programs['finding'], page_programs['simulator'], page_programs['history']]
+  page_programs['pending'], page_programs['finding'], page_programs['simulator'], page_programs['history'],
+  page_programs['trees']]
 
 if get_option('tests')
   test('examples', import('python').find_installation('python3'),

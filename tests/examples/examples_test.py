@@ -227,6 +227,10 @@ class Examples(unittest.TestCase):
     def test_finding(self):
         self.assertEqual(self.output("finding"), ["3 sites", "page: alter Hof; Ölmühle;", "page: Zeche;"])
 
+    def test_trees_of_records(self):
+        for _ in range(2):  # the second run finds the data of the first
+            self.assertEqual(self.output("trees"), ["Body", "  Head", "  Arm", "    Hand", "      Camera"])
+
     def test_readme(self):
         for _ in range(2):  # the second run finds the data of the first
             self.assertEqual(self.output("readme"), ["Fix the old pump today, 45 minutes"])
