@@ -357,11 +357,15 @@ inline constexpr std::size_t touched_keys_bytes_max = 4U << 20U;
 inline constexpr std::size_t tree_nodes_max = 1'000'000; // of one tree of records, with its trash
 inline constexpr std::size_t purge_operations =
     2'000; // after so many, a purge begins another transaction
-// The outline of a tree stays so long after its last handle, for the next handle; at most so many in an area.
+inline constexpr std::size_t settled_nodes_max = 1'000; // that have yielded, by one edit of a tree
+// The outline of a tree stays so long after its last handle, for the next handle.
 inline constexpr std::int64_t unused_outline_ms = 30'000;
-inline constexpr std::size_t unused_outlines_max = 4;
-inline constexpr std::size_t sql_bytes_max = 100'000; // of a query
-inline constexpr std::int64_t sql_ms_max = 10'000;    // the default for one query
+inline constexpr std::size_t unused_outlines_max = 16; // that stay like that, in one area
+// A larger outline is read only if it fits into what is left of the memory budget.
+inline constexpr std::size_t small_outline_bytes = 16U << 20U;
+inline constexpr std::size_t http_tree_nodes_max = 1'000; // in one page of GET /v1/tree
+inline constexpr std::size_t sql_bytes_max = 100'000;     // of a query
+inline constexpr std::int64_t sql_ms_max = 10'000;        // the default for one query
 // The default memory for one query, with its answer.
 inline constexpr std::size_t sql_memory_bytes_max = 256U << 20U;
 inline constexpr std::size_t sql_value_bytes_max = 8U << 20U; // one text or blob in a query

@@ -68,7 +68,8 @@ void scene_of_10000_nodes(benchmark::State& state) {
 
         state.counters["move_us"] =
             microseconds_each(bench::sized(100'000), [&](std::size_t) { move_any(scene, dice); });
-        state.counters["snapshot_kb"] = static_cast<double>(member->snapshot().value().bytes) / 1e3;
+        state.counters["snapshot_kb"] =
+            static_cast<double>(member->snapshot().value().size_bytes) / 1e3;
 
         // No move of `member` has touched this node, so the late one shows.
         const version_vector had = away->freeze()->applied();

@@ -5,6 +5,7 @@
 #include "c_api/objects.hpp"
 #include "c_api/values.hpp"
 #include "crdt/json_array.hpp"
+#include "crdt/tree/node_place.hpp"
 #include "json/text.hpp"
 #include "json/values.hpp"
 
@@ -51,6 +52,7 @@ void retain(transaction& to, std::span<const std::string_view> path, const std::
             if (!kept.contains(one)) gone.push_back(one.as_text() ? value(*one.as_text()) : one);
         });
     });
+    if (kind == type_kind::map && must(place.at.has_place())) std::erase(gone, value(place_field));
     if (gone.empty()) return;
     if (is_set(kind)) return must(place.at.remove_members(gone));
     for (const value& one : gone) {
@@ -89,7 +91,7 @@ void write_list::add(kind what, weft_names path, const weft_value& content, std:
     for (; path != nullptr && path[one.depth] != nullptr; ++one.depth)
         bytes_.append(path[one.depth], std::strlen(path[one.depth]) + 1);
     if (one.depth == 0 && what != kind::area && what != kind::json && what != kind::type &&
-        what != kind::kept && what != kind::attribute)
+        what != kind::node && what != kind::kept && what != kind::attribute)
         misuse("the path is empty: it needs a key");
     if (what == kind::edit && content.kind != WEFT_TEXT) misuse("weft_edit takes a text");
     bool has_bytes = content.kind == WEFT_TEXT || content.kind == WEFT_BYTES;
@@ -108,6 +110,17 @@ void write_list::add(kind what, weft_names path, const weft_value& content, std:
 void write_list::add(weft_names path, record_write record) {
     add(kind::record, path, weft_null(), records_.size());
     records_.push_back(std::move(record));
+}
+
+void write_list::add(node_write edit) {
+    add(kind::node, nullptr, weft_null(), nodes_.size());
+    nodes_.push_back(std::move(edit));
+}
+
+write_list take_writes(weft_batch* batch) {
+    const auto handle = find<batch_handle>(batch);
+    const std::lock_guard hold(handle->mutex);
+    return handle->writes.take();
 }
 
 write_list write_list::take() {
@@ -170,6 +183,8 @@ void write_list::apply_to(transaction& change) const {
             place_below place = place_of(*to, path);
             if (place.is_value) throw json_value_refusal(std::span(path).first(path.size() - 1));
             records_.at(one.at).apply(place.at);
+        } else if (one.what == kind::node) {
+            nodes_.at(one.at).apply(*to);
         } else if (one.what == kind::retain) {
             retain(*to, path, std::exchange(kept, {}), type);
         } else if (!apply_typed(one, path, content, *to)) {
@@ -282,6 +297,30 @@ extern "C" weft_code weft_write(weft_batch* batch, weft_names path, weft_shape* 
     return add_to(batch, [&](write_list& writes) {
         const char* key = path == nullptr || *path == nullptr ? "" : *path;
         writes.add(path, record_write(key, shape, as_read, edited, named, flags));
+    });
+}
+extern "C" weft_code weft_insert_node(weft_batch* batch, const char* prefix, const char* key,
+                                      weft_shape* shape, const weft_value* record, weft_target to) {
+    return add_to(batch, [&](write_list& writes) {
+        node_write edit(node_write::kind::insert, prefix, key, to);
+        if (shape != nullptr || record != nullptr)
+            edit.content.emplace(key, shape, nullptr, record, nullptr, WEFT_DOCUMENT);
+        writes.add(std::move(edit));
+    });
+}
+extern "C" weft_code weft_move_node(weft_batch* batch, const char* prefix, const char* key,
+                                    weft_target to) {
+    return add_to(
+        batch, [&](write_list& writes) { writes.add({node_write::kind::move, prefix, key, to}); });
+}
+extern "C" weft_code weft_remove_node(weft_batch* batch, const char* prefix, const char* key) {
+    return add_to(batch, [&](write_list& writes) {
+        writes.add({node_write::kind::remove, prefix, key, {}});
+    });
+}
+extern "C" weft_code weft_restore_node(weft_batch* batch, const char* prefix, const char* key) {
+    return add_to(batch, [&](write_list& writes) {
+        writes.add({node_write::kind::restore, prefix, key, {}});
     });
 }
 extern "C" weft_code weft_ops(weft_batch* batch, const char* json) {

@@ -1,5 +1,6 @@
 #pragma once
 #include "c_api/handles.hpp"
+#include "c_api/node_write.hpp"
 #include "c_api/records.hpp"
 #include "include/weft/weft.h"
 #include "json/writer.hpp"
@@ -28,12 +29,14 @@ public:
         remove,
         erase,
         json,
-        record
+        record,
+        node
     };
 
     void add(kind what, weft_names path, const weft_value& content, std::uint64_t at = 0,
              std::uint64_t count = 0);
     void add(weft_names path, record_write record);
+    void add(node_write edit);
     [[nodiscard]] bool empty() const { return writes_.empty() && !refused; }
     // The areas that the writes name.
     [[nodiscard]] const std::vector<std::string>& areas() const { return areas_; }
@@ -63,6 +66,7 @@ private:
     std::string bytes_; // each name ends with a 0
     std::vector<std::string> areas_;
     std::vector<record_write> records_; // `at` of a write is its place here
+    std::vector<node_write> nodes_;     // the same
 };
 
 struct batch_handle final : owned {
@@ -70,5 +74,7 @@ struct batch_handle final : owned {
     std::mutex mutex;
     write_list writes;
 };
+// Empties a batch. It is not locked while the replica is: another thread's transaction may use it.
+[[nodiscard]] write_list take_writes(weft_batch* batch);
 
 } // namespace weft::c

@@ -31,7 +31,7 @@ struct running {
     std::mutex mutex; // for the rest
     api routes{*opened};
     std::optional<servers> served;
-    std::map<const void*, std::function<void()>> watches; // what ends each one, by its queue
+    std::map<const void*, std::function<void()>> watches; // what ends each queue and undo stack
 };
 
 // What the handles of a replica and of its areas share. Its end closes the replica.

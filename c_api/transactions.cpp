@@ -27,20 +27,14 @@ void make_change(replica& in, std::vector<std::string> areas, Change change, wef
     std::ranges::sort(areas);
     areas.erase(std::unique(areas.begin(), areas.end()), areas.end());
     std::erase(areas, in.area_name());
-    const bool is_alone = areas.empty();
-    commit made = must(is_alone ? in.transact(change) : in.transact(std::move(areas), change));
-    if (out == nullptr) return;
-    if (is_alone && made.end() <= made.id().counter) made = must(in.last_commit());
-    *out = hand_out_change(std::move(made));
+    if (areas.empty()) return give_change(in, must(in.transact(change)), out);
+    commit made = must(in.transact(std::move(areas), change));
+    if (out != nullptr) *out = hand_out_change(std::move(made));
 }
 
-// The batch is not locked while the replica is: another thread's transaction may use it.
 // An error that is returned leaves an open transaction as it was; one that is thrown fails it.
 result<void> commit_batch(weft_replica* replica, weft_batch* which, weft_change** out) {
-    auto batch = find<batch_handle>(which);
-    std::unique_lock hold(batch->mutex);
-    const write_list writes = batch->writes.take();
-    hold.unlock();
+    const write_list writes = take_writes(which);
     if (transaction* part = open_part(replica)) {
         if (out != nullptr)
             misuse("inside weft_transact a commit gives no change: `out` must be null");
@@ -59,6 +53,26 @@ result<void> commit_batch(weft_replica* replica, weft_batch* which, weft_change*
 }
 
 } // namespace
+
+void give_change(replica& in, commit made, weft_change** out) {
+    if (out == nullptr) return;
+    *out =
+        hand_out_change(made.end() > made.id().counter ? std::move(made) : must(in.last_commit()));
+}
+
+void transaction_body::run(const member& of, weft_replica* replica, transaction& t) {
+    open_transaction now{&of, &t};
+    auto leave = [](open_transaction*) { inside = nullptr; };
+    const std::unique_ptr<open_transaction, decltype(leave)> entered(inside = &now);
+    const std::uint64_t errors = errors_of_thread();
+    const weft_code code = given(function, "the transaction's function")(replica, context);
+    if (now.failure) std::rethrow_exception(now.failure);
+    if (code == WEFT_OK) return;
+    returned = code;
+    throw error{errc::aborted,
+                "the transaction's function returned " + std::to_string(code) +
+                    (errors == errors_of_thread() ? "" : std::string(" after: ") + weft_why())};
+}
 
 bool is_in_transaction() { return inside != nullptr; }
 
@@ -108,28 +122,15 @@ extern "C" weft_code weft_commit(weft_replica* replica, weft_batch* batch, weft_
 extern "C" weft_code weft_transact(weft_replica* replica, weft_names areas,
                                    weft_code (*body)(weft_replica*, void*), void* context,
                                    weft_change** out) {
-    weft_code of_body = WEFT_OK;
-    weft_code code = guarded([&] {
+    transaction_body function{body, context};
+    return function.outcome(guarded([&] {
         replica_call call(replica);
         given(body, "the transaction's function");
         later_frees until_the_end;
-        auto change = [&](transaction& t) {
-            open_transaction now{call.handle->of.get(), &t};
-            auto leave = [](open_transaction*) { inside = nullptr; };
-            std::unique_ptr<open_transaction, decltype(leave)> entered(inside = &now);
-            std::uint64_t errors = errors_of_thread();
-            weft_code returned = body(replica, context);
-            if (now.failure) std::rethrow_exception(now.failure);
-            if (returned == WEFT_OK) return;
-            of_body = returned;
-            throw error{
-                errc::aborted,
-                "the transaction's function returned " + std::to_string(returned) +
-                    (errors == errors_of_thread() ? "" : std::string(" after: ") + weft_why())};
-        };
-        make_change(call.area(), texts_of(areas), change, out);
-    });
-    return of_body != WEFT_OK ? of_body : code;
+        make_change(
+            call.area(), texts_of(areas),
+            [&](transaction& t) { function.run(*call.handle->of, replica, t); }, out);
+    }));
 }
 
 extern "C" weft_code weft_wait(weft_change* change, const char* ack, int64_t timeout_ms) {

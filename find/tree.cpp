@@ -66,12 +66,22 @@ result<std::size_t> tree_nodes::purge_subtree(std::string_view key) const {
 }
 
 result<tree_view> tree_nodes::view() const {
+    if (open_) {
+        if (auto lives = open_->while_open->read([](const state_view&) {}); !lives)
+            return fail(lives.error());
+        return access_->part_of(*open_->which).and_then([&](transaction* part) {
+            return tree_view::of(*part, prefix());
+        });
+    }
     auto now = access_->read();
     if (!now) return fail(now.error());
     return tree_view(std::move(*now), prefix());
 }
 
-tree_feed tree_nodes::feed(bool of_trash) const { return {access_, of_trash}; }
+tree_feed tree_nodes::feed(bool of_trash) const {
+    (void)access_->prepare(); // `take` reports an error
+    return {access_, of_trash};
+}
 
 result<scoped_subscription> tree_nodes::on_change(tree_callback callback) const {
     return follow(false, std::move(callback));

@@ -30,7 +30,7 @@ public:
     tree_nodes(const replica& area, std::string prefix);
 
     // Creates a document, lets `content` write into it, and places it. invalid_argument if the key exists,
-    // also in the trash.
+    // also in the trash, or if `content` writes anything else.
     result<void> insert_with(std::string_view key,
                              const std::function<result<void>(document_handle)>& content,
                              const tree_target& where = at_top()) const;
@@ -40,7 +40,7 @@ public:
     // Moves a node to the trash, with its subtree. Collections and SQL show their records until `purge`.
     result<void> remove(std::string_view key) const;
     // Moves a removed node back to where it was. It goes to the top if that place is gone, and so does an
-    // orphan. Any other node stays where it is.
+    // orphan, or a descendant of either. A node below the top stays where it is.
     result<void> restore(std::string_view key) const;
     // Deletes the records of a node in the trash and of its subtree, and gives their number. A large subtree
     // takes several transactions, leaves first. invalid_argument if the node is not in the trash. A purge is

@@ -1,5 +1,6 @@
 #include "find/tree_view.hpp"
 
+#include "crdt/tree/outline_walk.hpp"
 #include "replica/trees/stored_places.hpp"
 #include "replica/trees/tree_access.hpp"
 
@@ -15,6 +16,14 @@ std::string_view to_string(tree_part part) {
         case tree_part::orphans: return "orphans";
     }
     return {};
+}
+
+result<tree_part> parse_tree_part(std::string_view name) {
+    for (const tree_part one : {tree_part::top, tree_part::trash, tree_part::orphans}) {
+        if (to_string(one) == name) return one;
+    }
+    return fail(errc::invalid_argument, "the part of a tree must be top, trash or orphans, not '" +
+                                            std::string(name) + "'");
 }
 
 struct tree_view::content {
@@ -54,6 +63,12 @@ result<tree_view> tree_view::of(const frozen_state& state, std::string prefix) {
     return tree_view({std::move(*nodes), state}, std::move(prefix));
 }
 
+result<tree_view> tree_view::of(transaction& open, std::string prefix) {
+    auto now = tree_access::read(open, prefix);
+    if (!now) return fail(now.error());
+    return tree_view(std::move(*now), std::move(prefix));
+}
+
 std::size_t tree_view::size() const { return content_->nodes.size(); }
 
 bool tree_view::contains(std::string_view key) const { return content_->entry_of(key).has_value(); }
@@ -89,20 +104,31 @@ std::optional<std::size_t> tree_view::index(std::string_view key) const {
 }
 
 std::vector<tree_row> tree_view::rows(std::string_view key) const {
-    std::vector<tree_row> out;
-    std::vector<std::pair<std::string_view, std::size_t>> left; // the next one is last
-    auto add_children = [&](std::string_view parent, std::size_t depth) {
-        const std::vector<node_entry> all = content_->nodes.order().entries_below(parent);
-        for (auto child = all.rbegin(); child != all.rend(); ++child)
-            left.emplace_back(child->id(), depth);
-    };
-    if (const auto parent = content_->as_parent(key)) add_children(*parent, 0);
-    while (!left.empty()) {
-        const auto [id, depth] = left.back();
-        left.pop_back();
-        out.push_back({content_->prefix + std::string(id), depth});
-        add_children(id, depth + 1);
+    return page({.below = std::string(key)}).value_or(std::vector<tree_row>());
+}
+
+result<std::vector<tree_row>> tree_view::page(const tree_range& asked) const {
+    const outline& nodes = content_->nodes;
+    const auto parent = content_->as_parent(asked.below);
+    if (!parent)
+        return fail(errc::not_found,
+                    "the node '" + asked.below + "' does not exist, or was purged");
+    const tree_part part = asked.below.empty() ? asked.part : tree_part::top;
+    outline_walk walk(nodes,
+                      part == tree_part::orphans
+                          ? std::nullopt
+                          : std::optional(part == tree_part::trash ? tree_trash : *parent),
+                      asked.levels);
+    if (!asked.after.empty()) {
+        const auto last = content_->entry_of(asked.after);
+        if (!last || !walk.skip_through(last->id()))
+            return fail(errc::outdated,
+                        "the node '" + asked.after +
+                            "' has left these rows: begin with the first page again");
     }
+    std::vector<tree_row> out;
+    for (; !walk.is_done() && out.size() < asked.count; walk.advance())
+        out.push_back({content_->prefix + std::string(walk.id()), walk.depth()});
     return out;
 }
 

@@ -11,6 +11,7 @@
 
 namespace weft {
 
+class transaction;
 struct tree_state;
 
 // Where the topmost ancestor of a node stands.
@@ -21,6 +22,8 @@ enum class tree_part : std::uint8_t {
 };
 // "top", "trash" or "orphans".
 [[nodiscard]] std::string_view to_string(tree_part part);
+// The reverse. invalid_argument for any other text.
+[[nodiscard]] result<tree_part> parse_tree_part(std::string_view name);
 
 // One line of a drawn tree.
 struct tree_row {
@@ -28,6 +31,15 @@ struct tree_row {
     std::size_t depth = 0; // 0 for the first level that was asked for
 
     bool operator==(const tree_row&) const = default;
+};
+
+// Which rows tree_view::page gives.
+struct tree_range {
+    tree_part part = tree_part::top;
+    std::string below = {}; // if not empty, the descendants of this node, in whichever part it is
+    std::size_t levels = SIZE_MAX; // 1 gives only the children
+    std::string after = {};        // the last key of the previous page
+    std::size_t count = SIZE_MAX;
 };
 
 // A tree of records as it was at one moment. Each node is in exactly one place: below the top, in the trash,
@@ -41,6 +53,8 @@ public:
     //
     //   over_limit   it has more than limits::tree_nodes_max nodes
     [[nodiscard]] static result<tree_view> of(const frozen_state& state, std::string prefix);
+    // The tree as an open transaction sees it, for a caller without a handle. Errors as tree_nodes::view.
+    [[nodiscard]] static result<tree_view> of(transaction& open, std::string prefix);
 
     // The number of nodes, with the trash and the orphans.
     [[nodiscard]] std::size_t size() const;
@@ -63,6 +77,11 @@ public:
     [[nodiscard]] std::optional<std::size_t> index(std::string_view key) const;
     // All descendants of a node, each in front of its own; by default the whole tree.
     [[nodiscard]] std::vector<tree_row> rows(std::string_view key = {}) const;
+    // Some of these rows, or of those in the trash or among the orphans.
+    //
+    //   not_found   `below` is no node
+    //   outdated    `after` is none of the rows: it was moved since the previous page
+    [[nodiscard]] result<std::vector<tree_row>> page(const tree_range& asked) const;
 
     // The removed nodes, the oldest first. Each keeps its subtree.
     [[nodiscard]] std::vector<std::string> trash() const;

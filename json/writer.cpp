@@ -6,6 +6,7 @@
 #include "json/changed_fields.hpp"
 #include "json/document_put.hpp"
 #include "json/extended.hpp"
+#include "json/tree_operation.hpp"
 #include "json/values.hpp"
 
 #include <algorithm>
@@ -66,6 +67,9 @@ result<void> check_names(std::string_view what, const json::object& operation) {
         {"expect", {"value"}},
         {"expire", {"expires_at_ms"}},
         {"persist", {}},
+        {"place", {"prefix", "below", "before", "after", "index", "value", "as", "key_field"}},
+        {"trash", {"prefix"}},
+        {"restore", {"prefix"}},
     };
     auto found = own_fields.find(what);
     if (found == own_fields.end()) {
@@ -76,6 +80,7 @@ result<void> check_names(std::string_view what, const json::object& operation) {
     std::vector<std::string_view> known = {"op", "key", "field", "type", "document"};
     bool adds = what != "delete" && what != "expect" && what != "transfer" && what != "persist";
     if (adds) known.emplace_back("expire_ms");
+    if (is_tree_operation(what)) known = {"op", "key"};
     known.insert(known.end(), found->second.begin(), found->second.end());
     if (auto good = check_fields(operation, known); !good)
         return bad("\"" + std::string(what) + "\": " + good.error().detail);
@@ -457,6 +462,11 @@ result<json::value> json_writer::apply(const json::value& input) {
     if (auto known = check_names(*what, *operation); !known) return fail(known.error());
     auto key = text_at(*operation, "key");
     if (!key) return fail(key.error());
+    if (is_tree_operation(*what)) {
+        const auto done = apply_tree_operation(change_, *what, *key, *operation,
+                                               [&] { return put_document(*key, *operation); });
+        return done ? result<json::value>() : fail(done.error());
+    }
     auto asked = type_of(*operation);
     if (!asked) return fail(asked.error());
     const json::value* document = operation->if_contains("document");

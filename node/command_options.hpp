@@ -55,6 +55,7 @@ void describe_dr(CLI::App& app, const chosen_command& chosen);
 void describe_areas(CLI::App& app, const chosen_command& chosen);
 void describe_reset(CLI::App& app, const chosen_command& chosen);
 void describe_finding(CLI::App& app, const chosen_command& chosen);
+void describe_trees(CLI::App& app, const chosen_command& chosen);
 void describe_watching(CLI::App& app, const chosen_command& chosen);
 
 // The options of 'serve' for the archive.

@@ -39,6 +39,7 @@ int run(const get_command& args);
 int run(const keys_command& args);
 int run(const sql_command& args);
 int run(const index_command& args);
+int run(const tree_command& args);
 int run(const rules_command& args);
 int run(const export_command& args);
 int run(const watch_command& args);

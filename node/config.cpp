@@ -49,6 +49,7 @@ public:
         auto chosen = [this](std::function<command()> make) { make_ = std::move(make); };
         describe_directory(app_, chosen);
         describe_finding(app_, chosen);
+        describe_trees(app_, chosen);
         describe_watching(app_, chosen);
         describe_areas(app_, chosen);
         describe_reset(app_, chosen);
@@ -586,7 +587,7 @@ void command_line::group_commands() {
                    "stop", "repair", "rekey", "stdio", "completion"});
     group("Read", {"get", "keys", "sql", "index", "watch", "export"});
     group("Write", {"set", "incr", "transfer", "claim", "add", "remove", "insert", "put", "edit",
-                    "convert", "expire", "persist", "delete", "import"});
+                    "convert", "expire", "persist", "delete", "import", "tree"});
     group("Presence and messages", {"presence", "publish", "listen"});
     group("Attachments", {"attach", "attachment", "attachments"});
     group("Areas", {"areas", "hold", "release", "area"});

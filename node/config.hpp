@@ -340,6 +340,23 @@ struct index_command {
     bool json = false;
 };
 
+struct tree_command {
+    enum class what : std::uint8_t { list, insert, move, remove, restore, purge };
+    what asked{};
+    write_options to; // its key may be empty for `list` and `purge`
+    std::string prefix;
+    std::string record = "{}";
+    std::optional<std::string> below;
+    std::optional<std::string> before;
+    std::optional<std::string> after;
+    bool at_top = false;
+    std::optional<std::uint64_t> index;
+    std::optional<std::uint64_t> levels;
+    std::string label;
+    bool json = false;
+    bool yes = false;
+};
+
 struct rules_command {
     std::string dir;
     std::optional<std::string> file; // of rules to store
@@ -557,8 +574,8 @@ using command = std::variant<
     health_command, stop_command, dr_command, secret_command, token_command, reload_command,
     bundle_command, apply_command, insert_command, convert_command, edit_command, hold_command,
     release_command, pending_command, areas_command, area_move_command, area_remove_command,
-    presence_command, publish_command, listen_command, sql_command, index_command, reset_command,
-    void_command, stdio_command, rekey_command, device_command, attach_command,
+    presence_command, publish_command, listen_command, sql_command, index_command, tree_command,
+    reset_command, void_command, stdio_command, rekey_command, device_command, attach_command,
     attachment_get_command, attachments_command, rules_command>;
 
 // Gives the command. If help was asked for (0) or the usage is wrong (1), it prints the text and gives that

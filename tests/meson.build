@@ -98,7 +98,7 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
     'tool_edits', 'starts', 'blocks', 'large_store', 'budget', 'disk',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
-    'encryption', 'lan', 'devices', 'attachments', 'editors']
+    'encryption', 'lan', 'devices', 'attachments', 'editors', 'tree']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])
@@ -135,13 +135,16 @@ test('c', import('python').find_installation(), args: [files('c/c_test.py'), wef
 if python_package.length() > 0
   open_program = executable('open_program', 'python/open_program.cpp',
     dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)
+  tree_program = executable('tree_program', 'python/tree_program.cpp',
+    dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work)
   resolver_programs = [
     executable('resolver_in_cpp', 'python/resolver_in_cpp.cpp',
       dependencies: [weft, precompiled['program']], include_directories: root, override_options: without_work),
     executable('resolver_in_c', 'python/resolver_in_c.c',
       link_with: c_shared, include_directories: include_directories('../include'))]
   test('python', find_program('python/run_pytest'), args: [meson.project_build_root(), c_compiler],
-    depends: [python_package, weft_exe, open_program, resolver_programs], timeout: 1800, suite: 'python')
+    depends: [python_package, weft_exe, open_program, tree_program, resolver_programs],
+    timeout: 1800, suite: 'python')
   if get_option('b_sanitize') == 'none'
     test('transcript', python, args: [files('promise/transcript.py'), meson.project_build_root()],
       depends: [python_package, weft_exe], timeout: 1800, suite: 'promise')

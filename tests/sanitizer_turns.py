@@ -22,7 +22,7 @@ ASAN = {
     "asan-clients": """node_page node_page_records node_bounds node_watch node_commands node_http node_import
         node_answers node_access node_presence node_redis node_redis_clients node_redis_answers node_export node_text
         node_values node_tool_edits node_sql node_terminal node_editors node_embedded command_list c python
-        python_example examples tutorial""",
+        node_tree python_example examples tutorial""",
 }
 WITHOUT_ASAN = {
     "node_memory": "waits until memory is given back, and a sanitizer keeps what was freed",

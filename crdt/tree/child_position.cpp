@@ -1,5 +1,7 @@
 #include "crdt/tree/child_position.hpp"
 
+#include "base/limits.hpp"
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -24,6 +26,12 @@ bool is_storable(const child_position& position, std::size_t bytes_max) {
     return std::ranges::all_of(
                position, [](std::int64_t one) { return -number_end < one && one < number_end; }) &&
            child_position_text(position).size() <= bytes_max;
+}
+
+// A position between two equal ones repeats what their ids begin with, in up to three bytes for each.
+std::size_t bytes_for_ids(child_gap gap) {
+    auto size_of = [](const child_node* one) { return one == nullptr ? 0 : one->id.size(); };
+    return 3 * std::min(limits::key_bytes_max, std::max(size_of(gap.left), size_of(gap.right)));
 }
 
 // The sort keys of the neighbours.
@@ -128,14 +136,17 @@ std::optional<child_position> position_between(child_gap gap, replica_id writer)
     auto out = next_in_series(gap.left, 1, tag, bounds);
     if (!out) out = next_in_series(gap.right, -1, tag, bounds);
     if (!out) out = bounds.new_series(tag);
-    return bounds.holds(*out) && is_storable(*out, position_bytes_max) ? out : std::nullopt;
+    return bounds.holds(*out) && is_storable(*out, position_bytes_max + bytes_for_ids(gap))
+               ? out
+               : std::nullopt;
 }
 
 std::vector<child_position> positions_between(child_gap gap, replica_id writer, std::size_t count) {
     const gap_bounds bounds(gap);
     child_position next = bounds.new_series(tag_of_writer(writer));
     // Half of the limit stays free, or the next insertion would renumber again.
-    if (!bounds.holds(next) || !is_storable(next, position_bytes_max / 2)) return {};
+    if (!bounds.holds(next) || !is_storable(next, (position_bytes_max / 2) + bytes_for_ids(gap)))
+        return {};
     std::vector<child_position> out;
     for (; out.size() < count; next.back() += series_step) out.push_back(next);
     return out;

@@ -14,8 +14,9 @@ namespace weft {
 // before its continuations.
 using child_position = std::vector<std::int64_t>;
 
-inline constexpr std::size_t position_bytes_max = 256;        // of the text that a writer makes
-inline constexpr std::size_t read_position_bytes_max = 1'024; // a longer text is malformed
+// Of the text that a writer makes, beside what it needs to come between two records without places.
+inline constexpr std::size_t position_bytes_max = 256;
+inline constexpr std::size_t read_position_bytes_max = 8'192; // a longer text is malformed
 
 // Numbers in base 36, with dots between them: "0.3f9k2.-10".
 [[nodiscard]] std::string child_position_text(const child_position& position);

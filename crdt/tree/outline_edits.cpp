@@ -1,5 +1,7 @@
 #include "crdt/tree/outline_edits.hpp"
 
+#include "base/limits.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -67,8 +69,10 @@ private:
 
 std::vector<place_write> plan_settling(const outline& tree) {
     std::vector<place_write> out;
-    out.reserve(tree.yielded().size());
-    for (const std::string& id : tree.yielded()) out.push_back({id, tree.places_of(id)});
+    for (const std::string& id : tree.yielded()) {
+        if (out.size() == limits::settled_nodes_max) break;
+        out.push_back({id, tree.places_of(id)});
+    }
     return out;
 }
 

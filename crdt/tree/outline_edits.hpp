@@ -18,7 +18,8 @@ struct place_write {
 };
 
 // Stores where the yielded nodes stand. Every edit writes this first, because it may open their cycles, and
-// they would then jump to the places that they have lost.
+// they would then jump to the places that they have lost. It takes at most limits::settled_nodes_max, so that
+// no number of cycles can make an edit too large.
 [[nodiscard]] std::vector<place_write> plan_settling(const outline& tree);
 
 // Puts the node `id`, which may be new, at a given position. Nothing if it would be below itself. A move gets

@@ -180,7 +180,7 @@ weft_code weft_format(weft_batch* batch, weft_names path, uint64_t at, uint64_t 
 weft_code weft_insert(weft_batch* batch, weft_names path, uint64_t at, weft_value element);
 // Removes an element of a set, if it is there.
 weft_code weft_remove(weft_batch* batch, weft_names path, weft_value element);
-// Removes all fields of a map, or all elements of a set, except these.
+// Removes all fields of a map, or all elements of a set, except these. A node of a tree keeps its place.
 weft_code weft_retain(weft_batch* batch, weft_names path, const weft_value* kept, size_t count);
 // Removes an object. The commit is WEFT_NOT_FOUND if it is not there.
 weft_code weft_delete(weft_batch* batch, weft_names path);
@@ -309,6 +309,98 @@ weft_code weft_find_sorted(weft_replica* replica, const char* prefix, weft_shape
 weft_code weft_last_write(weft_replica* replica, const char* key, weft_shape* shape,
                           const char* member, const weft_value** out);
 
+// ---- trees of records
+
+// The documents whose keys begin with a prefix, as a tree whose nodes can move: docs/trees.md. Keys are whole
+// keys, and the empty key stands for the top.
+typedef struct weft_tree_view weft_tree_view;
+enum { WEFT_BELOW = 0, WEFT_BEFORE = 1, WEFT_AFTER = 2 };
+// Where a node goes. With WEFT_BELOW, `index` is its index afterwards; UINT64_MAX is the end.
+typedef struct weft_target {
+    int32_t kind;
+    const char* key;
+    uint64_t index;
+} weft_target;
+
+static inline weft_target weft_target_of(int32_t kind, const char* key, uint64_t index) {
+    weft_target out = {kind, key, index};
+    return out;
+}
+static inline weft_target weft_at_top(void) { return weft_target_of(WEFT_BELOW, "", UINT64_MAX); }
+static inline weft_target weft_below(const char* parent) {
+    return weft_target_of(WEFT_BELOW, parent, UINT64_MAX);
+}
+static inline weft_target weft_before(const char* node) {
+    return weft_target_of(WEFT_BEFORE, node, 0);
+}
+static inline weft_target weft_after(const char* node) {
+    return weft_target_of(WEFT_AFTER, node, 0);
+}
+
+// Creates a node with a record, or with null for both `shape` and `record` an empty one. The commit is
+// WEFT_INVALID_ARGUMENT if the key exists, and WEFT_NOT_FOUND if the target is missing or in the trash.
+weft_code weft_insert_node(weft_batch* batch, const char* prefix, const char* key,
+                           weft_shape* shape, const weft_value* record, weft_target to);
+// Moves a node with its subtree. The commit is WEFT_INVALID_ARGUMENT if the target lies in that subtree.
+weft_code weft_move_node(weft_batch* batch, const char* prefix, const char* key, weft_target to);
+// Moves a node to the trash, with its subtree.
+weft_code weft_remove_node(weft_batch* batch, const char* prefix, const char* key);
+// Moves a removed node back to where it was. It goes to the top if that place is gone, as does an orphan.
+weft_code weft_restore_node(weft_batch* batch, const char* prefix, const char* key);
+// Deletes a node of the trash and its subtree for good; with a null `key`, all of the trash. `out` may be
+// null. It gets their number.
+weft_code weft_purge(weft_replica* replica, const char* prefix, const char* key, uint64_t* out);
+
+// The tree as it is now; inside weft_transact, with its writes. A view keeps that state in memory.
+weft_code weft_tree(weft_replica* replica, const char* prefix, weft_tree_view** out);
+// An array of objects with "key" and "depth", each node in front of its descendants, down to so many `levels`
+// (UINT64_MAX: all). They are the nodes below `below`, or with null those of a `part`: "top", "trash" or
+// "orphans". A null `part` is the top.
+weft_code weft_tree_rows(weft_tree_view* view, const char* part, const char* below, uint64_t levels,
+                         const weft_value** out);
+// An object with a node's "parent", "index", "part" and the number of its "children"; null if there is no
+// such node. With a shape it also has the "record", or says why that is "unreadable". The empty key gives the
+// top's "children", the tree's "size", and the keys of the nodes that have "yielded" in a cycle.
+weft_code weft_tree_node(weft_tree_view* view, const char* key, weft_shape* shape,
+                         const weft_value** out);
+
+// ---- undo
+
+// Undo and redo for the changes that are made through it, in one area: docs/history.md. Its steps live in
+// memory. Threads take turns, and no call on a stack is allowed inside a transaction.
+typedef struct weft_undo_stack weft_undo_stack;
+enum {
+    WEFT_WHOLE = 1
+}; // if any part of the step would stay, fail with WEFT_OUTDATED, and write nothing
+
+// Beyond either limit the oldest steps drop out; 0 gives 1,000 steps and 64 MiB. The stack works for as long
+// as the handle `replica` is not freed.
+weft_code weft_undo_stack_new(weft_replica* replica, uint64_t steps_max, uint64_t bytes_max,
+                              weft_undo_stack** out);
+// As weft_commit and weft_transact, and the change becomes a step with that label.
+weft_code weft_commit_step(weft_undo_stack* stack, const char* label, weft_batch* batch,
+                           weft_change** out);
+weft_code weft_transact_step(weft_undo_stack* stack, const char* label,
+                             weft_code (*body)(weft_replica* replica, void* context), void* context,
+                             weft_change** out);
+// The steps between these two calls become one. A group inside another one belongs to the outer one.
+weft_code weft_begin_group(weft_undo_stack* stack, const char* label);
+weft_code weft_end_group(weft_undo_stack* stack);
+// Takes back the newest step, or the newest undo. Both outputs may be null. `report` gets an object with the
+// "label", which is null if there was no step; "missing_attachments"; and the parts that were "kept" because
+// of others, each with "path", "why" and a "text" for people.
+weft_code weft_undo(weft_undo_stack* stack, uint32_t flags, const weft_value** report,
+                    weft_change** out);
+weft_code weft_redo(weft_undo_stack* stack, uint32_t flags, const weft_value** report,
+                    weft_change** out);
+// An object with the labels of the next "undo" and "redo", each null if there is none.
+weft_code weft_undo_labels(weft_undo_stack* stack, const weft_value** out);
+// Forgets all steps.
+weft_code weft_undo_clear(weft_undo_stack* stack);
+// As weft_index. An anchor in deleted text is found again once this stack has restored that text.
+weft_code weft_undo_index(weft_undo_stack* stack, weft_names path, const char* anchor,
+                          uint64_t* out);
+
 // ---- resolvers
 
 // One of several concurrent writes.
@@ -370,6 +462,11 @@ typedef int (*weft_record_check)(void* context, const char* key, const weft_valu
 weft_code weft_live(weft_replica* replica, const char* prefix, weft_shape* shape, const char* query,
                     weft_sort_key key_of, weft_record_check accepts, void* context,
                     weft_queue** out);
+// Follows a tree of records, or its trash. An event comes at first, and then when the tree has changed: an
+// object with the "changes" since the last event. Each has "what", "key", "parent", "at", "from_parent" and
+// "from". With a shape, those that are not "removed" also have "record" or "unreadable".
+weft_code weft_watch_tree(weft_replica* replica, const char* prefix, weft_shape* shape,
+                          int of_trash, weft_queue** out);
 // The replicas that this process opens from now on put their log into this queue, and not on standard error,
 // until the queue ends. An event has "level", "event", "text" and "directory". Not with log_format = 'json'.
 weft_code weft_log(weft_queue** out);
@@ -379,7 +476,7 @@ weft_code weft_when(weft_change* change, const char* ack, int64_t timeout_ms, we
 // WEFT_CLOSED, WEFT_NOT_HELD, or WEFT_OVER_BUDGET after more than 16 MiB of events have waited.
 weft_code weft_next(weft_queue* queue, int64_t timeout_ms, const weft_value** out);
 // A descriptor that is readable while weft_next would not wait. Only poll it; it closes with the queue. That
-// of weft_live is also readable after a change that may turn out not to matter.
+// of weft_live or weft_watch_tree is also readable after a change that may turn out not to matter.
 weft_code weft_descriptor(weft_queue* queue, int* out);
 
 #ifdef __cplusplus

@@ -107,7 +107,7 @@ static bool parse(arguments* to, Py_ssize_t count, const char* format) {
         PyObject* one = to->all[at];
         switch (format[at]) {
             case 'h': to->handle = PyCapsule_GetPointer(one, NULL); break;
-            case 's': to->shape = PyCapsule_GetPointer(one, NULL); break;
+            case 's': to->shape = one == Py_None ? NULL : PyCapsule_GetPointer(one, NULL); break;
             case 'r': tree_from(one, &to->records[records++]); break;
             case 't': to->texts[texts++] = one == Py_None ? NULL : text_from(one); break;
             case 'n': to->names[names++] = names_from(one); break;
@@ -245,10 +245,11 @@ enum {
     write_delete,
     write_record,
     write_format,
+    write_insert_node,
     write_kinds
 };
-static const char* const formats[write_kinds] = {"t",  "t",    "t",   "nv", "ni",     "nv",   "nv",
-                                                 "nV", "niiv", "niv", "n",  "nsrrni", "niitv"};
+static const char* const formats[write_kinds] = {
+    "t", "t", "t", "nv", "ni", "nv", "nv", "nV", "niiv", "niv", "n", "nsrrni", "niitv", "nsrii"};
 
 static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
     weft_names path = a->names[0];
@@ -270,6 +271,10 @@ static weft_code add_parsed(weft_batch* to, long what, const arguments* a) {
             return weft_write(to, path, a->shape,
                               a->records[0].kind == WEFT_NULL ? NULL : &a->records[0],
                               &a->records[1], a->names[1], (uint32_t)a->numbers[0]);
+        case write_insert_node: // the names are the prefix, the key and the target
+            return weft_insert_node(
+                to, path[0], path[1], a->shape, &a->records[0],
+                weft_target_of((int32_t)a->numbers[0], path[2], (uint64_t)a->numbers[1]));
         default: return weft_delete(to, path);
     }
 }
@@ -323,17 +328,24 @@ static weft_code run_body(weft_replica* replica, void* function) {
     return code;
 }
 
-FUNCTION(transact, "hnoo") {
+// With a label, the handle is an undo stack. The last two arguments are the body, and whether to give a change.
+static PyObject* transact(const arguments* a, const char* label) {
     if (keeps_handles)
         return PyObject_CallFunction(raise_error, "sy", "closed", "the program is exiting");
     weft_change* change = NULL;
     weft_change** out = a->all[3] == Py_True ? &change : NULL;
     if (transactions++ > 0 || has_resolvers) release_gil();
     weft_before_wait(release_gil);
-    weft_code code = end_call(weft_transact(a->handle, a->names[0], run_body, a->all[2], out));
+    weft_code code =
+        end_call(label == NULL ? weft_transact(a->handle, a->names[0], run_body, a->all[2], out)
+                               : weft_transact_step(a->handle, label, run_body, a->all[2], out));
     --transactions;
     return PyErr_Occurred() == NULL ? new_handle(code, change, free_at_once) : NULL;
 }
+
+FUNCTION(transact, "hnoo") { return transact(a, NULL); }
+
+FUNCTION(transact_step, "htoo") { return transact(a, a->texts[0]); }
 
 FUNCTION(in_transaction, "") { return PyBool_FromLong(in_transaction); }
 
@@ -528,6 +540,78 @@ FUNCTION(read_attachment, "htti") {
     return nothing(LONG(weft_read_attachment(a->handle, a->texts[0], a->texts[1], a->numbers[0])));
 }
 
+// ---- trees
+
+FUNCTION(purge, "htt") {
+    uint64_t out = 0;
+    weft_code code = LONG(weft_purge(a->handle, a->texts[0], a->texts[1], &out));
+    return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
+}
+
+FUNCTION(tree, "ht") {
+    weft_tree_view* out = NULL;
+    weft_code code = LONG(weft_tree(a->handle, a->texts[0], &out));
+    return new_handle(code, out, free_at_once);
+}
+
+FUNCTION(tree_rows, "htti") {
+    const weft_value* out = NULL;
+    weft_code code =
+        weft_tree_rows(a->handle, a->texts[0], a->texts[1], (uint64_t)a->numbers[0], &out);
+    return new_value(code, out);
+}
+
+FUNCTION(tree_node, "hts") {
+    const weft_value* out = NULL;
+    weft_code code = SHORT(weft_tree_node(a->handle, a->texts[0], a->shape, &out));
+    return new_value(code, out);
+}
+
+FUNCTION(watch_tree, "htsi") {
+    weft_queue* out = NULL;
+    weft_code code =
+        LONG(weft_watch_tree(a->handle, a->texts[0], a->shape, a->numbers[0] != 0, &out));
+    return new_handle(code, out, free_queue);
+}
+
+// ---- undo
+
+FUNCTION(undo_stack, "hii") {
+    weft_undo_stack* out = NULL;
+    weft_code code = LONG(
+        weft_undo_stack_new(a->handle, (uint64_t)a->numbers[0], (uint64_t)a->numbers[1], &out));
+    return new_handle(code, out, free_queue);
+}
+
+FUNCTION(take_back, "hiio") {
+    const weft_value* report = NULL;
+    weft_change* change = NULL;
+    weft_change** out = a->all[3] == Py_True ? &change : NULL;
+    uint32_t flags = a->numbers[1] != 0 ? WEFT_WHOLE : 0;
+    weft_code code =
+        LONG((a->numbers[0] != 0 ? weft_redo : weft_undo)(a->handle, flags, &report, out));
+    if (code != WEFT_OK) return fail(code);
+    return Py_BuildValue("NN", new_value(code, report), new_handle(code, change, free_at_once));
+}
+
+FUNCTION(begin_group, "ht") { return nothing(LONG(weft_begin_group(a->handle, a->texts[0]))); }
+
+FUNCTION(end_group, "h") { return nothing(LONG(weft_end_group(a->handle))); }
+
+FUNCTION(undo_labels, "h") {
+    const weft_value* out = NULL;
+    weft_code code = LONG(weft_undo_labels(a->handle, &out));
+    return new_value(code, out);
+}
+
+FUNCTION(undo_clear, "h") { return nothing(LONG(weft_undo_clear(a->handle))); }
+
+FUNCTION(undo_index, "hnt") {
+    uint64_t out = 0;
+    weft_code code = LONG(weft_undo_index(a->handle, a->names[0], a->texts[0], &out));
+    return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
+}
+
 // ---- events
 
 FUNCTION(watch, "hn") {
@@ -574,7 +658,10 @@ static PyMethodDef functions[] = {
     LISTED(last_write),    LISTED(log),           LISTED(accept_tls),     LISTED(check_resolver),
     LISTED(end_resolvers), LISTED(before_fork),   LISTED(after_fork),     LISTED(count_keys),
     LISTED(live),          LISTED(next_live),     LISTED(parts),          LISTED(anchor),
-    LISTED(index),         {NULL, NULL, 0, NULL},
+    LISTED(index),         LISTED(transact_step), LISTED(purge),          LISTED(tree),
+    LISTED(tree_rows),     LISTED(tree_node),     LISTED(watch_tree),     LISTED(undo_stack),
+    LISTED(take_back),     LISTED(begin_group),   LISTED(end_group),      LISTED(undo_labels),
+    LISTED(undo_clear),    LISTED(undo_index),    {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

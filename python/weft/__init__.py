@@ -23,16 +23,19 @@ from ._query import Condition, Gaps, Page, WriteStamp, collated, folded, search,
 from ._replica import Replica, connect, open
 from ._resolvers import Resolver, Written, check_resolver, resolver
 from ._sql import Connection, Cursor
+from ._tree import Tree, TreeChange, TreeRow, TreeView
+from ._undo import KeptPart, UndoReport, UndoStack
 from ._waiting import Change, Watch
 
 __all__ = ["Area", "Attachment", "Batch", "BoundExceeded", "Change", "Closed", "Collection", "Condition", "Conflict",
            "Connection", "Counter", "Cursor", "DataError", "DatabaseError", "Device", "Difference", "Error",
            "Forbidden", "Formerly", "Gaps", "IntegrityError", "InterfaceError", "InternalError", "InvalidArgument",
-           "Key", "List", "LiveResult", "Locked", "Map", "NotFound", "NotHeld", "NotHereYet", "NotSupportedError",
-           "OperationalError", "Outdated", "Page", "Pending", "ProgrammingError", "Replica", "Resolver", "Set",
-           "Sibling", "Text", "TextPart", "TimedOut", "VoidChange", "Wait", "Warning", "Watch", "Whole",
-           "WriteStamp", "Written", "WrongKey", "WrongType", "check_resolver", "collated", "connect", "folded", "open",
-           "register_converter", "resolver", "search", "where"]
+           "KeptPart", "Key", "List", "LiveResult", "Locked", "Map", "NotFound", "NotHeld", "NotHereYet",
+           "NotSupportedError", "OperationalError", "Outdated", "Page", "Pending", "ProgrammingError", "Replica",
+           "Resolver", "Set", "Sibling", "Text", "TextPart", "TimedOut", "Tree", "TreeChange", "TreeRow", "TreeView",
+           "UndoReport", "UndoStack", "VoidChange", "Wait", "Warning", "Watch", "Whole", "WriteStamp", "Written",
+           "WrongKey", "WrongType", "check_resolver", "collated", "connect", "folded", "open", "register_converter",
+           "resolver", "search", "where"]
 __version__ = _native.set_up(_values.decode, _errors.raise_error)
 
 # The rest of the DB-API (PEP 249).

@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import builtins
 import functools
-import inspect
 import json
 import os
 import time
@@ -22,7 +21,9 @@ from ._devices import VoidChange
 from ._errors import InvalidArgument, NotFound, NotHeld, NotHereYet, TimedOut, in_pythons_words, raise_error
 from ._objects import MISSING, Map, Scope
 from ._sql import Connection, Cursor, stored_form
-from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation
+from ._store import AREA, DELETE, OPS, Pending, Store, checked_ack, operation, plain_call
+from ._tree import Tree
+from ._undo import UndoStack
 from ._values import encode, to_http
 from ._waiting import Change, Watch, acknowledgement, interruptible, milliseconds, wait
 
@@ -120,6 +121,10 @@ class Area(Keys, Map):
         """A collection in which a removed object stays removed, even if another member edits it meanwhile."""
         return Collection(self._store, kind, prefix, True)
 
+    def tree(self, kind: type[T], prefix: str) -> Tree[T]:
+        """The same documents as a tree whose nodes can move (docs/trees.md)."""
+        return Tree(self._store, kind, prefix)
+
     def batch(self, *, ack: str | None = None) -> Batch:
         """Collects writes for one change, in a `with` block."""
         return Batch(self, ack and checked_ack(ack), {})
@@ -129,17 +134,14 @@ class Area(Keys, Map):
 
         Its reads see one state, and its writes are one change. An exception or a refused write rolls all back.
         It holds the locks of this area and of `areas`, so keep it short, and wait for nothing in it."""
-        def body() -> T:
-            result = function(self)
-            if inspect.iscoroutine(result) or inspect.isgenerator(result):
-                result.close()
-                raise TypeError("a transaction takes a plain function: this one would run after its end")
-            return result
-
         names = (areas,) if isinstance(areas, str) else tuple(areas)
         for name in names:
             self.area(name)
-        return self._store.transact(body, names, ack and checked_ack(ack))
+        return self._store.transact(partial(plain_call, function, self), names, ack and checked_ack(ack))
+
+    def undo_stack(self, *, steps_max: int = 1000, bytes_max: int = 64 << 20) -> UndoStack:
+        """A new stack for undo and redo in this area. Beyond either limit, its oldest steps drop out."""
+        return UndoStack(self, self._store, steps_max, bytes_max)
 
     @functools.cached_property
     def _is_top_of_device(self) -> bool:

@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 from . import _native
 from ._errors import InvalidArgument, NotHereYet, WrongType, warn
 from ._fields import Record, Records, record_for
-from ._live import LiveCount, LiveResult, Rows
+from ._live import LiveResult, MadeWatch, Rows
 from ._objects import MISSING, LiveMapping, Map
 from ._query import Condition, Gaps, Order, Page, Query, WriteStamp, field_named
 from ._store import DELETE, RECORD, Store, Write
@@ -160,7 +160,7 @@ class Collection(LiveMapping[T]):
     def live_count(self, *conditions: Condition) -> Watch[int]:
         """The result of `count`, now and whenever it changes."""
         query = json.dumps({**Query(self._record, conditions).parts, "count": True})
-        return LiveCount(_native.live(self._store.handle, self._prefix, _shape_of(self._record, True), query, None),
+        return MadeWatch(_native.live(self._store.handle, self._prefix, _shape_of(self._record, True), query, None),
                          lambda line: int(line["count"]), self._store)
 
     def last_write(self, key: str, field: str) -> WriteStamp | None:

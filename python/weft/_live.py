@@ -41,7 +41,9 @@ class Rows(Generic[T]):
         return True
 
 
-class LiveCount(Watch[int]):
+class MadeWatch(Watch[T]):
+    """A watch whose events are made when they are taken, which may take long."""
+
     def _take(self, queue: object, timeout_ms: int) -> Any:
         return _native.next_live(queue, timeout_ms)
 

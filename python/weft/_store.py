@@ -1,4 +1,5 @@
 """What objects are read and written through: an area, or a batch."""
+import inspect
 import json
 import re
 from collections.abc import Callable
@@ -12,7 +13,7 @@ T = TypeVar("T")
 Path = tuple[str, ...]
 Write = tuple[Any, ...]
 # The kinds of writes, as in module.c.
-AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, RECORD, FORMAT = range(13)
+AREA, TYPE, OPS, SET, INCREMENT, ADD, REMOVE, RETAIN, EDIT, INSERT, DELETE, RECORD, FORMAT, INSERT_NODE = range(14)
 END = -1  # of a text or list
 
 
@@ -36,6 +37,15 @@ def checked_ack(ack: str) -> str:
         raise InvalidArgument(f"ack must be memory, disk, replicated=K or majority, not {ack!r}"
                               + ("" if isinstance(ack, str) else "; give a time as timeout="))
     return ack
+
+
+def plain_call(function: Callable[[Any], T], area: object) -> T:
+    """Calls the function of a transaction."""
+    result = function(area)
+    if inspect.iscoroutine(result) or inspect.isgenerator(result):
+        result.close()
+        raise TypeError("a transaction takes a plain function: this one would run after its end")
+    return result
 
 
 class Store:

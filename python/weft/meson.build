@@ -47,6 +47,8 @@ python_sources = [
   '_sql.py',
   '_store.py',
   '_system.py',
+  '_tree.py',
+  '_undo.py',
   '_values.py',
   '_waiting.py',
   'py.typed',

@@ -190,6 +190,7 @@ result<void> wal::begin_anew(const segment_header& only) {
     added.handle = std::move(*opened);
     segments_.clear();
     segments_.push_back(std::move(added));
+    space_.forget();
     reader_.reset();
     skipped_ = {};
     forget_damage();

@@ -25,6 +25,8 @@ public:
     [[nodiscard]] result<void> give_back(file& of, std::uint64_t end) {
         return left_bytes_ == 0 ? result<void>() : cut(of, end);
     }
+    // The log goes on in another file, and the last one is gone.
+    void forget() { left_bytes_ = 0; }
 
 private:
     std::uint64_t step_bytes_;

@@ -25,7 +25,7 @@ public:
     virtual ~write_observer() = default;
     // Applies the operation to `into`, or refuses it.
     virtual result<void> write(core& into, operation&& op) = 0;
-    // A node of a tree was placed, by writes that did not pass `write`.
+    // A node of a tree is about to be placed, by writes that do not pass `write`. A new one has its content.
     virtual void on_move(core& in, std::string_view key, node_move&& move) = 0;
     // The change has ended, and the replica is still locked.
     virtual void on_commit() = 0;

@@ -3,6 +3,7 @@
 #include "base/reserved_key.hpp"
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/list_edits.hpp"
+#include "crdt/tree/node_place.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -422,6 +423,8 @@ result<std::uint64_t> untyped_handle::convert(type_kind to) const {
         });
         if (!was_read) return was_read;
         for (const std::string& field : fields) {
+            // Two concurrent moves would merge into a text that is no place.
+            if (field == place_field && here.has_place().value_or(false)) continue;
             auto below = here.field(field).convert(to);
             if (!below) return fail(below.error());
             out += *below;

@@ -164,10 +164,13 @@ public:
     result<void>
     look(const std::function<void(const state_view&, std::span<const std::string_view>)>& visitor)
         const;
+    // Whether it is a map that has a place in a tree of records.
+    [[nodiscard]] result<bool> has_place() const;
     // For messages: "'user:42' field 'name'".
     [[nodiscard]] std::string place() const;
 
 private:
+    friend class undo_stack;
     [[nodiscard]] result<type_id>
     choose(const store_access& from, std::span<const type_kind> taking, type_id otherwise) const;
     result<value> add_to(const value& by, std::optional<counter_bound> bound, bool whole) const;

@@ -147,6 +147,16 @@ result<void> untyped_handle::check_record(const member_tree* before, const membe
     return step ? result<void>() : fail(step.error());
 }
 
+result<bool> untyped_handle::has_place() const {
+    bool out = false;
+    auto was_read = look([&](const state_view& now, std::span<const std::string_view> path) {
+        std::optional<unreadable_object> failure;
+        out = stored_fields(now.objects.find(path, {type_kind::map}), path, &now.conflicts, failure)
+                  .has_place();
+    });
+    return was_read ? result<bool>(out) : fail(was_read.error());
+}
+
 result<std::uint64_t> untyped_handle::convert_to_maps() const {
     std::uint64_t out = 0;
     auto done = access_->together([&](store_access& all) -> result<void> {

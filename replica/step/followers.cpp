@@ -70,6 +70,14 @@ std::shared_ptr<kept_outline> followers::find_outline(std::string_view prefix) {
     return found->tree;
 }
 
+std::vector<std::shared_ptr<kept_outline>> followers::outlines_with(std::string_view key) const {
+    std::vector<std::shared_ptr<kept_outline>> out;
+    for (const shared_outline& one : outlines_) {
+        if (key.starts_with(one.prefix)) out.push_back(one.tree);
+    }
+    return out;
+}
+
 void followers::drop_unused_outlines(instant now) {
     std::erase_if(outlines_, [now](const shared_outline& one) { return one.dropped_at <= now; });
     next_drop_ = instant::never();

@@ -45,6 +45,9 @@ public:
     // after its last user, because reading it again takes long.
     void keep_outline(std::string prefix, std::shared_ptr<kept_outline> tree);
     [[nodiscard]] std::shared_ptr<kept_outline> find_outline(std::string_view prefix); // or null
+    // Those whose prefix the key has.
+    [[nodiscard]] std::vector<std::shared_ptr<kept_outline>>
+    outlines_with(std::string_view key) const;
     [[nodiscard]] std::size_t size() const; // of those that are still wanted
 
     [[nodiscard]] bool empty() const { return all_.empty(); }

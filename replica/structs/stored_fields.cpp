@@ -2,6 +2,7 @@
 
 #include "crdt/json_array.hpp"
 #include "crdt/sequence/object_name.hpp"
+#include "crdt/tree/node_place.hpp"
 #include "replica/state/field_value.hpp"
 #include "replica/state/object_content.hpp"
 #include "replica/structs/stored_part.hpp"
@@ -346,6 +347,17 @@ const value* stored_fields::value_of(std::string_view name, former_fields former
     if (former.empty()) return content_of(*newest, made);
     note_stale_former(*newest, name, former);
     return converted(*newest, name, former, made);
+}
+
+bool stored_fields::has_place() const {
+    if (above_ != nullptr || top_.size() != 1) return false;
+    const entry* field = find(place_field);
+    if (field == nullptr ||
+        (field->value.writes() == nullptr && field->key.type().kind != type_kind::text))
+        return false;
+    value made;
+    const value* content = content_of(*field, made);
+    return content != nullptr && !decode_places(*content).empty();
 }
 
 std::vector<value> stored_fields::set(std::string_view name, element_kind preferred) const {

@@ -78,6 +78,9 @@ public:
     // The same place, with the fields of a JSON object; nothing if `content` is none.
     [[nodiscard]] std::optional<stored_fields> opened(const value& content) const;
 
+    // Whether this map is a node of a tree, with a place. Tools that rewrite a whole map leave that field
+    // alone.
+    [[nodiscard]] bool has_place() const;
     // Whether the field is a register that holds null, as imports have them.
     [[nodiscard]] bool is_null(std::string_view name) const;
     // The member's field if that is a map, set, list or multi-value register; else null.

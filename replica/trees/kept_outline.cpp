@@ -15,9 +15,19 @@ result<std::shared_ptr<kept_outline>> kept_outline::of(core& locked, const std::
     if (auto known = all.find_outline(prefix)) return known;
     auto touched = locked.basics.subscribers.collect(prefix, {std::string(place_field)});
     if (!touched) return fail(touched.error());
-    auto fresh = std::make_shared<kept_outline>(prefix, std::move(*touched));
+    auto fresh =
+        std::make_shared<kept_outline>(prefix, std::move(*touched), locked.basics.options.memory);
     all.keep_outline(prefix, fresh);
     return fresh;
+}
+
+std::size_t count_known_children(core& locked, std::string_view key) {
+    std::size_t out = 0;
+    for (const auto& tree : locked.basics.subscribers.following().outlines_with(key)) {
+        if (const auto now = tree->now(locked))
+            out += (*now)->order().child_count(key.substr(tree->prefix().size()));
+    }
+    return out;
 }
 
 void kept_outline::take_touched(core& locked) {
@@ -34,7 +44,7 @@ void kept_outline::take_touched(core& locked) {
 
 result<void> kept_outline::read(const state_view& state, const backlog& due, outline& into) const {
     if (!due.is_all) return read_nodes(state, prefix_, due.ids, into);
-    auto whole = read_outline(state, prefix_);
+    auto whole = read_outline(state, prefix_, {.budget = budget_.get()});
     if (!whole) return fail(whole.error());
     into = std::move(*whole);
     return {};

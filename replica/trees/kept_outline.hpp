@@ -11,6 +11,7 @@
 namespace weft {
 
 class core;
+class memory_budget;
 class replica;
 class touched_keys;
 struct state_view;
@@ -22,8 +23,9 @@ public:
     // The one that exists, or else a new one that has read nothing yet. Under the lock.
     [[nodiscard]] static result<std::shared_ptr<kept_outline>> of(core& locked,
                                                                   const std::string& prefix);
-    kept_outline(std::string prefix, std::shared_ptr<touched_keys> touched)
-        : prefix_(std::move(prefix)), touched_(std::move(touched)) {}
+    kept_outline(std::string prefix, std::shared_ptr<touched_keys> touched,
+                 std::shared_ptr<const memory_budget> budget)
+        : prefix_(std::move(prefix)), budget_(std::move(budget)), touched_(std::move(touched)) {}
 
     [[nodiscard]] const std::string& prefix() const { return prefix_; }
     // The outline of the state, with the writes of the open change. Valid until the next call. Under the
@@ -45,11 +47,15 @@ private:
                                     outline& into) const;
 
     const std::string prefix_;
-    std::mutex reading_ahead_; // taken before the replica's lock
+    const std::shared_ptr<const memory_budget> budget_; // may be null
+    std::mutex reading_ahead_;                          // taken before the replica's lock
     std::shared_ptr<touched_keys> touched_;
     outline current_;
     backlog due_;
     std::uint64_t takes_ = 0; // how often `due_` was extended
 };
+
+// How many nodes stand below that key, which need not exist, in the trees whose outlines are kept.
+[[nodiscard]] std::size_t count_known_children(core& locked, std::string_view key);
 
 } // namespace weft

@@ -21,7 +21,8 @@ struct node_move {
     node_place after;
     kind what = kind::moved;
     bool was_in_trash = false;      // `before` was, so it may be now
-    std::uint64_t content_hash = 0; // of an inserted node
+    bool was_orphan = false;        // the parent of `before` was missing, so it may be now
+    std::uint64_t content_hash = 0; // of an inserted node, without its place
 };
 
 } // namespace weft

@@ -1,10 +1,12 @@
 #include "replica/trees/stored_places.hpp"
 
+#include "base/bytes_text.hpp"
 #include "base/reserved_key.hpp"
 #include "base/unreadable_block.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/structs/stored_fields.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -21,6 +23,20 @@ value places_of_node(const scanned_object& node, const conflict_index& rules) {
     std::optional<object> made;
     return places_in(node.with([](std::string_view field) { return field == place_field; }, made),
                      node.key(), rules);
+}
+
+result<void> check_memory(std::string_view prefix, std::size_t nodes, const memory_budget* budget) {
+    constexpr std::size_t node_bytes = 400; // while it is read; less than half of that stays
+    const std::uint64_t needed = nodes * node_bytes;
+    if (budget == nullptr || needed <= limits::small_outline_bytes) return {};
+    const std::uint64_t left =
+        budget->limit_bytes() - std::min(budget->limit_bytes(), budget->used_bytes());
+    if (needed <= left) return {};
+    return fail(errc::over_budget,
+                "reading the " + std::to_string(nodes) + " nodes of the tree of '" +
+                    std::string(prefix) + "' takes about " + rounded_bytes(needed) + ", and " +
+                    rounded_bytes(left) +
+                    " of the memory budget is left. Raise the budget, or delete records");
 }
 
 } // namespace
@@ -42,10 +58,12 @@ result<void> check_tree_size(std::string_view prefix, std::size_t nodes, std::si
 }
 
 result<outline> read_outline(const state_view& now, std::string_view prefix,
-                             std::size_t nodes_max) try {
+                             outline_limits most) try {
     if (!is_utf8(prefix)) return fail(errc::invalid_argument, "the prefix of a tree is not UTF-8");
     const std::size_t count = count_shown_keys(now, prefix, true);
-    if (auto fits = check_tree_size(prefix, count, nodes_max); !fits) return fail(fits.error());
+    if (auto fits = check_tree_size(prefix, count, most.nodes_max); !fits)
+        return fail(fits.error());
+    if (auto fits = check_memory(prefix, count, most.budget); !fits) return fail(fits.error());
     std::vector<stored_node> nodes;
     nodes.reserve(count);
     for (scan_cursor at(now.objects, prefix, std::string(prefix) + '\xFF'); at; ++at) {

@@ -19,12 +19,12 @@ result<std::shared_ptr<kept_outline>> tree_access::outline_in(core& locked) {
     return found;
 }
 
-// Gives the replica, whose outline then has little left to read under the lock.
 result<std::shared_ptr<replica>> tree_access::prepare() {
     auto open = of_.lock();
-    if (!open || touch_feed::is_inside_call(**open) || !(*open)->check_synced()) return open;
+    if (!open || touch_feed::is_inside_call(**open)) return open;
     const auto kept = (*open)->engine().with_open_core([this](core& c) { return outline_in(c); });
     if (!kept) return fail(kept.error());
+    if (!(*open)->check_synced()) return open;
     if (auto done = (*kept)->read_ahead(**open); !done) return fail(done.error());
     return open;
 }
@@ -58,17 +58,29 @@ result<void> tree_access::write(const edit& change) {
     return made ? result<void>() : fail(made.error());
 }
 
-result<void> tree_access::write(transaction& open, const edit& change) {
+result<tree_state> tree_access::read(transaction& open, const std::string& prefix) {
+    const auto nodes =
+        tree_editor::open(open, prefix).and_then([](tree_editor editor) { return editor.now(); });
+    if (!nodes) return fail(nodes.error());
+    return tree_state{**nodes, replica::frozen(open.core_)};
+}
+
+result<transaction*> tree_access::part_of(transaction& open) const {
     transaction& part = open.area(area_);
-    return part.together([&](store_access&) -> result<void> {
-        const auto area = of_.lock();
-        if (!area) return fail(area.error());
-        if (&(*area)->engine().unlocked_core() != &part.core_)
-            return fail(errc::invalid_argument,
-                        "the tree and the transaction belong to different replicas");
-        const auto kept = outline_in(part.core_);
+    const auto area = of_.lock();
+    if (!area) return fail(area.error());
+    if (&(*area)->engine().unlocked_core() == &part.core_) return &part;
+    return fail(part.failure().value_or(error{
+        errc::invalid_argument, "the tree and the transaction belong to different replicas"}));
+}
+
+result<void> tree_access::write(transaction& open, const edit& change) {
+    const auto part = part_of(open);
+    return (part ? **part : open).together([&](store_access&) -> result<void> {
+        if (!part) return fail(part.error());
+        const auto kept = outline_in((*part)->core_);
         if (!kept) return fail(kept.error());
-        tree_editor editor(part, *kept);
+        tree_editor editor(**part, *kept);
         return change(editor);
     });
 }

@@ -27,8 +27,14 @@ public:
     [[nodiscard]] const weak_replica& of() const { return of_; }
     [[nodiscard]] const std::string& prefix() const { return prefix_; }
 
+    // Gives the replica, whose outline then has little left to read under the lock, and keeps its area open.
+    [[nodiscard]] result<std::shared_ptr<replica>> prepare();
     // `feed`, if given, is taken at the same moment, and only if there is no error.
     [[nodiscard]] result<tree_state> read(touch_feed* feed = nullptr);
+    // The tree of any prefix, with the writes of that transaction.
+    [[nodiscard]] static result<tree_state> read(transaction& open, const std::string& prefix);
+    // The part of a transaction that belongs to this area. An error if it has none.
+    [[nodiscard]] result<transaction*> part_of(transaction& open) const;
     // In a transaction of its own.
     [[nodiscard]] result<void> write(const edit& change);
     // In the part of `open` that belongs to this area. An error fails that transaction.
@@ -36,7 +42,6 @@ public:
 
 private:
     [[nodiscard]] result<std::shared_ptr<kept_outline>> outline_in(core& locked);
-    [[nodiscard]] result<std::shared_ptr<replica>> prepare();
 
     const weak_replica of_;
     const std::string area_;

@@ -1,6 +1,7 @@
 #include "replica/trees/tree_editor.hpp"
 
 #include "replica/core.hpp"
+#include "replica/state/shown_objects.hpp"
 #include "replica/trees/kept_outline.hpp"
 #include "replica/trees/stored_places.hpp"
 
@@ -9,6 +10,34 @@
 #include <utility>
 
 namespace weft {
+namespace {
+
+constexpr const char* only_the_new_node = " inside the function of insert_with, which may write "
+                                          "only the new node: do that after the insertion";
+
+// An undo takes a new node to the trash as a whole, so no other write may hide in its insertion.
+class new_node_guard final : public write_observer {
+public:
+    explicit new_node_guard(std::string_view key) : key_(key) {}
+
+    result<void> write(core& into, operation&& op) override {
+        if (op.path.front() == key_) return into.apply(std::move(op));
+        return fail(errc::invalid_argument, "a write to " + shown(op.path) + only_the_new_node);
+    }
+    void on_move(core& /*in*/, std::string_view /*key*/, node_move&& /*move*/) override {}
+    void on_commit() override {}
+
+private:
+    std::string_view key_;
+};
+
+} // namespace
+
+result<tree_editor> tree_editor::open(transaction& in, const std::string& prefix) {
+    auto kept = kept_outline::of(in.core_, prefix);
+    if (!kept) return fail(kept.error());
+    return tree_editor(in, std::move(*kept));
+}
 
 result<const outline*> tree_editor::now() {
     auto read = tree_->now(t_.core_);
@@ -110,14 +139,16 @@ result<void> tree_editor::store(const place_write& one) {
 }
 
 result<void> tree_editor::write_places(const std::vector<placing>& all,
-                                       const std::function<result<void>()>& first) {
+                                       const node_writer* content) {
+    if (dynamic_cast<new_node_guard*>(t_.observer_) != nullptr)
+        return fail(errc::invalid_argument, std::string("an edit of a tree") + only_the_new_node);
     struct unobserved {
         transaction& t;
         write_observer* observer = std::exchange(t.observer_, nullptr);
         ~unobserved() { t.observer_ = observer; }
     } const writes{t_};
 
-    // `first` may read the tree, so all that needs the outline is done before it.
+    // Both the observer and `content` may read the tree, so all that needs the outline comes first.
     std::vector<place_write> changed = plan_settling(*now_);
     std::vector<std::pair<std::string, node_move>> moves;
     for (const placing& one : all) {
@@ -126,20 +157,33 @@ result<void> tree_editor::write_places(const std::vector<placing>& all,
         node_place old = is_new ? node_place() : now_->place_of(id);
         if (!is_new && old.is_same_spot(one.write.places.front())) continue;
         std::erase_if(changed, [&](const place_write& settled) { return settled.id == id; });
-        if (writes.observer != nullptr) {
-            const bool was_in_trash = now_->root_of(old.parent) == tree_trash;
-            moves.emplace_back(
-                key_of(id),
-                node_move{tree_, std::move(old), one.write.places.front(), one.as, was_in_trash});
-        }
         changed.push_back(one.write);
+        if (writes.observer == nullptr) continue;
+        const std::string_view root = now_->root_of(old.parent);
+        const bool was_in_trash = root == tree_trash;
+        const bool was_orphan = root == old.parent && root != tree_top && root != tree_trash;
+        moves.emplace_back(key_of(id), node_move{tree_, std::move(old), one.write.places.front(),
+                                                 one.as, was_in_trash, was_orphan});
     }
-    if (auto done = first ? first() : result<void>(); !done) return done;
+    if (auto done =
+            content != nullptr ? create(key_of(all.back().write.id), *content) : result<void>();
+        !done)
+        return done;
+    for (auto& [key, move] : moves) writes.observer->on_move(t_.core_, key, std::move(move));
     for (const place_write& one : changed) {
         if (auto done = store(one); !done) return done;
     }
-    for (auto& [key, move] : moves) writes.observer->on_move(t_.core_, key, std::move(move));
     return {};
+}
+
+// The caller restores the transaction's observer.
+result<void> tree_editor::create(const std::string& key, const node_writer& content) {
+    new_node_guard guard(key);
+    t_.observer_ = &guard;
+    auto made = t_.remove_wins_map(key).put({});
+    if (made && content) made = content(t_.remove_wins_map(key));
+    t_.observer_ = nullptr;
+    return made;
 }
 
 result<void> tree_editor::move_to(std::string_view id, const slot& to) {
@@ -161,16 +205,16 @@ result<void> tree_editor::insert(std::string_view key, const tree_target& where,
                              ? " exists in the trash: restore or purge it, or take another key"
                              : " exists already: move it, or take another key"));
     }
+    if (const auto others = shown_types(t_.core_.view(), {&key, 1}); !others.empty())
+        return fail(errc::invalid_argument, "the key " + quoted(*id) + " holds a " +
+                                                to_string(others.front()) + ": take another key");
     if (auto fits = check_tree_size(tree_->prefix(), now_->size() + 1); !fits) return fits;
     const auto to = slot_of(where, *id);
     if (!to) return fail(to.error());
     auto planned = plan(*id, *to);
     if (!planned) return fail(planned.error());
     planned->back().as = node_move::kind::inserted;
-    return write_places(*planned, [&] {
-        auto made = t_.remove_wins_map(key).put({});
-        return made && content ? content(t_.remove_wins_map(key)) : made;
-    });
+    return write_places(*planned, &content);
 }
 
 result<void> tree_editor::move(std::string_view key, const tree_target& where) {

@@ -22,6 +22,8 @@ class tree_editor {
 public:
     tree_editor(transaction& in, std::shared_ptr<kept_outline> tree)
         : t_(in), tree_(std::move(tree)) {}
+    // For callers without a handle. It takes the outline that the replica keeps.
+    [[nodiscard]] static result<tree_editor> open(transaction& in, const std::string& prefix);
 
     // With the writes of the transaction. Valid until the next call.
     [[nodiscard]] result<const outline*> now();
@@ -66,9 +68,10 @@ private:
     [[nodiscard]] result<placing> plan_at(std::string_view id, std::string_view parent,
                                           child_position position) const;
     [[nodiscard]] result<void> move_to(std::string_view id, const slot& to);
-    // Settles the yielded nodes, calls `first`, and writes the places. A new node is the last of them.
+    // Settles the yielded nodes, and writes the places. With `content`, the last of them is of a new node.
     [[nodiscard]] result<void> write_places(const std::vector<placing>& all,
-                                            const std::function<result<void>()>& first = {});
+                                            const node_writer* content = nullptr);
+    [[nodiscard]] result<void> create(const std::string& key, const node_writer& content);
     [[nodiscard]] result<void> store(const place_write& one);
 
     transaction& t_;

@@ -19,7 +19,7 @@ public:
         : conflicts_(conflicts), path_(path.begin(), path.end()) {}
 
     void write(const map_store& around, type_id type, const object& one) {
-        if (type.kind == type_kind::map && path_.size() == 1) write_place(one);
+        if (type.kind == type_kind::map && path_.size() == 1) note_place(one);
         if (is_container(type.kind)) return write_map(one.as<map_store>());
         if (is_register(type.kind)) {
             summary_.has_siblings = summary_.has_siblings || one.writes()->size() > 1;
@@ -64,10 +64,11 @@ private:
     }
 
     // A node of a tree that has moved back has its parent again, but another rank and other former places.
-    void write_place(const object& record) {
+    void note_place(const object& record) {
         const value stored = places_in(record, path_.front(), conflicts_);
         const std::vector<node_place> places = decode_places(stored);
-        if (!places.empty() && places.front().parent != tree_top) out_.text(places.front().parent);
+        if (!places.empty() && places.front().parent != tree_top)
+            summary_.parent = places.front().parent;
         if (places.empty() && stored != value()) encode(out_, stored); // a field of the application
     }
 

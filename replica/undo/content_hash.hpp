@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace weft {
@@ -13,6 +14,8 @@ namespace weft {
 // undo can leave them behind.
 struct object_summary {
     std::uint64_t content_hash = 0;
+    std::string parent =
+        {}; // in a tree of records, unless that is the top. The hash leaves the place out
     bool has_siblings = false;         // a register in it has concurrent values
     std::size_t remove_operations = 1; // about how many its removal takes
 };

@@ -190,6 +190,16 @@ bool step_history::names_object(std::string_view name) const {
     return std::ranges::any_of(done_, has_it) || std::ranges::any_of(undone_, has_it);
 }
 
+std::set<std::string_view> step_history::removed_keys() const {
+    std::set<std::string_view> out;
+    for (const recorded_step& step : done_) {
+        for (const step_part& one : step.parts) {
+            if (one.ends_key()) out.insert(one.path.front());
+        }
+    }
+    return out;
+}
+
 std::size_t step_history::memory_bytes() const {
     return step_bytes_ + (successors_.size() * successor_bytes);
 }

@@ -3,11 +3,11 @@
 #include "crdt/sequence/sequence_edit.hpp"
 #include "replica/core.hpp"
 #include "replica/state/operation_checks.hpp"
+#include "replica/trees/kept_outline.hpp"
 #include "replica/undo/content_hash.hpp"
 #include "replica/undo/part_reading.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace weft {
@@ -146,7 +146,13 @@ void step_recorder::begin_creation(const state_view& now, path_view path, type_i
     finish_format(now);
     finish_creations(now, path); // what they had made is gone again
     open_creations_.emplace(owned_path(path), step_.parts.size());
-    step_.parts.push_back({owned_path(path), type, object_creation(), life_});
+    step_.parts.push_back(
+        {owned_path(path), type, object_creation{.children = children_of(path, type)}, life_});
+}
+
+std::size_t step_recorder::children_of(path_view path, type_id type) const {
+    return path.size() == 1 && type.kind == type_kind::map ? count_known_children(*core_, path[0])
+                                                           : 0;
 }
 
 void step_recorder::finish_creations(const state_view& now, path_view below) {
@@ -163,8 +169,10 @@ void step_recorder::finish_creations(const state_view& now, path_view below) {
             continue;
         }
         const object_summary content = summary_of(now, path, part.type, *there);
-        part.what = object_creation{content.content_hash,
-                                    path.size() == 1 ? now.objects.moment_of(path[0]) : never_ms};
+        auto& made = std::get<object_creation>(part.what);
+        made.content_hash = content.content_hash;
+        made.moment_ms = path.size() == 1 ? now.objects.moment_of(path[0]) : never_ms;
+        made.parent = content.parent;
         step_.cost.undo.operations += content.remove_operations;
         step_.cost.redo.operations +=
             content.remove_operations; // a text that returns takes one more
@@ -284,10 +292,9 @@ result<void> step_recorder::write_removal(core& into, operation&& op) {
 void step_recorder::on_move(core& in, std::string_view key, node_move&& move) {
     const path_view path(&key, 1);
     const type_id type{type_kind::map};
-    const std::array field{key, place_field};
-    if (is_inside_creation(operation_at(field, type_kind::lww_register, action::write))) return;
     const state_view now = in.view();
     finish_format(now);
+    finish_creations(now, path); // their undo comes after that of the move
     const object* node = find_shown(now, path, type);
     if (node != nullptr && move.what == node_move::kind::inserted)
         move.content_hash = summary_of(now, path, type, *node).content_hash;

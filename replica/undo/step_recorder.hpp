@@ -19,6 +19,11 @@ public:
     explicit step_recorder(std::function<void(recorded_step&&)> committed)
         : committed_(std::move(committed)) {}
 
+    // Before the first write.
+    void begin(core& of) { core_ = &of; }
+    // How many nodes of a tree stand below the object at `path`.
+    [[nodiscard]] std::size_t children_of(std::span<const std::string_view> path,
+                                          type_id type) const;
     // The object at `path` is about to be written anew. Its writes become one part.
     void note_creation(const state_view& now, std::span<const std::string_view> path, type_id type);
     // After the last write.
@@ -53,6 +58,7 @@ private:
     void note_last_moments();
 
     std::function<void(recorded_step&&)> committed_;
+    core* core_ = nullptr;
     recorded_step step_;
     // The parts that are object_creations, and have no hash yet.
     std::multimap<std::vector<std::string>, std::size_t, path_less> open_creations_;

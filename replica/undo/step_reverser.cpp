@@ -364,6 +364,9 @@ private:
             path_.size() > 1 || state.objects.moment_of(path_[0]) == change.moment_ms;
         if (content.has_siblings || content.content_hash != change.content_hash || !has_its_expiry)
             return leave(why_kept::changed);
+        if (content.parent != change.parent ||
+            recorder_.children_of(path_, part_->type) > change.children)
+            return leave(why_kept::changed);
         return write(action::remove);
     }
 
@@ -374,10 +377,18 @@ private:
         const std::string_view id = path_[0].substr(change.tree->prefix().size());
         if (const auto why = why_node_stays(change, **read, id)) return leave(*why);
         using kind = node_move::kind;
+        // In the trash it would take the key from the record that an older step has deleted.
+        if (change.what == kind::inserted && is_removed_by_a_step(path_[0]))
+            return write(action::remove);
         const kind inverse = change.what == kind::inserted    ? kind::withdrawn
                              : change.what == kind::withdrawn ? kind::inserted
                                                               : kind::moved;
         return editor.put_back(id, change.before, inverse);
+    }
+
+    [[nodiscard]] bool is_removed_by_a_step(std::string_view key) {
+        if (!removed_keys_) removed_keys_ = history_.removed_keys();
+        return removed_keys_->contains(key);
     }
 
     [[nodiscard]] std::optional<why_kept>
@@ -403,7 +414,8 @@ private:
         const std::string& parent = change.before.parent;
         if (!tree.highest_rank_above(parent, id)) return why_kept::changed;
         const bool is_gone = parent != tree_top && parent != tree_trash && !tree.contains(parent);
-        if (is_gone || (tree.root_of(parent) == tree_trash && !change.was_in_trash))
+        if ((is_gone && !change.was_orphan) ||
+            (tree.root_of(parent) == tree_trash && !change.was_in_trash))
             return why_kept::removed;
         return std::nullopt;
     }
@@ -472,6 +484,7 @@ private:
     undo_report& report_;
     const step_part* part_ = nullptr; // that is taken back
     std::vector<std::string_view> path_;
+    std::optional<std::set<std::string_view>> removed_keys_;
     std::set<std::vector<std::string>> kept_paths_;
     std::map<std::vector<std::string>, why_kept> lost_; // objects that later parts have found gone
     std::set<std::string> references_;                  // to attachments, in what has come back

@@ -58,6 +58,7 @@ struct undo_stack::state {
         if (const dot now = last_removal_of_area(t.core_.data.history.objects());
             std::exchange(area_removal, now) != now)
             history->clear();
+        recorder.begin(t.core_);
         t.observer_ = &recorder;
     }
 
@@ -147,6 +148,11 @@ result<std::size_t> undo_stack::index(const sequence_handle& in, text_anchor anc
     const successor_table* successors =
         state_->history->successors_of(owned_path(object_path::parts(in.path_)), in.type_);
     return in.index(successors == nullptr ? anchor : successors->follow(anchor));
+}
+
+result<std::size_t> undo_stack::index(const untyped_handle& in, text_anchor anchor) const {
+    const auto items = in.text_or_list(true);
+    return items ? index(*items, anchor) : fail(items.error());
 }
 
 } // namespace weft

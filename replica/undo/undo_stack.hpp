@@ -101,6 +101,8 @@ public:
 
     // As sequence_handle::index. An anchor in deleted text is found again once this stack has restored it.
     [[nodiscard]] result<std::size_t> index(const sequence_handle& in, text_anchor anchor) const;
+    // The same for a text or list whose type is known only at run time.
+    [[nodiscard]] result<std::size_t> index(const untyped_handle& in, text_anchor anchor) const;
     // About the memory that the steps take.
     [[nodiscard]] std::size_t memory_bytes() const;
     // For tests.

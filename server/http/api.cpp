@@ -19,6 +19,7 @@
 #include "server/http/sql_api.hpp"
 #include "server/http/status_json.hpp"
 #include "server/http/text_reading.hpp"
+#include "server/http/tree_api.hpp"
 #include "server/listen_places.hpp"
 
 #include <algorithm>
@@ -188,7 +189,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
         return reply(refusal(
             404, {errc::not_found,
                   "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                  "watch, yjs/KEY, sql, tables, indexes, import, snapshot, compact, backup, "
+                  "watch, tree, tree/KEY, yjs/KEY, sql, tables, indexes, import, snapshot, "
+                  "compact, backup, "
                   "revert, verify, "
                   "claim, reset, void, pending, pending/keys, conflicts, "
                   "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
@@ -228,6 +230,9 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return reply(answer_sql(area_of(request), request, queries_.get_token(), sql_turns_));
     if (path[1] == "yjs") return reply(answer_yjs(area_of(request), request));
     if (path[1] == "tables") return reply(answer_tables(area_of(request), request));
+    if (path[1] == "tree" && request.method == "GET")
+        return reply(answer_tree(area_of(request), request));
+    if (path[1] == "tree") return purge(request, reply);
     if (path[1] == "rules") return answer_rules(request, reply);
     if (path[1] == "indexes") return indexes(request, reply);
     if (path[1] == "pending") return answer_pending(area_of(request), request, reply);
@@ -574,123 +579,6 @@ void api::claim(const http_request& request, const reply_function& reply) {
     area_of(request).claim_rights(std::move(gone), [reply](const result<void>& done) {
         reply(done ? ok(json::object{{"claimed", true}}) : refusal(done.error()));
     });
-}
-
-bool api::is_watch(const http_request& request) {
-    return request.method == "GET" &&
-           (request.path == std::vector<std::string>{"v1", "watch"} ||
-            request.path == std::vector<std::string>{"v1", "messages"} ||
-            request.path == std::vector<std::string>{"v1", "primary", "jobs"});
-}
-
-result<api::watching> api::watch(const http_request& asked, change_callback on_change,
-                                 std::function<void(std::string line)> on_line,
-                                 const std::function<void(error why)>& on_end) {
-    const route& to = *route_of(asked);
-    if (auto good = check_request(asked, to); !good) return fail(good.error());
-    auto allowed = permitted(asked, to);
-    if (!allowed) return fail(allowed.error());
-    http_request& request = *allowed;
-    if (request.path[1] == "primary") return watching{run_on_primary(request, on_line), nullptr};
-    std::string area(request.parameter("area"));
-    if (area.empty() || !area_pattern_of(request).empty())
-        return watch_area(request, std::move(on_change), std::move(on_line), on_end);
-    // Subscribes before the area is opened, so that a release between the two is not missed.
-    auto ends = on_end_of(std::move(area), on_end);
-    if (!ends) return fail(ends.error());
-    std::string_view from = request.parameter("from");
-    auto entered = enter_area(request, !from.empty() && from != "now");
-    auto made = entered ? watch_area(request, std::move(on_change), std::move(on_line), on_end)
-                        : result<watching>(fail(entered.error()));
-    if (!made) {
-        node_.unsubscribe(*ends);
-        return made;
-    }
-    made->end = [this, end = std::move(made->end), id = *ends, kept = request.area] {
-        node_.unsubscribe(id);
-        end();
-    };
-    return made;
-}
-
-result<api::watching> api::watch_area(const http_request& request, change_callback on_change,
-                                      std::function<void(std::string line)> on_line,
-                                      const std::function<void(error why)>& on_end) {
-    replica& area = area_of(request);
-    constexpr std::uint32_t alive_s_max = 3'600;
-    auto alive_s = number<std::uint32_t>(request, "alive", 0);
-    if (!alive_s || (request.find_parameter("alive") && *alive_s == 0) || *alive_s > alive_s_max) {
-        return fail(errc::invalid_argument, "alive must be a whole number of seconds from 1 to " +
-                                                std::to_string(alive_s_max) + ", not '" +
-                                                std::string(request.parameter("alive")) + "'");
-    }
-    auto until = [&area,
-                  alive_s = *alive_s](result<subscription_id> made,
-                                      std::shared_ptr<change_feed> feed) -> result<watching> {
-        if (!made) return fail(made.error());
-        return watching{[&area, id = *made] { area.unsubscribe(id); }, std::move(feed), alive_s};
-    };
-    if (request.find_parameter("sql")) {
-        if (sql_watches_.use_count() > static_cast<long>(limits::sql_watches_max)) {
-            return fail(errc::over_limit, std::to_string(limits::sql_watches_max) +
-                                              " queries are watched here already: end one first");
-        }
-        auto end = watch_sql(area, request, sql_turns_, std::move(on_line), on_end);
-        if (!end) return fail(end.error());
-        return watching{[end = std::move(*end), counted = sql_watches_] { end(); }, nullptr,
-                        *alive_s};
-    }
-    auto of_presence = flag(request, "presence");
-    if (!of_presence) return fail(of_presence.error());
-    if (*of_presence || request.path[1] == "messages") {
-        auto made = (*of_presence ? watch_presence : watch_messages)(area, request, on_line);
-        if (!made) return fail(made.error());
-        auto kept = std::make_shared<scoped_subscription>(std::move(*made));
-        return watching{[kept] { kept->end(); }, nullptr, *alive_s};
-    }
-    std::string prefix(request.parameter("prefix"));
-    auto of_waits = flag(request, "waiting");
-    if (!of_waits) return fail(of_waits.error());
-    auto of_pending = flag(request, "pending");
-    if (!of_pending) return fail(of_pending.error());
-    if ((*of_waits || *of_pending) && !prefix.empty())
-        return fail(errc::invalid_argument,
-                    "pending work and waits are about whole areas: watch them without a "
-                    "prefix, and with a token that has none");
-    if (*of_pending) {
-        auto made = area.on_pending(
-            [on_line](const pending_status& now) { on_line(to_text(json_of(now)) + "\n"); });
-        if (!made) return fail(made.error());
-        auto kept = std::make_shared<scoped_subscription>(std::move(*made));
-        return watching{[kept] { kept->end(); }, nullptr, *alive_s};
-    }
-    if (*of_waits) {
-        return until(
-            area.on_waiting([on_line = std::move(on_line)](const std::vector<device_wait>& all) {
-                on_line(to_text(boost::json::object{{"waits", json_of(all)}}) + "\n");
-            }),
-            nullptr);
-    }
-    auto of_conflicts = flag(request, "conflicts");
-    if (!of_conflicts) return fail(of_conflicts.error());
-    if (*of_conflicts) {
-        if (request.find_parameter("from")) {
-            return fail(errc::invalid_argument,
-                        "the parameter 'from' is not supported for a watch of conflicts: GET "
-                        "/v1/conflicts lists the open ones, and the watch reports later ones");
-        }
-        auto made = area.subscribe_conflicts(
-            [on_line = std::move(on_line), prefix](const conflict_event& event) {
-                const std::string& key = event.now.what.path.front();
-                if (key.starts_with(prefix) && !is_reserved(key))
-                    on_line(watch_line(event, event.rules_version));
-            });
-        return until(std::move(made), nullptr);
-    }
-    // Changes between opening the feed and subscribing are read from the log.
-    auto feed = change_feed::open(area, prefix, request.find_parameter("from"));
-    if (!feed) return fail(feed.error());
-    return until(area.subscribe_prefix(std::move(prefix), std::move(on_change)), std::move(*feed));
 }
 
 } // namespace weft

@@ -109,12 +109,13 @@ public:
     // /replica and /read-write. Answered at once, whatever the replica does.
     [[nodiscard]] static bool is_probe(const http_request& request);
     [[nodiscard]] http_response probe(const http_request& request) const;
-    // Whether the request counts keys, asks in SQL, reads a Yjs document, collects, moves keys, previews
-    // rules or removes an area. That may take seconds, so `answer` may be called from another thread.
+    // Whether the request counts keys, asks in SQL, reads a Yjs document or a tree, collects, moves keys,
+    // previews rules or removes an area.
+    // That may take seconds, so `answer` may be called from another thread.
     [[nodiscard]] static bool reads_long(const http_request& request);
     // Whether the answer may wait for relayed members. It must not wait behind slow queries, too.
     [[nodiscard]] static bool asks_members(const http_request& request);
-    // Whether the request imports, applies a bundle, or has a large body. That may take seconds.
+    // Whether the request imports, purges, applies a bundle, or has a large body. That may take seconds.
     [[nodiscard]] static bool writes_long(const http_request& request);
     // Whether the request comes from 'weft primary run'. Its connection stays open while the node runs.
     [[nodiscard]] static bool is_supervisor(const http_request& request);
@@ -219,6 +220,7 @@ private:
     void answer_with_members(const result<commit>& done, const reply_function& reply);
     void change_member(const http_request& request, const reply_function& reply);
     void set_topology(const http_request& request, const reply_function& reply);
+    void purge(const http_request& request, const reply_function& reply);
     void delete_page(const http_request& request, const reply_function& reply);
     void write(const http_request& request, std::string_view operations,
                const reply_function& reply);

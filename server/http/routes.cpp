@@ -79,7 +79,15 @@ const std::vector<route>& routes() {
          as::read,
          about::keys,
          {"prefix", "from", "conflicts", "presence", "waiting", "pending", "sql", "parameters",
-          "alive", "area"}},
+          "tree", "label", "alive", "area"}},
+        {"GET",
+         "tree",
+         2,
+         as::read,
+         about::records,
+         {"prefix", "part", "below", "levels", "label", "after", "limit", "area"}},
+        {"DELETE", "tree", 2, as::write, about::records, {"prefix", "ack", "timeout_ms", "area"}},
+        {"DELETE", "tree", 3, as::write, about::records, {"prefix", "ack", "timeout_ms", "area"}},
         {"POST", "sql", 2, as::read, about::operations, {"area"}, true},
         {"GET", "yjs", 3, as::read, about::key, {"as", "root", "skip_hidden", "area"}},
         {"GET", "tables", 2, as::read, about::keys, {"prefix", "area"}},
@@ -270,6 +278,7 @@ bool api::reads_long(const http_request& request) {
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
     return name == "sql" || name == "collect" || name == "move" || name == "tables" ||
+           (name == "tree" && request.method == "GET") ||
            (name == "rules" && request.query.contains("dry_run")) ||
            (name == "keys" && request.query.contains("count"));
 }
@@ -281,6 +290,7 @@ bool api::asks_members(const http_request& request) {
 
 bool api::writes_long(const http_request& request) {
     if (request.body.size() > limits::http_large_body_bytes) return true;
+    if (request.path.size() > 1 && request.path[1] == "tree") return true;
     if (request.path.size() != 2) return false;
     const std::string& name = request.path[1];
     return name == "import" || name == "apply";

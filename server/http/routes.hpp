@@ -13,7 +13,7 @@ struct route {
         keys,       // those with `prefix`
         key,        // the one in the path
         operations, // those in the body: each is checked where it is done
-        records,    // what is made, or deleted, below `prefix`
+        records,    // all below `prefix`: what is made or deleted there, or a tree
     };
     std::string_view method;
     std::string_view name;

@@ -37,6 +37,17 @@ result<std::vector<std::string>> take_areas(json::array& operations, const std::
     return out;
 }
 
+// An edit of a tree reads all its nodes, and may write others than its key. So it needs the whole prefix.
+result<void> permit_operation(const grant& by, const json::value& operation) {
+    const json::object* parts = operation.if_object();
+    for (const char* name : {"key", "prefix"}) {
+        const json::value* text = parts == nullptr ? nullptr : parts->if_contains(name);
+        if (text == nullptr || !text->is_string()) continue;
+        if (auto may = permit_write(by, text->get_string()); !may) return may;
+    }
+    return {};
+}
+
 } // namespace
 
 void api::write(const http_request& request, std::string_view operations,
@@ -67,11 +78,7 @@ void api::write(const http_request& request, std::string_view operations,
         for (const json::value& operation : *all) {
             auto other = others.empty() ? writers.end() : writers.find((*areas)[results.size()]);
             json_writer& writer = other == writers.end() ? own_writer : other->second;
-            const json::object* parts = operation.if_object();
-            const json::value* key = parts == nullptr ? nullptr : parts->if_contains("key");
-            result<void> may;
-            if (key != nullptr && key->is_string())
-                may = permit_write(request.by, key->get_string());
+            const result<void> may = permit_operation(request.by, operation);
             auto outcome = may ? writer.apply(operation) : result<json::value>(fail(may.error()));
             if (!outcome) {
                 error why = outcome.error();

@@ -2,6 +2,7 @@
 import {showAttachments} from "./attachments.js";
 import {edit, follow as followInEditor} from "./editor.js";
 import {breakable, byId, command, keep, make, say} from "./elements.js";
+import {show as showOutline} from "./outline.js";
 import {area, linesOf, read, readText, request, rest, tolerate, untilAnswered} from "./request.js";
 import {count, json, moment, name, parseExactly, readable, stampTime, whole} from "./wording.js";
 
@@ -112,6 +113,7 @@ async function load() {
     page = {path, text, ...parseExactly(text)};
     keep(byId("keys-table").tBodies[0], page.objects, object => `${object.type} ${object.key}`, row, fill);
     showState();
+    showOutline(prefix, page.objects);
     followInEditor(page.objects).catch(showProblem);
 }
 

@@ -30,7 +30,7 @@ let admission = null;
 
 // The area whose keys and conflicts the page shows; empty for the common one. Choosing another loads the page anew.
 export const area = new URLSearchParams(location.search).get("area") ?? "";
-const of_an_area = /^\/v1\/(audit|conflicts|keys|objects|ops|sql|watch)(?![a-z])/;
+const of_an_area = /^\/v1\/(audit|conflicts|keys|objects|ops|sql|tree|watch)(?![a-z])/;
 export const inArea = path => area ? `${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({area})}` : path;
 
 // The answer of the node, if it is a good one. `how` is that of fetch. Throws a Refusal or Silence, as all here do.

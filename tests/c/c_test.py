@@ -23,6 +23,7 @@ class Interface(Case):
         cls.programs = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         released = ROOT / "tests/install/released"
         for name, source, headers in [("cases", ROOT / "tests/c/cases.c", ROOT / "include"),
+                                      ("editing", ROOT / "tests/c/editing.c", ROOT / "include"),
                                       ("two_replicas", ROOT / "examples/c/two_replicas.c", ROOT / "include"),
                                       ("released", released / "0.3.0/two_replicas.c", released / "0.3.0"),
                                       ("inspections", released / "0.4.0/inspections.c", released / "0.4.0"),
@@ -39,6 +40,9 @@ class Interface(Case):
 
     def test_the_example_does_what_the_readme_does(self):
         self.assertEqual(self.output("two_replicas"), "berlin counts 7, first tag red\n")
+
+    def test_trees_undo_and_cursors(self):
+        self.assertEqual(self.output("editing"), "done\n")
 
     def test_a_program_with_the_header_of_0_3_0_runs(self):
         self.assertEqual(self.output("released"), "berlin counts 7, first tag red\n")

@@ -1,5 +1,7 @@
 // The cases of the C interface. c_test.py runs each in a process and a directory of its own.
 // usage: cases [NAME]      without a name it lists the names of the errors
+#include "checks.h"
+
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -8,16 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <weft/weft.h>
-
-static void check(int holds, const char* claim, int line) {
-    if (holds) return;
-    fprintf(stderr, "cases.c:%d: %s\nthe last error: %s\n", line, claim, weft_why());
-    _exit(1);
-}
-#define CHECK(claim) check((claim) != 0, #claim, __LINE__)
-#define OK(call) CHECK((call) == WEFT_OK)
-#define FAILS(call, code, text) CHECK((call) == WEFT_##code && strstr(weft_why(), text) != NULL)
-#define N WEFT_NAMES
 
 static weft_replica* r;
 static weft_batch* b;
@@ -37,9 +29,6 @@ static const weft_value* next(weft_queue* from) {
     const weft_value* out;
     OK(weft_next(from, -1, &out));
     return out;
-}
-static int is(const weft_value* one, const char* text) {
-    return one != NULL && strcmp(one->data, text) == 0;
 }
 static int is_readable(weft_queue* queue, int timeout_ms) {
     struct pollfd asked = {-1, POLLIN, 0};

@@ -1,4 +1,5 @@
 // The pure rules of trees of records, beside a model that follows docs/internals/formats.md word for word.
+#include "base/limits.hpp"
 #include "base/random.hpp"
 #include "crdt/tree/outline_edits.hpp"
 #include "crdt/tree/outline_steps.hpp"
@@ -42,7 +43,8 @@ std::size_t put_at(outline& tree, const std::string& id, std::size_t index, repl
     for (const child_node& one : room.renumbered)
         store(tree, plan_place(tree, one.id, top, one.position, 1).value());
     store(tree, plan_place(tree, id, top, room.position, 1).value());
-    BOOST_REQUIRE(child_position_text(room.position).size() <= position_bytes_max);
+    BOOST_REQUIRE(child_position_text(room.position).size() <=
+                  position_bytes_max + (3 * (id == "new" ? limits::key_bytes_max : 5)));
     BOOST_REQUIRE(tree.order().index_of(tree.entry_of(id).value()) == index);
     return room.renumbered.size();
 }
@@ -210,6 +212,22 @@ BOOST_AUTO_TEST_CASE(there_is_room_between_any_two_nodes) {
             BOOST_TEST((ids_below(tree, top) == expected));
         }
     }
+}
+
+BOOST_AUTO_TEST_CASE(records_without_places_are_not_renumbered_however_long_their_ids_are) {
+    stored_tree stored;
+    for (int at = 100; at < 200; ++at) stored[std::string(1'000, 'k') + std::to_string(at)] = {};
+    outline tree = outline_of(stored);
+    BOOST_TEST(put_at(tree, "new", 50, replica_id{7}) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(an_edit_settles_a_limited_number_of_nodes) {
+    stored_tree stored;
+    for (std::size_t at = 0; at <= limits::settled_nodes_max; ++at)
+        stored[std::to_string(at)] = encode_places(std::vector<node_place>{{std::to_string(at)}});
+    outline tree = outline_of(stored);
+    for (const place_write& one : plan_settling(tree)) store(tree, one);
+    BOOST_TEST(tree.yielded().size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(any_stored_values_read_as_the_model_says_and_steps_follow_them) {

@@ -9,3 +9,4 @@
 #include "json/values.cpp"
 #include "json/writer.cpp"
 #include "json/places.cpp"
+#include "json/tree_operation.cpp"

@@ -5,6 +5,7 @@
 #include "crdt/tree/outline.cpp"
 #include "crdt/tree/outline_edits.cpp"
 #include "crdt/tree/outline_steps.cpp"
+#include "crdt/tree/outline_walk.cpp"
 #include "find/tree.cpp"
 #include "find/tree_feed.cpp"
 #include "find/tree_view.cpp"

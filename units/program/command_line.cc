@@ -16,4 +16,5 @@
 #include "node/reset_commands.cpp"
 #include "node/shared_options.cpp"
 #include "node/text_commands.cpp"
+#include "node/tree_commands.cpp"
 #include "node/watch_commands.cpp"

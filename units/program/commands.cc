@@ -59,5 +59,6 @@
 #include "node/commands/topology.cpp"
 #include "node/commands/traffic_report.cpp"
 #include "node/commands/transfer.cpp"
+#include "node/commands/tree.cpp"
 #include "node/commands/verify.cpp"
 #include "node/commands/watch.cpp"

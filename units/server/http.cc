@@ -32,5 +32,7 @@
 #include "server/http/rules_api.cpp"
 #include "server/http/sql_api.cpp"
 #include "server/http/status_json.cpp"
+#include "server/http/tree_api.cpp"
+#include "server/http/watch_api.cpp"
 #include "server/http/write_api.cpp"
 #include "server/http/write_history.cpp"

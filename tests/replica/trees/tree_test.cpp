@@ -129,6 +129,37 @@ BOOST_AUTO_TEST_CASE(a_view_answers_for_its_moment) {
     BOOST_TEST((one().scene.view()->part_of("n:c") == tree_part::trash));
 }
 
+BOOST_AUTO_TEST_CASE(pages_of_any_size_give_each_row_once) {
+    play("1:x>c 1:y>Q 1:z>y 1:B>- 1:u>Q 1:v>u 1:u>- 1:o>Q 1:p>o 1:q>p 1:r>o");
+    one().scene.records().remove("n:o").value();
+    const tree_view now = one().scene.view().value();
+    for (const auto& [range, expected] :
+         std::vector<std::pair<tree_range, std::string>>{{{}, "P(A(c(x))) Q(y(z))"},
+                                                         {{.levels = 2}, "P(A) Q(y)"},
+                                                         {{.below = "n:P"}, "A(c(x))"},
+                                                         {{.part = tree_part::trash}, "B u(v)"},
+                                                         {{.part = tree_part::orphans}, "p(q) r"},
+                                                         {{.levels = 0}, ""}}) {
+        for (const std::size_t count : {1U, 2U, 9U}) {
+            std::vector<tree_row> all;
+            tree_range next = range;
+            next.count = count;
+            for (auto page = now.page(next).value(); !page.empty(); page = now.page(next).value()) {
+                all.insert(all.end(), page.begin(), page.end());
+                next.after = page.back().key;
+            }
+            BOOST_TEST(drawn(all) == expected);
+        }
+    }
+    for (const tree_range& range : std::vector<tree_range>{{.after = "n:B"},
+                                                           {.after = "n:o"},
+                                                           {.below = "n:P", .after = "n:P"},
+                                                           {.below = "n:P", .after = "n:y"},
+                                                           {.levels = 1, .after = "n:A"}})
+        BOOST_TEST((now.page(range).error().code == errc::outdated));
+    BOOST_TEST((now.page({.below = "n:o"}).error().code == errc::not_found));
+}
+
 BOOST_AUTO_TEST_CASE(refusals_say_why_and_write_nothing) {
     const auto& scene = one().scene;
     const std::string start = play("1:B>-");
@@ -153,7 +184,7 @@ BOOST_AUTO_TEST_CASE(refusals_say_why_and_write_nothing) {
          "scene.in(t)"},
         {refusal(two().host->transact([&](transaction& t) { return scene.in(t).remove("n:A"); })),
          "different replicas"},
-        {refusal(read_outline(one().host->freeze()->view(), "n:", 4)),
+        {refusal(read_outline(one().host->freeze()->view(), "n:", {.nodes_max = 4})),
          "over_limit: a tree may have 4 nodes"}};
     for (const auto& [got, expected] : said)
         BOOST_TEST(got.find(expected) != std::string::npos, got);
@@ -162,6 +193,7 @@ BOOST_AUTO_TEST_CASE(refusals_say_why_and_write_nothing) {
     std::optional<tree_handle<part>> stale;
     one().host->transact([&](transaction& t) { stale = scene.in(t); }).value();
     BOOST_TEST((stale.value().remove("n:A").error().code == errc::closed));
+    BOOST_TEST((stale.value().view().error().code == errc::closed));
 }
 
 BOOST_AUTO_TEST_CASE(a_rollback_takes_back_what_the_tree_has_seen) {
@@ -205,6 +237,8 @@ BOOST_AUTO_TEST_CASE(records_without_a_place_stand_at_the_top_and_other_objects_
     BOOST_TEST(play("") == "x y P(A B) Q(c)");
     one().scene.move("n:c", after("n:x")).value();
     BOOST_TEST(play("1:y>- 1:y+") == "x c y P(A B) Q");
+    BOOST_TEST(refusal(one().scene.insert("n:count", {})).find("holds a counter") !=
+               std::string::npos);
     BOOST_TEST(!at.map("n:c").text("_place").exists().value());
 }
 
@@ -268,6 +302,9 @@ BOOST_AUTO_TEST_CASE(a_chain_of_100000_nodes_is_built_read_and_followed) {
     BOOST_TEST(fresh.has_same_outline(chain.view().value()));
     BOOST_TEST((fresh.rows().back() == tree_row{key(size - 1), size - 1}));
     BOOST_TEST((chain.move(key(0), below(key(size - 1))).error().code == errc::invalid_argument));
+    const memory_budget tight(20'000'000);
+    BOOST_TEST((read_outline(fresh.records().view(), "deep:", {.budget = &tight}).error().code ==
+                errc::over_budget));
     tree_feed changes = chain.feed();
     BOOST_TEST(changes.take()->size() == size);
     chain.remove(key(1)).value();
@@ -275,6 +312,21 @@ BOOST_AUTO_TEST_CASE(a_chain_of_100000_nodes_is_built_read_and_followed) {
 }
 
 BOOST_AUTO_TEST_SUITE_END()
+
+// The sixty small writes also make the log reserve space, which the reset has to forget with its file.
+BOOST_AUTO_TEST_CASE(a_tree_follows_a_reset) {
+    sim::story world({.latency_us_min = 1'000, .latency_us_max = 1'000}, true);
+    sim::host& a = world.open("a", {});
+    sim::host& b = world.open("b", {"a"});
+    world.run_ms(3'000);
+    const auto scene = b->tree<part>("n:");
+    for (int count = 0; count < 60; ++count, world.run_ms(20))
+        scene.insert("n:" + std::to_string(count), {}).value();
+    b->reset({.from = "a"}).value();
+    scene.move("n:1", below("n:0")).value();
+    world.expect_equal();
+    BOOST_TEST(a->tree<part>("n:").view()->has_same_outline(scene.view().value()));
+}
 
 BOOST_FIXTURE_TEST_SUITE(trees_in_areas, sim::device_story)
 
@@ -339,9 +391,17 @@ BOOST_AUTO_TEST_CASE(a_transaction_over_two_areas_edits_the_tree_of_each) {
                   [&](transaction& t) {
                       north.in(t).remove("n:P").value();
                       south.in(t).insert("n:P", {}).value();
+                      BOOST_TEST(south.in(t).view()->size() == 1U);
                   })
         .value();
     BOOST_TEST(drawn(north.view().value()) + "/" + drawn(south.view().value()) == " - P/P");
+}
+
+BOOST_AUTO_TEST_CASE(a_feed_keeps_its_area_open) {
+    hub->area("north").tree<part>("n:").insert("n:P", {}).value();
+    tree_feed changes = hub->area("north").tree<part>("n:").feed();
+    run_ms(600'000);
+    BOOST_TEST(changes.take()->size() == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(an_outline_outlives_its_last_handle_for_a_while_and_keeps_no_area_open) {

@@ -106,6 +106,70 @@ BOOST_FIXTURE_TEST_CASE(a_record_that_was_put_and_then_moved_goes_with_its_undos
     BOOST_TEST(play("1:x>Q 1:u 1:u") == "P(A(c) B) Q");
 }
 
+BOOST_FIXTURE_TEST_CASE(steps_that_mix_records_and_moves_go_back_and_forth, scene_story) {
+    const auto& scene = one().scene;
+    const std::vector<std::function<void(transaction&)>> steps{
+        [&](transaction& t) {
+            (void)t.remove("n:A");
+            (void)scene.in(t).move("n:c", below("n:P"));
+        },
+        [&](transaction& t) { (void)scene.in(t).insert("n:A", {"second"}, below("n:Q")); },
+        [&](transaction& t) {
+            (void)t.remove_wins_map("n:x").put(part{"x"});
+            (void)scene.in(t).insert("n:g", {"g"});
+            (void)scene.in(t).move("n:x", below("n:g"));
+        },
+        [&](transaction& t) { (void)t.remove("n:g"); }};
+    std::vector<std::string> states{shown()};
+    for (const auto& step : steps) {
+        one().edits.transact("step", step).value();
+        states.push_back(shown());
+    }
+    BOOST_TEST(states.back() == "P(B c) Q(A) ? x");
+    for (int round = 0; round < 2; ++round) {
+        for (std::size_t at = steps.size(); at > 0; --at) {
+            BOOST_TEST(one().edits.undo().value().kept.empty());
+            BOOST_TEST(states[at - 1].starts_with(drawn(scene.view()->rows())));
+        }
+        BOOST_TEST(shown() == "P(A(c) B) Q" + std::string(" - g"));
+        BOOST_TEST(scene.view()->get<part>("n:A").value().name == "n:A");
+        for (std::size_t at = 1; at <= steps.size(); ++at)
+            BOOST_TEST(one().edits.redo().value().kept.empty());
+        BOOST_TEST(shown() == states.back());
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_record_that_was_put_stays_if_others_have_moved_it_or_work_into_it,
+                        scene_story) {
+    for (const char* key : {"n:x", "n:y"})
+        one()
+            .edits
+            .transact("Put", [&](transaction& t) { return t.remove_wins_map(key).put(part{key}); })
+            .value();
+    BOOST_TEST(play("| 2:Q>x 2:y>P | 1:u 1:u") == "x(Q) P(A(c) B y)");
+}
+
+BOOST_FIXTURE_TEST_CASE(an_insertion_hides_no_other_write, scene_story) {
+    const auto& scene = one().scene;
+    const std::string start = play("1:B>-");
+    for (const auto& hidden : std::vector<std::function<void(transaction&)>>{
+             [](transaction& t) { (void)t.counter("count").increment(); },
+             [&](transaction& t) { (void)scene.in(t).move("n:Q", below("n:P")); },
+             [&](transaction& t) { (void)scene.in(t).purge("n:B"); }}) {
+        BOOST_TEST(!one()
+                        .edits
+                        .transact("Insert",
+                                  [&](transaction& t) {
+                                      return scene.in(t).insert_with(
+                                          "n:x", [&](const document_handle&) {
+                                              return hidden(t), result<void>();
+                                          });
+                                  })
+                        .has_value());
+        BOOST_TEST(shown() == start);
+    }
+}
+
 BOOST_FIXTURE_TEST_CASE(a_purge_is_no_step, scene_story) {
     play("1:A>-");
     const auto refused = one().edits.transact(

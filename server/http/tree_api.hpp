@@ -1,0 +1,14 @@
+#pragma once
+#include "server/http/api.hpp"
+#include "server/http/presence_api.hpp"
+
+// The routes that read trees of records. docs/http.md describes them.
+namespace weft {
+
+// GET /v1/tree. The first one for a prefix reads all its nodes.
+[[nodiscard]] http_response answer_tree(const replica& area, const http_request& request);
+// GET /v1/watch with `tree`.
+[[nodiscard]] result<scoped_subscription> watch_tree(replica& area, const http_request& request,
+                                                     line_callback on_line);
+
+} // namespace weft
