@@ -5,6 +5,7 @@
 #include "c_api/replicas.hpp"
 #include "c_api/transactions.hpp"
 #include "find/tree.hpp"
+#include "replica/trees/tree_access.hpp"
 
 #include <algorithm>
 
@@ -18,6 +19,12 @@ struct tree_view_handle final : owned {
     explicit tree_view_handle(tree_view of) : view(std::move(of)) {}
 
     const tree_view view; // each call takes a copy, because a view serves one thread at a time
+};
+
+struct kept_tree_handle final : owned {
+    kept_tree_handle(const replica& area, std::string prefix) : nodes(area, std::move(prefix)) {}
+
+    tree_access nodes; // it keeps no replica open
 };
 
 std::shared_ptr<const whole_shape> shape_or_null(weft_shape* shape) {
@@ -68,6 +75,17 @@ extern "C" weft_code weft_purge(weft_replica* replica, const char* prefix, const
         const tree_nodes nodes(call.area(), given(prefix, "the prefix"));
         const std::size_t count = must(key == nullptr ? nodes.empty_trash() : nodes.purge(key));
         if (out != nullptr) *out = count;
+    });
+}
+
+extern "C" weft_code weft_keep_tree(weft_replica* replica, const char* prefix,
+                                    weft_kept_tree** out) {
+    return guarded([&] {
+        given(out, "out");
+        replica_call call(replica);
+        auto handle = std::make_shared<kept_tree_handle>(call.area(), given(prefix, "the prefix"));
+        (void)must(handle->nodes.prepare());
+        *out = static_cast<weft_kept_tree*>(hand_out(handle));
     });
 }
 

@@ -137,7 +137,7 @@ extern "C" weft_code weft_transact_step(weft_undo_stack* stack, const char* labe
                                         weft_change** out) {
     transaction_body function{body, context};
     return function.outcome(guarded([&] {
-        const later_frees until_the_end; // the body may free the stack
+        later_frees until_the_end; // the body may free the stack
         undo_call call(stack);
         make_step(
             call, label,

@@ -43,6 +43,14 @@ public:
         auto [number, at] = find(is_before);
         return members_before(number) + at;
     }
+    // The last member for which `is_before` is true; null if there is none.
+    template <class IsBefore>
+    [[nodiscard]] const entry* last_before(IsBefore is_before) const {
+        if (size_ == 0) return nullptr;
+        const auto [number, at] = find(is_before);
+        if (at > 0) return &(*pages_->all[number])[at - 1];
+        return number > 0 ? &pages_->all[number - 1]->back() : nullptr;
+    }
     // Visits the members from the first for which `is_before` is false, until `visit` returns false.
     template <class IsBefore, class Visit>
     void for_each_from(IsBefore is_before, Visit visit) const {

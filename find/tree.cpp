@@ -102,7 +102,8 @@ result<scoped_subscription> tree_nodes::follow(bool of_trash, tree_callback call
         const auto still = tree->of().lock();
         if (!still) return;
         const auto taken = changes->take();
-        if (!taken && taken.error().code == errc::over_limit)
+        if (!taken &&
+            (taken.error().code == errc::over_limit || taken.error().code == errc::over_budget))
             touch_feed::warn_of_tree(**still, tree->prefix(), taken.error());
         if (!taken) return;
         std::exception_ptr thrown; // the other differences are delivered all the same

@@ -108,6 +108,8 @@ std::vector<tree_row> tree_view::rows(std::string_view key) const {
 }
 
 result<std::vector<tree_row>> tree_view::page(const tree_range& asked) const {
+    if (!is_utf8(asked.below) || !is_utf8(asked.after))
+        return fail(errc::invalid_argument, "the key of a node is not UTF-8");
     const outline& nodes = content_->nodes;
     const auto parent = content_->as_parent(asked.below);
     if (!parent)

@@ -6,8 +6,15 @@
 namespace weft {
 namespace {
 
+// A script's variable that is not set must not stand for the top, or for the whole trash.
+std::string refuse_empty_key(const std::string& key) {
+    return key.empty() ? "the key is empty" : "";
+}
+
 void target_options(CLI::App& to, tree_command& args) {
-    auto* parent = to.add_option("--below", args.below, "the new parent")->type_name("KEY");
+    auto* parent = to.add_option("--below", args.below, "the new parent")
+                       ->type_name("KEY")
+                       ->check(refuse_empty_key);
     auto* top = to.add_flag("--top", args.at_top, "no parent")->excludes(parent);
     auto* index = to.add_option("--index", args.index,
                                 "the index among the children, from 0; by default the end")
@@ -41,7 +48,8 @@ void describe_trees(CLI::App& app, const chosen_command& chosen) {
         node_and_area(one, args.to.dir, args.to.area);
         one.add_option("PREFIX", args.prefix, "the prefix of the keys, such as part:")->required();
         one.add_option("KEY", args.to.key, of_key)
-            ->required(asked != what::list && asked != what::purge);
+            ->required(asked != what::list && asked != what::purge)
+            ->check(refuse_empty_key);
         if (asked != what::list) ack_options(one, args.to.ack, args.to.timeout_s);
         return made;
     };

@@ -40,14 +40,23 @@ std::string first_of_parent(std::string_view parent) { return std::string(parent
 // No number begins with this byte.
 std::string end_of_parent(std::string_view parent) { return first_of_parent(parent) + '\xFF'; }
 
-auto is_before_text(std::string_view text) {
-    return [text](const score_order::entry& one) { return one.name.name() < text; };
+// Most comparisons end at the score, and so read no text.
+double score_of_parent(std::string_view parent) {
+    return static_cast<double>(hash_of(parent) >> 12U);
+}
+
+auto is_before_text(std::string_view parent, std::string_view text) {
+    return [score = score_of_parent(parent), text](const score_order::entry& one) {
+        return one.score != score ? one.score < score : one.name.name() < text;
+    };
 }
 
 } // namespace
 
 std::string node_entry::text_of(std::string_view parent, const child_node& child) {
-    std::string out = first_of_parent(parent);
+    std::string out;
+    out.reserve(parent.size() + (4 * child.position.size()) + (3 * child.id.size()) + 3);
+    out.append(parent) += parent_end;
     for (const std::int64_t number : child.sort_key()) append_number(out, number);
     out += '\0';
     return out += child.id;
@@ -71,18 +80,22 @@ child_node node_entry::child() const {
     return out;
 }
 
-void child_order::insert(node_entry fresh) { entries_.insert({0, child_key({fresh.text(), {}})}); }
+void child_order::insert(node_entry fresh) {
+    entries_.insert({score_of_parent(fresh.parent()), child_key({fresh.text(), {}})});
+}
 
-void child_order::erase(node_entry old) { entries_.erase(0, old.text()); }
+void child_order::erase(node_entry old) {
+    entries_.erase(score_of_parent(old.parent()), old.text());
+}
 
 std::size_t child_order::count_before(std::string_view text) const {
-    return entries_.rank_of(0, text);
+    return entries_.rank_of(score_of_parent(node_entry(text).parent()), text);
 }
 
 bool child_order::has_children(std::string_view parent) const {
     const std::string first = first_of_parent(parent);
     bool out = false;
-    entries_.for_each_from(is_before_text(first), [&](const score_order::entry& one) {
+    entries_.for_each_from(is_before_text(parent, first), [&](const score_order::entry& one) {
         out = one.name.name().starts_with(first);
         return false;
     });
@@ -108,10 +121,17 @@ std::vector<child_node> child_order::children(std::string_view parent, std::size
     return out;
 }
 
+std::optional<node_entry> child_order::last_child(std::string_view parent) const {
+    const score_order::entry* last =
+        entries_.last_before(is_before_text(parent, end_of_parent(parent)));
+    if (last == nullptr || node_entry(last->name.name()).parent() != parent) return std::nullopt;
+    return node_entry(last->name.name());
+}
+
 std::vector<node_entry> child_order::entries_below(std::string_view parent) const {
     const std::string first = first_of_parent(parent);
     std::vector<node_entry> out;
-    entries_.for_each_from(is_before_text(first), [&](const score_order::entry& one) {
+    entries_.for_each_from(is_before_text(parent, first), [&](const score_order::entry& one) {
         if (!one.name.name().starts_with(first)) return false;
         out.emplace_back(one.name.name());
         return true;
@@ -121,11 +141,12 @@ std::vector<node_entry> child_order::entries_below(std::string_view parent) cons
 
 void child_order::for_each_parent(const std::function<void(std::string_view parent)>& visit) const {
     std::optional<std::string_view> last;
-    entries_.for_each_from(is_before_text({}), [&](const score_order::entry& one) {
-        const std::string_view parent = node_entry(one.name.name()).parent();
-        if (std::exchange(last, parent) != parent) visit(parent);
-        return true;
-    });
+    entries_.for_each_from([](const score_order::entry&) { return false; },
+                           [&](const score_order::entry& one) {
+                               const std::string_view parent = node_entry(one.name.name()).parent();
+                               if (std::exchange(last, parent) != parent) visit(parent);
+                               return true;
+                           });
 }
 
 } // namespace weft

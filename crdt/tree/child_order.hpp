@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,7 +47,8 @@ public:
     // The children with indexes from `first` up to, and without, `end`.
     [[nodiscard]] std::vector<child_node> children(std::string_view parent, std::size_t first,
                                                    std::size_t end) const;
-    // The entries are valid until this order changes.
+    // The entries of these two are valid until this order changes.
+    [[nodiscard]] std::optional<node_entry> last_child(std::string_view parent) const;
     [[nodiscard]] std::vector<node_entry> entries_below(std::string_view parent) const;
     // Visits each parent that has children.
     void for_each_parent(const std::function<void(std::string_view parent)>& visit) const;
@@ -54,7 +56,7 @@ public:
 private:
     [[nodiscard]] std::size_t count_before(std::string_view text) const;
 
-    score_order entries_; // all with the score 0
+    score_order entries_; // the score is a hash of the parent
 };
 
 } // namespace weft

@@ -104,6 +104,13 @@ std::optional<place_write> plan_place(const outline& tree, std::string_view id,
 
 planned_position plan_position(const outline& tree, std::string_view id, std::string_view parent,
                                std::size_t index, replica_id writer) {
+    if (index == SIZE_MAX) { // the usual case needs no counting
+        const auto last = tree.order().last_child(parent);
+        const child_node left = last ? last->child() : child_node();
+        if (last && left.id == id) return {left.position};
+        if (auto found = position_between({last ? &left : nullptr, nullptr}, writer))
+            return {std::move(*found)};
+    }
     const other_children others(tree, id, parent);
     index = std::min(index, others.size());
     if (index == others.own_index()) return {tree.place_of(id).position};

@@ -351,6 +351,11 @@ weft_code weft_restore_node(weft_batch* batch, const char* prefix, const char* k
 // null. It gets their number.
 weft_code weft_purge(weft_replica* replica, const char* prefix, const char* key, uint64_t* out);
 
+// Reads the places of all nodes, and keeps them current until `out` is freed. Otherwise they are read again
+// after 30 s without use. Keep each tree that you edit through an undo stack: the undo of a plain write sees
+// only the children in kept trees.
+typedef struct weft_kept_tree weft_kept_tree;
+weft_code weft_keep_tree(weft_replica* replica, const char* prefix, weft_kept_tree** out);
 // The tree as it is now; inside weft_transact, with its writes. A view keeps that state in memory.
 weft_code weft_tree(weft_replica* replica, const char* prefix, weft_tree_view** out);
 // An array of objects with "key" and "depth", each node in front of its descendants, down to so many `levels`

@@ -548,6 +548,12 @@ FUNCTION(purge, "htt") {
     return code == WEFT_OK ? PyLong_FromUnsignedLongLong(out) : fail(code);
 }
 
+FUNCTION(keep_tree, "ht") {
+    weft_kept_tree* out = NULL;
+    weft_code code = LONG(weft_keep_tree(a->handle, a->texts[0], &out));
+    return new_handle(code, out, free_at_once);
+}
+
 FUNCTION(tree, "ht") {
     weft_tree_view* out = NULL;
     weft_code code = LONG(weft_tree(a->handle, a->texts[0], &out));
@@ -658,10 +664,10 @@ static PyMethodDef functions[] = {
     LISTED(last_write),    LISTED(log),           LISTED(accept_tls),     LISTED(check_resolver),
     LISTED(end_resolvers), LISTED(before_fork),   LISTED(after_fork),     LISTED(count_keys),
     LISTED(live),          LISTED(next_live),     LISTED(parts),          LISTED(anchor),
-    LISTED(index),         LISTED(transact_step), LISTED(purge),          LISTED(tree),
-    LISTED(tree_rows),     LISTED(tree_node),     LISTED(watch_tree),     LISTED(undo_stack),
-    LISTED(take_back),     LISTED(begin_group),   LISTED(end_group),      LISTED(undo_labels),
-    LISTED(undo_clear),    LISTED(undo_index),    {NULL, NULL, 0, NULL},
+    LISTED(index),         LISTED(transact_step), LISTED(purge),          LISTED(keep_tree),
+    LISTED(tree),          LISTED(tree_rows),     LISTED(tree_node),      LISTED(watch_tree),
+    LISTED(undo_stack),    LISTED(take_back),     LISTED(begin_group),    LISTED(end_group),
+    LISTED(undo_labels),   LISTED(undo_clear),    LISTED(undo_index),     {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

@@ -3,13 +3,14 @@ from __future__ import annotations
 
 import operator
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _native
 from ._collection import Collection
-from ._errors import InvalidArgument, NotFound, WrongType
+from ._errors import Error, InvalidArgument, NotFound, WrongType
 from ._live import MadeWatch
 from ._store import END, INSERT_NODE, Store, operation
 from ._waiting import Watch, interruptible, wait
@@ -126,11 +127,14 @@ class Tree(Generic[T]):
         """Use `Area.tree`."""
         self._store, self._prefix = store, prefix
         self.records: Collection[T] = Collection(store, kind, prefix, True)
+        self._kept: object = None
+        self._keep()
 
     def insert(self, key: str, record: T, *, below: str | None = None, index: int | None = None,
                before: str | None = None, after: str | None = None) -> None:
         """Creates a node. Raises InvalidArgument if the key exists, also in the trash."""
         how, other, at = _target(below, index, before, after)
+        self._keep()
         self._store.write((INSERT_NODE, (self._prefix, key, other), self.records._shape,
                            self.records._record.flat((key,), record), TARGETS.index(how), END if at is None else at))
 
@@ -160,6 +164,7 @@ class Tree(Generic[T]):
 
     def view(self) -> TreeView[T]:
         """The tree now, for several reads of one moment."""
+        self._keep()
         return TreeView(_native.tree(self._store.handle, self._prefix), self.records)
 
     def children(self, key: str | None = None) -> list[str]:
@@ -177,6 +182,12 @@ class Tree(Generic[T]):
         return MadeWatch(_native.watch_tree(self._store.handle, self._prefix, self.records._shape, bool(trash)),
                          lambda line: [self._change(one) for one in line["changes"]], self._store)
 
+    def _keep(self) -> None:
+        """Has the library keep the outline while this object lives. Inside a transaction, a later call does."""
+        if self._kept is None and not _native.in_transaction():
+            with suppress(Error):  # the call that needs the tree raises it
+                self._kept = _native.keep_tree(self._store.handle, self._prefix)
+
     def _change(self, one: dict[str, Any]) -> TreeChange[T]:
         try:
             record = self.records._built(set(), one["key"], one["record"]) if "record" in one else None
@@ -186,6 +197,7 @@ class Tree(Generic[T]):
                           one["from"], record)
 
     def _edit(self, name: str, key: str, **more: Any) -> None:
+        self._keep()
         self._store.write(operation(name, (key,), prefix=self._prefix, **more))
 
     def _purge(self, key: str | None) -> int:

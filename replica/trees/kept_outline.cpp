@@ -5,6 +5,7 @@
 #include "replica/runtime/driver.hpp"
 #include "replica/trees/stored_places.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -21,12 +22,17 @@ result<std::shared_ptr<kept_outline>> kept_outline::of(core& locked, const std::
     return fresh;
 }
 
-std::size_t count_known_children(core& locked, std::string_view key) {
-    std::size_t out = 0;
+result<std::vector<std::string>> known_children(core& locked, std::string_view key) {
+    std::vector<std::string> out;
     for (const auto& tree : locked.basics.subscribers.following().outlines_with(key)) {
-        if (const auto now = tree->now(locked))
-            out += (*now)->order().child_count(key.substr(tree->prefix().size()));
+        const auto now = tree->now(locked);
+        if (!now && now.error().code == errc::not_here_yet) continue;
+        if (!now) return fail(now.error());
+        for (const node_entry child :
+             (*now)->order().entries_below(key.substr(tree->prefix().size())))
+            out.push_back(tree->prefix() + std::string(child.id()));
     }
+    std::ranges::sort(out);
     return out;
 }
 
@@ -62,6 +68,11 @@ result<const outline*> kept_outline::now(core& locked) {
     return &current_;
 }
 
+bool kept_outline::is_far_behind(core& locked) {
+    take_touched(locked);
+    return due_.is_all || due_.ids.size() > limits::keys_indexed_at_once;
+}
+
 result<void> kept_outline::read_ahead(replica& of) {
     const std::lock_guard alone(reading_ahead_);
     std::optional<frozen_state> state;
@@ -69,8 +80,7 @@ result<void> kept_outline::read_ahead(replica& of) {
     outline fresh;
     std::uint64_t takes = 0;
     auto done = of.engine().with_open_core([&](core& c) -> result<void> {
-        take_touched(c);
-        if (!due_.is_all && due_.ids.size() <= limits::keys_indexed_at_once) return {};
+        if (!is_far_behind(c)) return {};
         auto frozen = of.freeze();
         if (!frozen) return fail(frozen.error());
         state = *frozen;

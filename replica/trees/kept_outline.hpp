@@ -31,6 +31,8 @@ public:
     // The outline of the state, with the writes of the open change. Valid until the next call. Under the
     // lock. not_here_yet before the first state, and else the errors of read_outline.
     [[nodiscard]] result<const outline*> now(core& locked);
+    // Whether `now` would have much to read. Under the lock.
+    [[nodiscard]] bool is_far_behind(core& locked);
     // If `now` would have much to read, this reads it from a frozen state, and so holds up no writer. The
     // caller must not have the lock.
     [[nodiscard]] result<void> read_ahead(replica& of);
@@ -55,7 +57,7 @@ private:
     std::uint64_t takes_ = 0; // how often `due_` was extended
 };
 
-// How many nodes stand below that key, which need not exist, in the trees whose outlines are kept.
-[[nodiscard]] std::size_t count_known_children(core& locked, std::string_view key);
+// The sorted keys of the nodes below that key, which need not exist, in the trees whose outlines are kept.
+[[nodiscard]] result<std::vector<std::string>> known_children(core& locked, std::string_view key);
 
 } // namespace weft

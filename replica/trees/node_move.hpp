@@ -3,6 +3,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
+#include <vector>
 
 namespace weft {
 
@@ -20,9 +22,10 @@ struct node_move {
     node_place before;
     node_place after;
     kind what = kind::moved;
-    bool was_in_trash = false;      // `before` was, so it may be now
-    bool was_orphan = false;        // the parent of `before` was missing, so it may be now
-    std::uint64_t content_hash = 0; // of an inserted node, without its place
+    bool was_in_trash = false;              // `before` was, so it may be now
+    bool was_orphan = false;                // the parent of `before` was missing, so it may be now
+    std::uint64_t content_hash = 0;         // of an inserted or withdrawn node, without its place
+    std::vector<std::string> children = {}; // the orphans that named an inserted node before
 };
 
 } // namespace weft

@@ -46,7 +46,7 @@ result<tree_state> tree_access::read(touch_feed* feed) {
 }
 
 result<void> tree_access::write(const edit& change) {
-    const auto open = prepare();
+    const auto open = of_.lock();
     if (!open) return fail(open.error());
     if ((*open)->engine().inside()) {
         return fail((*open)->engine().refuse_inside(
@@ -54,7 +54,18 @@ result<void> tree_access::write(const edit& change) {
                                            "' inside a transaction or a read: use the open "
                                            "transaction, as in scene.in(t).move(...)"}));
     }
-    const auto made = (*open)->transact([&](transaction& t) { return write(t, change); });
+    bool is_behind = false;
+    auto made = (*open)->transact([&](transaction& t) -> result<void> {
+        const auto kept = outline_in(t.core_);
+        if (!kept) return fail(kept.error());
+        is_behind = (*kept)->is_far_behind(t.core_);
+        tree_editor editor(t, *kept);
+        return is_behind ? result<void>() : change(editor);
+    });
+    if (is_behind) {
+        if (const auto ready = prepare(); !ready) return fail(ready.error());
+        made = (*open)->transact([&](transaction& t) { return write(t, change); });
+    }
     return made ? result<void>() : fail(made.error());
 }
 

@@ -51,6 +51,12 @@ void add_restoration(const object& one, type_kind kind, std::size_t name_bytes, 
     }
 }
 
+std::size_t bytes_of_keys(const std::vector<std::string>& keys) {
+    std::size_t out = 0;
+    for (const std::string& one : keys) out += sizeof(std::string) + one.size();
+    return out;
+}
+
 } // namespace
 
 step_cost cost_of(const step_part& part) {
@@ -79,8 +85,11 @@ step_cost cost_of(const step_part& part) {
                 place->parent.size() + (place->position.size() * sizeof(std::int64_t)), 0));
         out.add(cost_of_write(0));
         out.undo.bytes *= 2; // the field also has a former place, and ranks
+        out.memory_bytes += bytes_of_keys(moved->children);
     } else {
         out.add(cost_of_write(0));
+        if (const auto* made = std::get_if<object_creation>(&part.what))
+            out.memory_bytes += bytes_of_keys(made->children);
     }
     return out;
 }

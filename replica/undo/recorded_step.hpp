@@ -53,9 +53,9 @@ struct object_removal {
 struct object_creation {
     std::uint64_t content_hash = 0;    // replica/undo/content_hash.hpp
     std::int64_t moment_ms = never_ms; // the expiry of an object with a key of its own
-    // As a node of a tree: its parent, and how many orphans named its key before it was made.
+    // As a node of a tree: its parent, and the orphans that named its key before it was made.
     std::string parent = {};
-    std::size_t children = 0;
+    std::vector<std::string> children = {};
 };
 
 // What tells the object of a key from a later one under that key.

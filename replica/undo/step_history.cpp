@@ -190,14 +190,10 @@ bool step_history::names_object(std::string_view name) const {
     return std::ranges::any_of(done_, has_it) || std::ranges::any_of(undone_, has_it);
 }
 
-std::set<std::string_view> step_history::removed_keys() const {
-    std::set<std::string_view> out;
-    for (const recorded_step& step : done_) {
-        for (const step_part& one : step.parts) {
-            if (one.ends_key()) out.insert(one.path.front());
-        }
-    }
-    return out;
+bool step_history::has_undone(const std::function<bool(const step_part&)>& is_wanted) const {
+    return std::ranges::any_of(undone_, [&](const recorded_step& step) {
+        return std::ranges::any_of(step.parts, is_wanted);
+    });
 }
 
 std::size_t step_history::memory_bytes() const {

@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -47,8 +46,8 @@ public:
     [[nodiscard]] bool names_object(std::string_view name) const;
 
     [[nodiscard]] std::size_t bytes_max() const { return bytes_max_; }
-    // The keys whose whole objects a step has removed. Valid until the steps change.
-    [[nodiscard]] std::set<std::string_view> removed_keys() const;
+    // Whether a step that can be redone has such a part.
+    [[nodiscard]] bool has_undone(const std::function<bool(const step_part&)>& is_wanted) const;
     [[nodiscard]] std::size_t memory_bytes() const;
     void check_invariants() const;
 

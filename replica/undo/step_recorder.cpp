@@ -147,12 +147,14 @@ void step_recorder::begin_creation(const state_view& now, path_view path, type_i
     finish_creations(now, path); // what they had made is gone again
     open_creations_.emplace(owned_path(path), step_.parts.size());
     step_.parts.push_back(
-        {owned_path(path), type, object_creation{.children = children_of(path, type)}, life_});
+        {owned_path(path), type,
+         object_creation{.children = children_of(path, type).value_or(std::vector<std::string>())},
+         life_});
 }
 
-std::size_t step_recorder::children_of(path_view path, type_id type) const {
-    return path.size() == 1 && type.kind == type_kind::map ? count_known_children(*core_, path[0])
-                                                           : 0;
+result<std::vector<std::string>> step_recorder::children_of(path_view path, type_id type) const {
+    if (path.size() > 1 || type.kind != type_kind::map) return {};
+    return known_children(*core_, path[0]);
 }
 
 void step_recorder::finish_creations(const state_view& now, path_view below) {
@@ -296,7 +298,9 @@ void step_recorder::on_move(core& in, std::string_view key, node_move&& move) {
     finish_format(now);
     finish_creations(now, path); // their undo comes after that of the move
     const object* node = find_shown(now, path, type);
-    if (node != nullptr && move.what == node_move::kind::inserted)
+    if (move.what == node_move::kind::inserted)
+        move.children = children_of(path, type).value_or(move.children);
+    if (node != nullptr && move.what != node_move::kind::moved)
         move.content_hash = summary_of(now, path, type, *node).content_hash;
     step_.parts.push_back({owned_path(path), type, std::move(move), life_of(now, key)});
 }

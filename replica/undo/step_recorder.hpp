@@ -21,9 +21,10 @@ public:
 
     // Before the first write.
     void begin(core& of) { core_ = &of; }
-    // How many nodes of a tree stand below the object at `path`.
-    [[nodiscard]] std::size_t children_of(std::span<const std::string_view> path,
-                                          type_id type) const;
+    // As known_children, for the object at `path`.
+    [[nodiscard]] result<std::vector<std::string>>
+    children_of(std::span<const std::string_view> path, type_id type) const;
+    [[nodiscard]] const recorded_step& so_far() const { return step_; }
     // The object at `path` is about to be written anew. Its writes become one part.
     void note_creation(const state_view& now, std::span<const std::string_view> path, type_id type);
     // After the last write.

@@ -146,6 +146,8 @@ private:
                                                                         : leave(gone->why);
         }
         if (is_name_taken()) return leave(why_kept::changed);
+        if (auto freed = has_withdrawn_node() ? write(action::remove) : result<void>(); !freed)
+            return freed;
         const std::string_view key = path_[0];
         const bool was_gone = part_->ends_key() && !now().objects.shows_expirable(key);
         auto done = std::visit([this](const auto& what) { return reverse(what); }, part_->what);
@@ -364,8 +366,9 @@ private:
             path_.size() > 1 || state.objects.moment_of(path_[0]) == change.moment_ms;
         if (content.has_siblings || content.content_hash != change.content_hash || !has_its_expiry)
             return leave(why_kept::changed);
-        if (content.parent != change.parent ||
-            recorder_.children_of(path_, part_->type) > change.children)
+        const auto children = recorder_.children_of(path_, part_->type);
+        if (!children) return fail(children.error());
+        if (content.parent != change.parent || !std::ranges::includes(change.children, *children))
             return leave(why_kept::changed);
         return write(action::remove);
     }
@@ -377,18 +380,29 @@ private:
         const std::string_view id = path_[0].substr(change.tree->prefix().size());
         if (const auto why = why_node_stays(change, **read, id)) return leave(*why);
         using kind = node_move::kind;
-        // In the trash it would take the key from the record that an older step has deleted.
-        if (change.what == kind::inserted && is_removed_by_a_step(path_[0]))
-            return write(action::remove);
         const kind inverse = change.what == kind::inserted    ? kind::withdrawn
                              : change.what == kind::withdrawn ? kind::inserted
                                                               : kind::moved;
         return editor.put_back(id, change.before, inverse);
     }
 
-    [[nodiscard]] bool is_removed_by_a_step(std::string_view key) {
-        if (!removed_keys_) removed_keys_ = history_.removed_keys();
-        return removed_keys_->contains(key);
+    // The undo of an insertion leaves its node in the trash. There it would keep the key from the record that
+    // an older step has deleted.
+    [[nodiscard]] bool has_withdrawn_node() const {
+        if (!part_->ends_key() || !std::holds_alternative<object_removal>(part_->what))
+            return false;
+        const state_view state = now();
+        const object* there = find_shown(state, path_, part_->type);
+        if (there == nullptr || part_->type.kind != type_kind::map) return false;
+        const object_summary content = summary_of(state, path_, part_->type, *there);
+        auto is_its_withdrawal = [&](const step_part& one) {
+            const auto* move = std::get_if<node_move>(&one.what);
+            return move != nullptr && move->what == node_move::kind::withdrawn &&
+                   one.path == part_->path && move->content_hash == content.content_hash;
+        };
+        return content.parent == tree_trash && !content.has_siblings &&
+               (std::ranges::any_of(recorder_.so_far().parts, is_its_withdrawal) ||
+                history_.has_undone(is_its_withdrawal));
     }
 
     [[nodiscard]] std::optional<why_kept>
@@ -407,15 +421,17 @@ private:
         if (is_insertion) {
             const object_summary content =
                 summary_of(state, path_, part_->type, *find_shown(state, path_, part_->type));
-            const bool has_other_work = tree.order().has_children(id) || content.has_siblings ||
-                                        content.content_hash != change.content_hash;
+            const auto children = recorder_.children_of(path_, part_->type);
+            const bool has_other_work =
+                !children || !std::ranges::includes(change.children, *children) ||
+                content.has_siblings || content.content_hash != change.content_hash;
             return has_other_work ? std::optional(why_kept::changed) : std::nullopt;
         }
         const std::string& parent = change.before.parent;
         if (!tree.highest_rank_above(parent, id)) return why_kept::changed;
         const bool is_gone = parent != tree_top && parent != tree_trash && !tree.contains(parent);
-        if ((is_gone && !change.was_orphan) ||
-            (tree.root_of(parent) == tree_trash && !change.was_in_trash))
+        if (change.was_orphan) return std::nullopt; // the same undo may bring its parent back
+        if (is_gone || (tree.root_of(parent) == tree_trash && !change.was_in_trash))
             return why_kept::removed;
         return std::nullopt;
     }
@@ -484,7 +500,6 @@ private:
     undo_report& report_;
     const step_part* part_ = nullptr; // that is taken back
     std::vector<std::string_view> path_;
-    std::optional<std::set<std::string_view>> removed_keys_;
     std::set<std::vector<std::string>> kept_paths_;
     std::map<std::vector<std::string>, why_kept> lost_; // objects that later parts have found gone
     std::set<std::string> references_;                  // to attachments, in what has come back

@@ -58,7 +58,8 @@ static void nodes_are_edited_read_and_followed(void) {
     OK(weft_tree(r, "p:", &view));
     OK(weft_tree_node(view, "p:arm", part, &out));
     CHECK(is(weft_field(out, "parent"), "p:body") && weft_field(out, "index")->integer == 1 &&
-          is(weft_field(out, "part"), "top") && is(weft_field(weft_field(out, "record"), "name"), "Arm"));
+          is(weft_field(out, "part"), "top") &&
+          is(weft_field(weft_field(out, "record"), "name"), "Arm"));
     OK(weft_free(out));
     CHECK(weft_tree_node(view, "p:none", NULL, &out) == WEFT_OK && out == NULL);
     FAILS(weft_tree_rows(view, "bin", NULL, 1, &out), INVALID_ARGUMENT, "top, trash or orphans");
@@ -72,7 +73,8 @@ static void nodes_are_edited_read_and_followed(void) {
     CHECK(weft_purge(r, "p:", NULL, &purged) == WEFT_OK && purged == 2);
     OK(weft_move_node(b, "p:", "p:arm", weft_below("p:arm")));
     FAILS(weft_commit(r, b, NULL), INVALID_ARGUMENT, "its own parent");
-    FAILS(weft_move_node(b, "p:", "p:arm", weft_before(NULL)), INVALID_ARGUMENT, "the sibling is null");
+    FAILS(weft_move_node(b, "p:", "p:arm", weft_before(NULL)), INVALID_ARGUMENT,
+          "the sibling is null");
     FAILS(weft_commit(r, b, NULL), INVALID_ARGUMENT, "the sibling is null");
 }
 
@@ -150,9 +152,12 @@ int main(void) {
     OK(weft_open("a", "name = 'a'", &r));
     OK(weft_batch_new(&b));
     OK(weft_shape_new("{\"part\": [{\"name\": \"name\", \"type\": \"string\"}]}", &part));
+    weft_kept_tree* kept = NULL;
+    OK(weft_keep_tree(r, "p:", &kept));
     nodes_are_edited_read_and_followed();
     steps_are_undone();
     a_format_and_a_cursor_outlive_an_undone_deletion();
+    OK(weft_free(kept));
     puts("done");
     return 0;
 }

@@ -67,6 +67,7 @@ class Commands(Case):
                 ("move", ["part:arm", "--top", "--after", "part:head"], USAGE, "excludes"),
                 ("move", ["part:body", "--below", "part:hand"], DATA, "one of its descendants"),
                 ("remove", ["arm"], DATA, "give 'part:arm'"), ("restore", ["part:x"], DATA, "does not exist"),
+                ("purge", [""], USAGE, "the key is empty"), ("move", ["part:arm", "--below", ""], USAGE, "is empty"),
                 ("purge", ["part:arm"], DATA, "remove it first"), ("list", ["part:x"], DATA, "does not exist")):
             with self.subTest(command=command, words=words):
                 self.refused(self.a.weft(f"tree {command}", "part:", *words), status, said)
@@ -137,6 +138,7 @@ class Routes(Case):
 
         for target, code in (("tree", "invalid_argument"), ("tree?prefix=part:&part=bin", "invalid_argument"),
                              ("tree?prefix=part:&below=part:body&after=part:hand", "outdated"),
+                             ("tree?prefix=part:&below=%ff", "invalid_argument"),
                              ("watch?tree=part:&from=now", "invalid_argument")):
             self.assertEqual(a.http("GET", f"/v1/{target}")[1]["error"]["code"], code, target)
         for wrong in (place("arm", below=5), place("arm", before="part:head", index=1), place("arm", index=-1),

@@ -131,7 +131,7 @@ BOOST_FIXTURE_TEST_CASE(steps_that_mix_records_and_moves_go_back_and_forth, scen
             BOOST_TEST(one().edits.undo().value().kept.empty());
             BOOST_TEST(states[at - 1].starts_with(drawn(scene.view()->rows())));
         }
-        BOOST_TEST(shown() == "P(A(c) B) Q" + std::string(" - g"));
+        BOOST_TEST(shown() == "P(A(c) B) Q - g");
         BOOST_TEST(scene.view()->get<part>("n:A").value().name == "n:A");
         for (std::size_t at = 1; at <= steps.size(); ++at)
             BOOST_TEST(one().edits.redo().value().kept.empty());
@@ -147,6 +147,24 @@ BOOST_FIXTURE_TEST_CASE(a_record_that_was_put_stays_if_others_have_moved_it_or_w
             .transact("Put", [&](transaction& t) { return t.remove_wins_map(key).put(part{key}); })
             .value();
     BOOST_TEST(play("| 2:Q>x 2:y>P | 1:u 1:u") == "x(Q) P(A(c) B y)");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_deleted_parent_returns_although_a_new_node_has_taken_its_key,
+                        scene_story) {
+    play("1:A=");
+    one().edits.transact("Delete", [](transaction& t) { return t.remove("n:A"); }).value();
+    BOOST_TEST(play("1:A>Q") == "P(B) Q(A(c))");
+    BOOST_TEST(play("1:u 1:u") == "P(A(c) B) Q");
+    BOOST_TEST(one().scene.view()->get<part>("n:A").value().weight == 7);
+    BOOST_TEST(play("1:r 1:r") == "P(B) Q(A(c))");
+    // The undo of the insertion alone deletes nothing, and the work of another person then keeps the key.
+    BOOST_TEST(play("1:u 2:A= 2:x>A | 1:u") == "P(B) Q - A(c x)");
+    BOOST_TEST(kept.size() == 1U);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_redo_of_a_deletion_leaves_a_parent_with_other_children, scene_story) {
+    one().edits.transact("Delete", [](transaction& t) { return t.remove("n:A"); }).value();
+    BOOST_TEST(play("1:u | 2:c>P 2:Q>A | 1:r") == "P(A(Q) B c)");
 }
 
 BOOST_FIXTURE_TEST_CASE(an_insertion_hides_no_other_write, scene_story) {
