@@ -1,6 +1,6 @@
 #include "replica/trees/kept_outline.hpp"
 
-#include "replica/api/touch_feed.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/trees/stored_places.hpp"
