@@ -2,7 +2,7 @@
 # What the parts of tests/install/run have in common.
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-expected="weft 0.5: equal" # what the program prints
+expected="weft 0.6: equal" # what the program prints
 # Whether it works is asked, not how fast. Clang takes half of GCC's time, which compiled what is installed.
 export CXX="ccache g++" CXXFLAGS="-O0 -ffile-prefix-map=$scratch=." CMAKE_GENERATOR=Ninja
 if command -v clang++-19 >/dev/null; then CXX="ccache clang++-19"; fi
@@ -100,11 +100,11 @@ project(version NONE)
 find_package(weft \${wanted} QUIET PATHS $libdir/cmake/weft NO_DEFAULT_PATH)
 message("\${weft_FOUND}")
 END
-    for version in 0.1:1 0.2:1 0.2.0:1 0.3:1 0.4:1 0.5:1 0.5.99:0 0.6:0 1.0:0 0.1...0.5:1 '0.1...<0.5:0'; do
+    for version in 0.1:1 0.2:1 0.2.0:1 0.3:1 0.4:1 0.5:1 0.6:1 0.6.99:0 0.7:0 1.0:0 0.1...0.6:1 '0.1...<0.6:0'; do
         takes=$(cmake -Dwanted="${version%:*}" -S "$scratch/version" -B "$scratch/version/build" 2>&1 >/dev/null)
         [[ $takes == "${version#*:}" ]] || die "find_package(weft ${version%:*}): found is '$takes'"
     done
-    [[ $(readelf --dynamic "$libdir/libweft.so") == *SONAME*'[libweft.so.0.5]'* ]] || die "SONAME is not libweft.so.0.5"
+    [[ $(readelf --dynamic "$libdir/libweft.so") == *SONAME*'[libweft.so.0.6]'* ]] || die "SONAME is not libweft.so.0.6"
     echo "    compatible versions: ok"
 }
 
