@@ -137,6 +137,7 @@ void describe_members(CLI::App& app, const chosen_command& chosen) {
     node_options(members, list.dir);
     members.add_flag("--json", list.json, "one JSON object, also with the plan");
     members.add_flag("--all", list.all, "also those that were removed");
+    members.add_flag("--via", list.via, "also in a pipe: through whom each member is reached");
 
     CLI::App& member = *app.add_subcommand("member", "change or remove a member");
     member.footer("Example:\n  weft member set oslo --region north --cost 10\n"

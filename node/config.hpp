@@ -249,6 +249,7 @@ struct members_command {
     member_settings settings;
     bool json = false;
     bool all = false; // also those that were removed
+    bool via = false;
 };
 
 // The primary of the cluster.

@@ -1,3 +1,4 @@
+#include "base/system/process.hpp"
 #include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
@@ -45,16 +46,19 @@ std::string via_of(const member_status& m) {
     return m.lag == lag_level::normal ? m.via : m.via + " (behind)";
 }
 
-void print(const cluster_status& now, bool all) {
+void print(const cluster_status& now, const members_command& args) {
     std::vector<std::vector<std::string>> table{
         {"MEMBER", "STATE", "ROLE", "REGION", "URL", "COST", "HEARD", "LAG ops", "KEPT B", "IDS"}};
+    // A script must be able to count on its columns, so only a person gets this one unasked.
     const bool has_ways =
-        std::ranges::any_of(now.members, [](const member_status& m) { return !m.via.empty(); });
+        args.via ||
+        (is_terminal(standard_output) &&
+         std::ranges::any_of(now.members, [](const member_status& m) { return !m.via.empty(); }));
     if (has_ways) table.front().emplace_back("VIA");
     std::size_t hidden = 0;
     std::map<std::string, std::string> servers;
     for (const member_status& m : now.members) {
-        if (m.state == member_state::removed && !all) {
+        if (m.state == member_state::removed && !args.all) {
             ++hidden;
             continue;
         }
@@ -118,7 +122,7 @@ int run(const members_command& args) {
     if (now->members.empty()) {
         print_no_list(*node);
     } else {
-        print(*now, args.all);
+        print(*now, args);
     }
     if (!now->older_members.empty()) print_line("");
     for (const std::string& name : now->older_members)

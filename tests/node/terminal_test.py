@@ -57,6 +57,14 @@ class Shown(Case):
                    {"op": "put", "key": "map", "field": "field " + EVIL, "value": "value " + EVIL},
                    {"op": "add", "key": "set", "members": [EVIL]})
 
+    def test_a_person_sees_through_whom_a_member_is_reached(self):
+        here, _ = (Node(self, name, "--join", self.a.url, "--hold", "site") for name in ("here", "there"))
+        eventually("it is reached", lambda: " a\n" in here.do("members", "--via") + "\n")
+        shown = Terminal(self, "members", "--dir", here.dir)
+        shown.process.wait(60)
+        shown.end()
+        self.assertRegex(shown.text(), r"(?m)^there +relayed .* a$")
+
     def test_tabs_of_a_file_stay_tabs(self):
         book = self.place / "book"
         book.write_text("a\tb" + EVIL + "\n\tc\n")

@@ -178,7 +178,8 @@ class Live(Case):
         office = Node(self, "office")
         here, there = (Node(self, name, "--join", office.url, "--hold", "site") for name in ("here", "there"))
         eventually("it is reached", lambda: self.members(here).get("there", {}).get("via") == "office")
-        self.assertRegex(here.do("members"), r"(?m)^there +relayed .* office$")
+        self.assertRegex(here.do("members", "--via"), r"(?m)^there +relayed .* office$")
+        self.assertRegex(here.do("members"), r"(?m)^MEMBER .* IDS$")  # a pipe gets the columns of 0.5.0
         self.assertEqual(json.loads(office.do("members", "--json"))["open_links"],
                          [["here", "office"], ["office", "there"]])
         self.refused(here.weft("claim", "--gone", "there"), DATA, "'there' is not gone")
