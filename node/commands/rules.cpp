@@ -52,7 +52,8 @@ void print_rules_preview(const json::value& answer) {
     for (const json::value& one : answer.at("first").as_array()) {
         std::string place = plain(one.at("key"));
         for (const json::value& name : one.at("field").as_array()) place += "/" + plain(name);
-        table.push_back({plain_or_dash(one.at("area")), place, text_of_reading(one.at("now")),
+        const std::string area = plain(one.at("area"));
+        table.push_back({area.empty() ? "-" : area, place, text_of_reading(one.at("now")),
                          text_of_reading(one.at("then"))});
     }
     if (changed > 0) print_table(table, 4);

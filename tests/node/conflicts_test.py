@@ -549,7 +549,7 @@ class Stored(Pair):
     def test_rules_are_tried_set_and_restored(self):
         self.assertIn("4 rules of this node's own", self.a.do("rules"))
         rules = self.file("\ufeff" + self.MIN.replace("\n", "\r\n"))
-        self.assertRegex(self.a.do("rules set", rules, "--dry-run"), r"1 value would read.*\n.*\n.* limit +80 +5\n")
+        self.assertRegex(self.a.do("rules set", rules, "--dry-run"), r"1 value would read.*\n.*\n- +limit +80 +5\n")
         self.assertEqual(self.a.value("limit"), 80)
         self.assertIn("revision 1, stored in the cluster: 1 rule\n  limit: min", self.a.do("rules set", rules))
         self.assertEqual(self.a.value("limit"), 5)
