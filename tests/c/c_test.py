@@ -27,7 +27,8 @@ class Interface(Case):
                                       ("two_replicas", ROOT / "examples/c/two_replicas.c", ROOT / "include"),
                                       ("released", released / "0.3.0/two_replicas.c", released / "0.3.0"),
                                       ("inspections", released / "0.4.0/inspections.c", released / "0.4.0"),
-                                      ("jobs", released / "0.5.0/jobs.c", released / "0.5.0")]:
+                                      ("jobs", released / "0.5.0/jobs.c", released / "0.5.0"),
+                                      ("outline", released / "0.6.0/outline.c", released / "0.6.0")]:
             subprocess.run([*COMPILER, "-x", "c", "-std=c99", "-pedantic", "-Wall", "-Wextra", "-Werror", "-pthread",
                             "-D_POSIX_C_SOURCE=200809L", f"-I{headers}", source, "-x", "none", LIBRARY,
                             f"-Wl,-rpath,{LIBRARY.parent}", "-o", cls.programs / name], check=True)
@@ -52,6 +53,10 @@ class Interface(Case):
 
     def test_a_program_with_the_header_of_0_5_0_runs(self):
         self.assertEqual(self.output("jobs"), "offline, then 1 job by van\n")
+
+    def test_a_program_with_the_header_of_0_6_0_runs(self):
+        self.assertEqual(self.output("outline").splitlines(), [
+            "note:plan", "  note:milk", "undone: Detach", "2 notes, revision 1, the longest is Whole milk"])
 
     def test_symbols_and_numbers_are_pinned(self):
         header = (ROOT / "include/weft/weft.h").read_text()

@@ -13,7 +13,11 @@ They hold attachments, an editor's document, a moved element and a revoked devic
 attachment that the member lacks. `office.json` says what they read.
 
 `packed.tar.gz` is the directory of a killed node with packed keys, an index, and a key that has moved to another area.
-`packed.json` says what it reads."""
+`packed.json` says what it reads.
+
+`rules.tar.gz` has the directories of a killed member and of its device, and the member's archive. The member was
+compacted, and has packed keys, stored rules, a tree of records with a cycle and a trash, and a plan with a root.
+`rules.json` says what it reads."""
 import json
 import pathlib
 import secrets
@@ -95,6 +99,44 @@ class Make(Case):
         node.kill()
         self.pack("packed", "packed")
         (OUT / "packed.json").write_text(json.dumps(expected, sort_keys=True) + "\n")
+
+    def test_write_rules_and_a_tree(self):
+        self.assertEqual(run("secret", "new", self.place / "devices.key").returncode, DONE)
+        depot = Node(self, "depot", "--cache-bytes", "0", "--archive", self.place / "archive", "--archive-interval",
+                     "0.2", "--listen-devices", "tls://127.0.0.1:0", "--device-key", self.place / "devices.key",
+                     "--advertise-also", "unix:depot.sock", cluster="golden")
+        robot = Node(self, "robot", "--join", depot.url, cluster="golden")
+        eventually("the robot is listed", lambda: "robot" in depot.do("members"))
+        depot.do("topology set", "tree", "--hub", "robot")
+        (self.place / "rules.toml").write_text('[[rule]]\nkey = "limit:*"\nresolve = "min"\n')
+        depot.do("rules set", self.place / "rules.toml")
+        for name, *target in (("body",), ("arm",), ("hand",), ("tail",), ("tip", "--below", "part:tail")):
+            depot.do("tree insert", "part:", f"part:{name}", json.dumps({"name": name}), *target)
+        self.converged(depot, robot)
+        robot.do("link pause", "depot")
+        for node, limit, part, parent in ((depot, 5, "arm", "hand"), (robot, 80, "hand", "arm")):
+            node.do("tree move", "part:", f"part:{part}", "--below", f"part:{parent}")
+            for area in ("", "site:1"):
+                node.do("set", "limit:speed", limit, "--area", area)
+        robot.do("link resume", "depot")
+        self.converged(depot, robot)
+        eventually("the named area has both writes", lambda: robot.value("limit:speed", "--area", "site:1") == 5 and
+                   depot.do("audit", "--area", "site:1", "--json"))
+        depot.do("device add", "tab", "--read", "site:1", "--file", self.place / "tab.invite")
+        tab = Node(self, "tab", "--invitation", self.place / "tab.invite", listen=None)
+        eventually("the device has the rules", lambda: tab.weft("get", "limit:speed", "--area", "site:1").out == "5\n")
+        self.assertEqual(tab.stop(), 0)
+        self.archived(depot)
+        depot.do("backup", self.place / "archive")
+        depot.do("compact")
+        depot.do("tree remove", "part:", "part:tail")
+        depot.do("tree insert", "part:", "part:head", '{"name":"head"}', "--before", "part:body")
+        self.archived(depot)
+        expected = {"areas": {area: read(depot, area) for area in ("", "site:1")},
+                    "tree": depot.do("tree list", "part:").splitlines()}
+        depot.kill()
+        self.pack("rules", "depot", "tab", "archive")
+        (OUT / "rules.json").write_text(json.dumps(expected, indent=1, ensure_ascii=False, sort_keys=True) + "\n")
 
     def test_write(self):
         (self.place / "key").write_text("0123456789abcdef" * 4 + "\n")

@@ -93,11 +93,35 @@ class Released(Case):
     def test_0_5_0(self):
         self.opens(RELEASED / "0.5.0")
 
+    def test_0_6_0(self):
+        self.opens(RELEASED / "0.6.0")
+
+    def test_stored_rules_and_a_tree_of_0_6_0(self):
+        expected = json.loads((RELEASED / "0.6.0/rules.json").read_text("utf-8"))
+        self.unpack(RELEASED / "0.6.0", "rules")
+        told = run("restore", self.place / "archive", "--dir", self.place / "new")
+        self.assertEqual(told.returncode, DONE, told.err)
+        depot = Node(self, "depot", "--cache-bytes", "0", cluster="golden")
+        for node in (depot, Node(self, "new")):
+            self.has_areas(node, expected)
+            self.assertEqual(node.value("limit:speed"), 5)  # the later write is 80
+            self.assertEqual(node.do("tree list", "part:").splitlines(), expected["tree"])
+        self.assertNotIn("blocks.rebuilding", depot.events())
+        listed = json.loads(depot.do("members", "--json"))
+        self.assertEqual((listed["plan"]["kind"], listed["root"]), ("tree", "robot"))
+        self.assertEqual(Node(self, "tab", listen=None).value("limit:speed", "--area", "site:1"), 5)
+
     def test_packed_keys_of_0_5_0(self):
-        self.unpack(RELEASED / "0.5.0", "packed")
+        self.has_packed_keys(RELEASED / "0.5.0")
+
+    def test_packed_keys_of_0_6_0(self):
+        self.has_packed_keys(RELEASED / "0.6.0")
+
+    def has_packed_keys(self, version):
+        self.unpack(version, "packed")
         for budget in ("0", "unlimited"):
             node = Node(self, "packed", "--cache-bytes", budget, cluster="golden")
-            self.has_areas(node, {"areas": json.loads((RELEASED / "0.5.0/packed.json").read_text())})
+            self.has_areas(node, {"areas": json.loads((version / "packed.json").read_text())})
             for area in ("", "site:1"):
                 found = node.do("sql", "select key from job where state = 3", "--csv", "--area", area)
                 self.assertCountEqual(found.split()[1:], [f"job:{number}" for number in (0, 7, 11, 15, 19)])
@@ -106,6 +130,9 @@ class Released(Case):
 
     def test_the_archive_of_0_5_0(self):
         self.restores(RELEASED / "0.5.0")
+
+    def test_the_archive_of_0_6_0(self):
+        self.restores(RELEASED / "0.6.0")
 
     def test_the_archive_of_0_4_0(self):
         self.restores(RELEASED / "0.4.0")
@@ -135,7 +162,7 @@ class Released(Case):
         self.has_areas(node, expected)
 
     def test_bundles(self):
-        for version in (RELEASED / name for name in ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0")):
+        for version in (RELEASED / name for name in ("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0")):
             node = Node(self, version.name, cluster="golden")
             node.do("apply", version / "changes.bundle")
             self.assertEqual(node.status()["digest"], json.loads((version / "expected.json").read_text())["digest"])
@@ -151,6 +178,9 @@ class Released(Case):
 
     def test_a_partial_member_of_0_5_0(self):
         self.is_partial(RELEASED / "0.5.0")
+
+    def test_a_partial_member_of_0_6_0(self):
+        self.is_partial(RELEASED / "0.6.0")
 
     def is_partial(self, version):
         self.unpack(version, "partial")
@@ -175,6 +205,9 @@ class Released(Case):
 
     def test_a_member_and_primary_of_0_5_0(self):
         self.is_member_and_primary(RELEASED / "0.5.0")
+
+    def test_a_member_and_primary_of_0_6_0(self):
+        self.is_member_and_primary(RELEASED / "0.6.0")
 
     def is_member_and_primary(self, version):
         expected = json.loads((version / "expected.json").read_text())["member"]
@@ -205,6 +238,9 @@ class Released(Case):
     def test_an_encrypted_office_of_0_5_0_and_its_device(self):
         self.is_office_with_device(RELEASED / "0.5.0")
 
+    def test_an_encrypted_office_of_0_6_0_and_its_device(self):
+        self.is_office_with_device(RELEASED / "0.6.0")
+
     def is_office_with_device(self, version):
         self.unpack(version, "office")
         encrypted = ("--dir-key", self.place / "dir.key")
@@ -224,6 +260,9 @@ class Released(Case):
 
     def test_the_archive_of_an_office_of_0_5_0(self):
         self.restores_the_office(RELEASED / "0.5.0")
+
+    def test_the_archive_of_an_office_of_0_6_0(self):
+        self.restores_the_office(RELEASED / "0.6.0")
 
     def restores_the_office(self, version):
         self.unpack(version, "office")

@@ -316,7 +316,73 @@ def quotas():
     tab.r.close()
 
 
+@dataclass
+class Part:
+    name: str = ""
+    count: int = 0
+
+
+def trees():
+    section("a tree of records")
+    here, there = (site.r.tree(Part, "part:") for site in (office, branch))
+    for name, below in (("body", None), ("arm", "part:body"), ("leg", "part:body"), ("hand", "part:arm")):
+        here.insert(f"part:{name}", Part(name), below=below)
+    show("a move below itself", here.move, "part:arm", below="part:hand")
+    show("a key that exists", here.insert, "part:arm", Part())
+    show("a missing parent", here.move, "part:arm", below="part:nothing")
+    office.command("tree list part:", "tree move part: part:arm", "tree restore part: part:nothing")
+    section("a tree of records, apart")
+    with branch.apart_from(office, ""):
+        here.move("part:arm", below="part:leg")
+        let_clocks_advance()
+        there.move("part:leg", below="part:arm")
+        there.remove("part:hand")
+        here.records.edit("part:hand", count=2)
+    for tree in (here, there):
+        show("its rows", lambda: [tuple(row) for row in tree.view().rows()])
+    show("who yielded, and the trash", lambda: (here.view().yielded(), here.view().trash()))
+    office.command("tree restore part: part:hand", "tree list part:", "tree remove part: part:leg", "tree purge part:")
+    show("what is left", lambda: list(here.records))
+
+
+def undo():
+    section("undo")
+    edits, parts = office.r.undo_stack(), office.r.documents(Part, "spare:")
+
+    def take_back(call, **options):
+        report = call(**options)
+        return report.label, [(one.path, one.why) for one in report.kept], parts["spare:1"]
+    show("without a step", lambda: bool(edits.undo()))
+    parts.upsert("spare:1", name="bolt")
+    edits.transact("Restock", lambda t: parts.edit("spare:1", name="nut", count=5))
+    show("an undo", take_back, edits.undo)
+    show("a redo", take_back, edits.redo)
+    branch.meet(office, "")
+    branch.r.documents(Part, "spare:").edit("spare:1", count=6)
+    branch.meet(office, "")
+    show("a whole undo after another's write", take_back, edits.undo, whole=True)
+    show("an undo after another's write", take_back, edits.undo)
+
+
+def stored_rules():
+    section("stored rules")
+    pathlib.Path("rules.toml").write_text('[[rule]]\nkey = "limit:*"\nresolve = "min"\n')
+    with branch.apart_from(office, ""):
+        office.r["limit:speed"] = 5
+        let_clocks_advance()
+        branch.r["limit:speed"] = 80
+    office.command("rules set rules.toml --dry-run", "get limit:speed")
+    office.command("rules set rules.toml", output=False)
+    branch.meet(office, "")
+    wait_until("the branch has the rules", lambda: branch.r.rules()["revision"] == 1)
+    branch.command("get limit:speed", "rules set nothing.toml")
+    show("an unknown strategy", office.r.set_rules, [{"key": "k", "resolve": "dice"}])
+    office.command("compact", output=False)
+    office.command("get limit:speed")
+
+
 office, branch = two_members()
 with office.r, branch.r:
-    for chapter in (values, texts, forms, lists, documents, refusals, files, offline_device, quotas):
+    for chapter in (values, texts, forms, lists, documents, refusals, files, offline_device, quotas, trees, undo,
+                    stored_rules):
         chapter()

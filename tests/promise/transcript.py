@@ -15,7 +15,7 @@ import tempfile
 
 import differences
 
-RELEASE = "e67a8c5"
+RELEASE = "711fcb8"
 HERE = pathlib.Path(__file__).resolve().parent
 RECORDED = HERE / f"transcript-{RELEASE}.txt"
 

@@ -153,3 +153,10 @@ with weft.open("a", name="a", listen="inproc:a"), weft.open("b", peer="inproc:a"
     said = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stderr
     lines = [line for line in said.splitlines() if line.endswith("session.active a")]
     assert [printed in line for line in lines] == ([True] if printed else [])
+
+
+def test_outline_of_0_6_0(tmp_path):
+    printed = subprocess.check_output([sys.executable, RELEASED / "0.6.0/outline.py", tmp_path], text=True, timeout=300)
+    assert printed.splitlines() == [
+        "[('note:plan', 0), ('note:bread', 1), ('note:milk', 1)]", "['note:milk'] 1", "moved note:milk None",
+        "Detach note:plan [(('note:milk', 'title'), 'changed')]", "Whole milk 1", "6 {'bold': True}", "1 2"]
