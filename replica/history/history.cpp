@@ -389,11 +389,13 @@ bool history::apply_decoded(decoded_run& whole, const shared_bytes& run, bool re
     return ahead;
 }
 
-// A rule may show or hide the whole map when any of its fields changes.
+// A rule may show or hide the whole map when any of its fields changes. A write of one field also
+// shows all others again if its key was hidden, as after a move to another area.
 void history::note_for_followers(const operation& op, const contested& where) {
     followers& all = subscribers_.following();
     if (all.empty()) return;
-    all.note(op, where.came_or_went || where.object || arbiter_.conflicts().may_hide());
+    all.note(op, where.came_or_went || where.object || where.flipped ||
+                     arbiter_.conflicts().may_hide());
 }
 
 void history::apply_changes(decoded_run& run, const known_origin& from, bool replaying) {

@@ -73,6 +73,8 @@ private:
     }
 
     void write_map(const map_store& map) {
+        if (map.creations() != nullptr && map.creations()->all().size() > 1)
+            summary_.has_siblings = true;
         for (const child_entry& child : map.children()) {
             const bool is_place =
                 path_.size() == 1 && child.key.name() == place_field &&

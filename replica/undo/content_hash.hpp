@@ -16,7 +16,7 @@ struct object_summary {
     std::uint64_t content_hash = 0;
     std::string parent =
         {}; // in a tree of records, unless that is the top. The hash leaves the place out
-    bool has_siblings = false;         // a register in it has concurrent values
+    bool has_siblings = false; // it was created twice, or a register in it has concurrent values
     std::size_t remove_operations = 1; // about how many its removal takes
 };
 

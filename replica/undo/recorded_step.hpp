@@ -21,6 +21,9 @@ struct value_change {
     value before;
     value after;
     std::optional<value> element = {};
+    // The write of a register that had `before`. A concurrent write may or may not have seen it.
+    dot replaced = {};
+    hlc replaced_at = {};
 };
 
 // Of the expiry of a key.

@@ -35,6 +35,31 @@ void note_vacancy(const state_view& now, std::span<const std::string_view> path,
     if (depth < path.size()) of.left = {depth, shown_types(now, path.first(depth + 1))};
 }
 
+// The undo of a removal writes what readers saw, so this replica has to know that.
+result<void> check_restorable(const state_view& now, std::span<const std::string_view> removed) {
+    if (!now.conflicts.rules().may_lack_function()) return {};
+    for (const conflict_index::place& one : now.conflicts.at_and_below(removed)) {
+        const std::vector<std::string_view> path = path_views(one.path);
+        const object* there =
+            is_register(one.type.kind) ? now.objects.find(path, one.type) : nullptr;
+        if (there == nullptr) continue;
+        if (auto may = now.conflicts.check_decidable(path, one.type, *there->writes()); !may)
+            return may;
+    }
+    return {};
+}
+
+void note_replaced_write(const object* there, value_change& change) {
+    if (there == nullptr || there->writes() == nullptr || change.before.is_absent()) return;
+    const auto* shown = latest(*there->writes()); // also if a rule has merged several values
+    for (const auto& one : *there->writes()) {
+        if (one.payload.content == change.before) shown = &one;
+    }
+    if (shown == nullptr) return;
+    change.replaced = shown->at;
+    change.replaced_at = shown->payload.at;
+}
+
 dot newest_increment(const object& number, replica_id self) {
     dot out{self, 0};
     auto take = [&](const auto& rows) {
@@ -93,6 +118,8 @@ result<void> step_recorder::write_object(core& into, operation&& op) {
         (op.type.kind == type_kind::grow_set || op.type.kind == type_kind::grow_counter))
         return refuse_recording(op, "a change of a " + to_string(op.type));
     if (!applies_to(op.what, op.type.kind)) return into.apply(std::move(op)); // which refuses it
+    if (auto may = removes ? check_restorable(into.view(), op.path) : result<void>(); !may)
+        return may;
     const bool is_single = is_register(op.type.kind) ||
                            op.type.kind == type_kind::enable_wins_flag ||
                            op.type.kind == type_kind::disable_wins_flag;
@@ -188,6 +215,7 @@ result<void> step_recorder::write_value(core& into, operation&& op) {
     value_change change;
     if (is_set(op.type.kind)) change.element = value(op.argument);
     change.before = shown_value(into.view(), path, op.type, change.element);
+    note_replaced_write(into.view().objects.find_record(path, op.type), change);
     change.after = op.what == action::write ? value(op.argument)
                    : !adds_state(op.what)   ? value::absent()
                                             : value(op.what != action::disable);

@@ -93,6 +93,20 @@ bool has_item(const std::vector<item_range>& ranges, item_id item) {
     });
 }
 
+// The undo of a move would replace a concurrent move or removal that has lost against it. Two removals agree.
+std::optional<why_kept> why_of_beaten_move(const node_move& own, const object* places) {
+    if (places == nullptr || places->writes()->size() < 2) return std::nullopt;
+    for (const auto& write : *places->writes()) {
+        const std::vector<node_place> stored = decode_places(write.payload.content);
+        if (stored.empty() || stored.front().is_same_spot(own.after) ||
+            stored.front().is_same_spot(own.before))
+            continue;
+        if (stored.front().parent != tree_trash) return why_kept::changed;
+        if (own.after.parent != tree_trash) return why_kept::removed;
+    }
+    return std::nullopt;
+}
+
 class step_reverser {
 public:
     step_reverser(const recorded_step& step, transaction& open, store_access& all,
@@ -223,10 +237,30 @@ private:
         if (present != change.after && others != std::vector{change.after})
             return leave(why_kept::changed);
         if (others.size() <= 1) return put_back(change, change.before);
-        // The step has won against a concurrent write. Without the step, readers would see that write.
+        // The step has won against a concurrent write.
         std::erase(others, change.after);
         if (others.size() != 1) return leave(why_kept::changed);
-        return put_back(change, others.front());
+        const std::optional<value> without =
+            change.replaced == dot() ? others.front() : read_without(change, state);
+        return without ? put_back(change, *without) : leave(why_kept::changed);
+    }
+
+    // What readers would see in a register without the step, beside which it has one other write. If that rival
+    // had seen the write that the step has replaced, they would see the rival, and else the winner of the two.
+    // The state does not say what a write has seen, so the answer can be unknown.
+    [[nodiscard]] std::optional<value> read_without(const value_change& change,
+                                                    const state_view& state) const {
+        const auto& rival = *std::ranges::find_if(
+            *state.objects.find_record(path_, part_->type)->writes(),
+            [&](const auto& one) { return one.payload.content != change.after; });
+        if (rival.at.replica == change.replaced.replica) return rival.payload.content;
+        register_store<value> both(rival.at, rival.payload);
+        both.insert({change.replaced, {change.replaced_at, change.before}});
+        value winner = one_value_in(object(std::move(both)), path_, part_->type, state.conflicts)
+                           .value_or(value::absent());
+        const bool may_have_seen = change.replaced_at < rival.payload.at;
+        if (may_have_seen && winner != rival.payload.content) return std::nullopt;
+        return winner;
     }
 
     result<void> put_back(const value_change& change, const value& content) {
@@ -413,6 +447,9 @@ private:
             state.conflicts.conflict_at(state.objects, field, {type_kind::lww_register});
         if (open && open->waits()) return why_kept::conflict;
         const bool is_insertion = change.what == node_move::kind::inserted;
+        if (const auto why =
+                why_of_beaten_move(change, state.objects.find(field, {type_kind::lww_register})))
+            return why;
         const node_place present = tree.place_of(id);
         if (!is_insertion && present.is_same_spot(change.before))
             return std::nullopt; // such as a move that has yielded

@@ -145,6 +145,18 @@ def test_a_sibling_of_another_type_is_not_overwritten(contested, odd):
     assert len(a.ask("GET", "conflicts", all="true")["conflicts"][0]["siblings"]) == 2
 
 
+def test_a_step_cannot_remove_what_its_undo_could_not_decide(contested):
+    def write(a, b):
+        a["task:1"], b["task:1"] = {"claim": 5}, {"claim": 80, "note": "x"}
+    _, other = contested(weft.resolver("lowest", int)(lambda all: min(one.value for one in all)), write)
+    edits = other.r.undo_stack()
+    for removal in (lambda t: t.pop("task:1"), lambda t: t["task:1"].pop("claim")):
+        with pytest.raises(weft.Error, match="cannot be decided here"):
+            edits.transact("Remove", removal)
+    edits.transact("Remove", lambda t: t["task:1"].pop("note"))
+    assert edits.undo() and other.r["task:1"]["note"] == "x"
+
+
 def test_a_resolver_may_drop_the_last_reference_to_a_watch(contested):
     watches = []
 

@@ -53,6 +53,20 @@ def test_nodes_move_go_to_the_trash_and_come_back(r):
     assert (tree.purge("part:arm"), tree.empty_trash(), list(tree.records)) == (1, 2, ["part:dock", "part:head"])
 
 
+def test_a_late_edit_brings_a_moved_node_back_into_trees_and_live_results(r, other):
+    tree = robot(r)
+    other.meet()
+    with tree.records.live_count() as count:
+        r.move("part:head", "store")
+        assert drawn(tree) == "body .arm ..hand"
+        while count.next(PATIENCE_S) != 3:
+            pass
+        other.r.tree(Part, "part:").records.edit("part:head", tags={"late"})
+        other.meet()
+        assert set(tree.view()) == set(tree.records) == {"part:body", "part:arm", "part:hand", "part:head"}
+        assert count.next(PATIENCE_S) == 4
+
+
 def test_refusals(r):
     tree = robot(r)
     for call, kind, words in (

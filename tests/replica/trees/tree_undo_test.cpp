@@ -58,6 +58,12 @@ BOOST_AUTO_TEST_CASE(a_later_move_or_removal_of_another_person_stays) {
     BOOST_TEST(with_kept("1:A>- | 2:A! 2:A>Q 2:A>- | 1:u") == "P(B) Q - A; A removed");
 }
 
+BOOST_AUTO_TEST_CASE(an_undo_does_not_replace_a_concurrent_move_that_has_lost) {
+    BOOST_TEST(with_kept("2:A>B 1:A>Q | 1:u") == "P(B) Q(A(c)); A changed");
+    BOOST_TEST(with_kept("2:A>- 1:A>Q | 1:u") == "P(B) Q(A(c)); A removed");
+    BOOST_TEST(with_kept("2:A>- 1:A>- | 1:u") == "P(A(c) B) Q");
+}
+
 BOOST_AUTO_TEST_CASE(two_undos_of_one_removal_double_nothing) {
     BOOST_TEST(with_kept("1:A>- 2:A>- 1:u 2:u") == "P(A(c) B) Q");
 }

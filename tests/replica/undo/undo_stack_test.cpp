@@ -93,6 +93,47 @@ BOOST_AUTO_TEST_CASE(a_beaten_concurrent_write_takes_the_place) {
     BOOST_TEST((edits.undo()->kept.empty() && x() == 2));
 }
 
+BOOST_AUTO_TEST_CASE(a_concurrent_write_that_the_earlier_value_beats_does_not_take_the_place) {
+    for (const std::string how : {"last_writer_wins", "max", "priority(a)"}) {
+        two_editors both({{.key = "*", .how = *parse_resolver(how)}});
+        both.later_apart();
+        write_x(both.theirs, 5);
+        both.run_ms(10);
+        write_x(both.edits, 100);
+        write_x(both.edits, 110);
+        both.sync();
+        BOOST_TEST((both.edits.undo()->kept.empty() && both.x() == 100), how);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_field_stays_if_the_result_depends_on_what_a_concurrent_write_has_seen) {
+    for (const int theirs_is : {5, 105}) {
+        two_editors both({{.key = "*", .how = *parse_resolver("max")}});
+        both.later_apart();
+        write_x(both.edits, 100);
+        both.run_ms(10);
+        write_x(both.theirs, theirs_is); // by its time, it may have replaced the 100
+        write_x(both.edits, 110);
+        both.sync();
+        const kept_list kept = both.edits.undo()->kept;
+        BOOST_TEST(
+            (theirs_is == 5 ? kept == kept_list{{{"part", "x"}, why::changed}} : kept.empty()));
+        BOOST_TEST(both.x() == (theirs_is == 5 ? 110 : 105));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_document_that_two_have_created_stays) {
+    later_apart();
+    auto create = [](transaction& t) {
+        (void)t.remove_wins_map("doc").put({});
+        (void)t.remove_wins_map("doc").set<int>("tags").add(7);
+    };
+    step(create);
+    b->transact(create).value();
+    sync();
+    BOOST_TEST((edits.undo()->kept == kept_list{{{"doc"}, why::changed}} && has("doc")));
+}
+
 BOOST_AUTO_TEST_CASE(a_value_that_has_come_back_goes_back) {
     for (const bool is_by_undo : {true, false}) {
         write_x(edits, 1);
