@@ -26,7 +26,7 @@ bool is_users_change(const change_view& change) {
         if (key == archive_key && op.path.back() == "revert" && op.what == action::write)
             return true;
         if ((!is_reserved(key) || key == attachments_key || key == access_key ||
-             key == indexes_key || key == removed_area_key) &&
+             key == indexes_key || key == rules_key || key == removed_area_key) &&
             matters(op, false))
             return true;
     }

@@ -87,7 +87,9 @@ std::optional<error> checks::cannot_check(const view& here, const session& s) {
     if ((s.greeting.features & feature_checks) == 0)
         return error{errc::incompatible, "its version of weft cannot compare states"};
     if (s.forked && s.blocked) return s.blocked;
-    if ((s.state.below_floor && s.fork.compares == 0) || !s.known.covers(here.floor)) {
+    // A detour carries no changes, so what it knows of the peer is as old as its Hello.
+    const bool is_behind = !s.detour && !s.known.covers(here.floor);
+    if ((s.state.below_floor && s.fork.compares == 0) || is_behind) {
         return error{errc::outdated, "one of the two has to fetch a state first: no log leads both "
                                      "to a common point"};
     }

@@ -97,7 +97,8 @@ std::vector<std::string> as_writers(const std::set<std::string>& names) {
 }
 
 fresh_start::fresh_start(driver& engine, afresh_store& store, order what, passing pass)
-    : engine_(engine), store_(store), order_(std::move(what)), pass_(std::move(pass)) {
+    : engine_(engine), store_(store), order_(std::move(what)), pass_(std::move(pass)),
+      begun_(engine.now()) {
     if (voids_all_lacked()) met_ = members_met_by(engine);
 }
 
@@ -194,12 +195,25 @@ result<bool> fresh_start::read_log(const std::function<result<void>(const shared
 
 // ---- the fork points
 
+// The rules say which changes can be written again. They travel in the common area, which may lag behind a
+// named one.
+result<void> fresh_start::wait_for_rules(const core& c) {
+    waits_ =
+        !c.common && !order_.asked.dry_run &&
+        c.links.sessions.at(order_.link).greeting.rules_revision > c.conflicts().rules().revision();
+    if (!waits_ || engine_.now().ms_since(begun_) < giver_silence_ms) return {};
+    return fail(errc::timed_out, "'" + order_.asked.from +
+                                     "' has newer conflict rules, which have not arrived: let the "
+                                     "common area catch up first");
+}
+
 result<void> fresh_start::note() {
     if (!hold_) {
         // Everything is in the log, and no other state is being joined.
         engine_.happened(woken{});
         return engine_.with_core([this](core& c) -> result<void> {
             c.links.forks.set_mends(!order_.asked.dry_run);
+            if (auto waited = wait_for_rules(c); !waited || waits_) return waited;
             const auto& incoming = c.data.transfer.incoming();
             waits_ = incoming && incoming->at != transfer_phase::receiving;
             if (waits_) return {};

@@ -86,6 +86,7 @@ private:
     [[nodiscard]] result<void> step();
     [[nodiscard]] result<bool>
     read_log(const std::function<result<void>(const shared_bytes&)>& take);
+    [[nodiscard]] result<void> wait_for_rules(const core& c);
     [[nodiscard]] result<void> note();
     [[nodiscard]] result<void> ask(core& c);
     void begin_sorting(core& c, version_vector giver_has);
@@ -105,6 +106,7 @@ private:
     afresh_store& store_;
     order order_;
     passing pass_;
+    instant begun_;
 
     phase phase_ = phase::noting;
     bool waits_ = false;

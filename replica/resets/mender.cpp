@@ -6,6 +6,7 @@
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/fork_notes.hpp"
+#include "replica/state/stored_rules.hpp"
 
 #include <algorithm>
 
@@ -289,6 +290,9 @@ void mender::end_healing(const fresh_start& over, const result<reset_summary>& o
 void mender::pass(core& c, std::uint64_t number, set_aside all, reset_summary& summary) {
     std::uint64_t wall_ms = engine_.wall_ms();
     apply_valid(c, all);
+    // The rules say which changes can be written again, and the new state may have brought newer ones.
+    if (c.common && stored_rules_in(c.state()).revision > c.conflicts().rules().revision())
+        c.follow_rules(wall_ms);
     // Before the verdicts, so that the changes can keep their stamps.
     rejoin_replay::outcome done = c.data.rejoin_replay.write_own(all, wall_ms);
     std::vector<dot> own;

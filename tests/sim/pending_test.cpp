@@ -1,4 +1,5 @@
 #include "replica/api/area_move.hpp"
+#include "replica/api/rules_in_force.hpp"
 #include "tests/sanitized.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
@@ -159,6 +160,18 @@ BOOST_AUTO_TEST_CASE(a_rejoin_is_not_uploaded_before_it_has_written_the_old_chan
     s.network().heal_all();
     s.wait_until([&] { return pending_at(s.tab).uploaded; }, 120'000);
     BOOST_TEST(must_be(s.hub->area("a").map("job:1").exists()));
+}
+
+BOOST_AUTO_TEST_CASE(stored_rules_are_work) {
+    upload_story s(uploader_kind::full);
+    s.expect_idle();
+    s.cut("hub", "tab");
+    must_be(
+        set_rules(*s.tab, must_be(rules::make({{.key = "limit", .how = resolver({fold_min()})}}))));
+    s.run_ms(1'000);
+    BOOST_TEST((!pending_at(s.tab).uploaded && pending_at(s.tab).changes == 1));
+    s.network().heal_all();
+    s.wait_until([&] { return pending_at(s.tab).uploaded; }, 120'000);
 }
 
 BOOST_AUTO_TEST_CASE(nothing_is_uploaded_once_the_only_other_member_is_removed) {

@@ -1,5 +1,6 @@
 // A call means the same for a member that is three hops away as for a linked one.
 #include "replica/api/area_move.hpp"
+#include "replica/api/compact.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/line_story.hpp"
 
@@ -196,6 +197,16 @@ constexpr std::array<relayed_call, 13> all_relayed_calls{{
 } // namespace
 
 BOOST_AUTO_TEST_SUITE(relayed_calls)
+
+BOOST_AUTO_TEST_CASE(a_detour_still_compares_after_a_compaction) {
+    line_story s;
+    for (int round = 0; round < 2; ++round) {
+        BOOST_TEST(must_be(must_be(s.a()->verify("z")).at(0).outcome).equal);
+        s.add_in(s.a(), "");
+        s.run_ms(2'000);
+        must_be(compact(*s.z()));
+    }
+}
 
 BOOST_AUTO_TEST_CASE(each_call_has_the_same_result_at_one_hop_and_at_three_in_each_plan) {
     using line = std::vector<std::string>;
