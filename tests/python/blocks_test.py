@@ -24,6 +24,8 @@ def test_a_damaged_block_raises_and_the_next_open_rebuilds_it(tmp_path):
     with opened() as replica:
         for number in [*range(9)] * 30:  # so that a checkpoint is worth its time
             replica.map(f"k{number}")["text"] = ("Qx7-mark" if number == 4 else "") + "." * 100
+            if number == 8:
+                replica.wait()  # keys are packed in the background, which a busy machine may not reach otherwise
     for file in tmp_path.glob("d/blocks/*"):
         file.write_bytes(file.read_bytes().replace(b"Qx7-mark", b"Qx7-dark"))
     replica = opened()
