@@ -75,8 +75,10 @@ std::size_t variable_words(const detour_message& m) { return words_for(m.content
 std::size_t variable_words(const link_map_message& m) { return words_for(m.content.view.size()); }
 std::size_t variable_words(const preface_message&) { return 0; }
 std::size_t variable_words(const fork_message& m) {
-    return 3 + 2 * (m.verdicts.size() + m.stamps.size()) + 3 * m.points.size() +
-           words_for(m.findings.size());
+    std::size_t words = 4 + 2 * (m.verdicts.size() + m.stamps.size() + m.archived.size()) +
+                        3 * m.points.size() + words_for(m.findings.size());
+    for (const std::string& name : m.writers) words += 1 + words_for(name.size() + 1);
+    return words;
 }
 std::size_t variable_words(const relay_message& m) {
     std::size_t words = 1 + m.awaited.size();

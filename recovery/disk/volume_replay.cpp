@@ -76,6 +76,8 @@ private:
             if (auto taken = take_header(*header); !taken) return taken;
         }
         while (!rest().empty() && !out_.cut && !is_reserved_space(rest())) {
+            // The space that was reserved behind the mark can be torn. The cut before the mark takes it away.
+            if (rolled_ && number == numbers_.back()) break;
             if (rolled_) return damaged("bytes follow the roll mark");
             auto record = parse_volume_record(at_, rest());
             auto taken =

@@ -365,6 +365,24 @@ BOOST_AUTO_TEST_CASE(on_a_full_disk_writes_wait_in_memory_and_can_be_read) {
     BOOST_TEST((world.contents() == all));
 }
 
+BOOST_AUTO_TEST_CASE(torn_space_behind_a_roll_mark_is_cut_only_in_the_newest_segment) {
+    volume_world world;
+    world.options.segment_bytes = 200;
+    world.open().value();
+    world.append("a", "f", std::string(300, 'x'));
+    world.sync().value();
+    world.kill();
+    bytes torn = world.directory.contents(volume_segment_name(0));
+    torn.resize(torn.size() + 100);
+    world.directory.alter(volume_segment_name(0), std::move(torn));
+    const auto refused = world.open();
+    BOOST_TEST(
+        (!refused && refused.error().detail.find("follow the roll mark") != std::string::npos));
+    world.real->remove(volume_segment_name(1)).value();
+    world.open().value();
+    BOOST_TEST((world.contents() == volume_contents{{{"a", "f"}, std::string(300, 'x')}}));
+}
+
 BOOST_AUTO_TEST_CASE(a_torn_volume_opens_on_a_full_disk_and_keeps_its_doubt) {
     volume_world world;
     world.open().value();

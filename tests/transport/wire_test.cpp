@@ -456,6 +456,16 @@ BOOST_AUTO_TEST_CASE(the_largest_hello_comes_back) {
     BOOST_TEST((std::get<hello_message>(*got) == sent));
 }
 
+BOOST_AUTO_TEST_CASE(a_fork_message_with_long_lists_comes_back) {
+    fork_message of_archive, of_writers;
+    for (std::uint64_t id = 1; id <= 200; ++id) of_archive.archived.advance(replica_id{id}, id);
+    for (std::size_t at = 0; at < fork_writers_max; ++at)
+        of_writers.writers.push_back("a member with the number " + std::to_string(at));
+    for (const fork_message& sent : {of_archive, of_writers})
+        BOOST_TEST((std::get<fork_message>(
+                        decode_message(shared_bytes(encode_message(sent))).value()) == sent));
+}
+
 BOOST_AUTO_TEST_CASE(an_unknown_member_is_a_value) {
     auto got = decode_message(shared_bytes(one_segment(message_with(99, 0))));
     BOOST_REQUIRE(got.has_value());
