@@ -496,7 +496,10 @@ std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, 
     auto outcome = erased_[area] = std::make_shared<std::optional<result<void>>>();
     for (const std::string& sha256 : fetcher_.wanted_in(area)) fetcher_.drop(area, sha256);
     if (store_.has_folder()) {
-        store_.erase(area, [outcome](const result<void>& done) { *outcome = done; });
+        store_.erase(area, [this, area, outcome](const result<void>& done) {
+            *outcome = done;
+            if (!erased_.contains(area)) read_again(area); // the release was given up meanwhile
+        });
     } else {
         outcome->emplace();
     }

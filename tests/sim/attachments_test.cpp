@@ -253,6 +253,33 @@ BOOST_AUTO_TEST_CASE(a_receiver_with_a_full_disk_waits_and_release_waits_for_the
     s.expect_here(s.left, "site", what);
 }
 
+BOOST_AUTO_TEST_CASE(files_come_back_if_a_release_times_out_while_it_erases_them) {
+    auto with_photo = [](hub_story& s) {
+        const attachment what = attach_in(s, s.hub, "site", "photo", noise_of(100, 1));
+        s.expect_here(s.left, "site", what);
+        return what;
+    };
+    auto without_site = [](replica_options& right) { right.hold = {""}; };
+    hub_story rehearsal(100'000, without_site);
+    with_photo(rehearsal);
+    rehearsal.left->release("site", 30'000, [](const result<void>&) {});
+    std::int64_t erased_ms = 0;
+    for (; erased_ms < 30'000 && !part_files_of(rehearsal.left).empty(); ++erased_ms)
+        rehearsal.run_ms(1);
+
+    std::size_t while_erasing = 0;
+    for (std::int64_t timeout_ms = erased_ms - 3; timeout_ms <= erased_ms; ++timeout_ms) {
+        hub_story s(100'000, without_site);
+        const attachment what = with_photo(s);
+        if (!fails_with(s.release(s.left, timeout_ms), errc::timed_out, "are being erased"))
+            continue;
+        ++while_erasing;
+        s.run_ms(5'000);
+        BOOST_TEST(status_at(s.left, "site", what).is_here, timeout_ms);
+    }
+    BOOST_TEST(while_erasing > 0U, erased_ms);
+}
+
 BOOST_AUTO_TEST_CASE(on_demand_only_what_is_read_is_fetched) {
     hub_story s(100'000, [](replica_options& right) { right.attachments_on_demand = true; });
     const bytes file = noise_of(200'000, 1);
