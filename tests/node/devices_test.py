@@ -564,9 +564,13 @@ class Pending(DeviceCase):
 
 class Manual(DeviceCase):
     def test_the_steps_after_a_restore(self):
-        page = (pathlib.Path(__file__).resolve().parents[2] / "docs/devices.md").read_text()
-        section = page.partition("\n## After a restore")[2].partition("\n## ")[0]
-        let_in, accept, reset, settle = re.findall(r"```sh\n(.*?)```", section, re.S)
+        def commands_under(heading, page):
+            text = (pathlib.Path(__file__).resolve().parents[2] / "docs" / page).read_text()
+            section = re.split(r"\n##+ ", text.partition(f"# {heading}\n")[2])[0]
+            return re.findall(r"```sh\n(.*?)```", section, re.S)
+
+        let_in, accept = commands_under("After a restore", "devices.md")
+        reset, settle = commands_under("Reset a device by hand", "situations.md")
 
         def follow(commands):
             subprocess.run(["sh", "-ec", commands], cwd=self.place, check=True, stdin=subprocess.DEVNULL,
