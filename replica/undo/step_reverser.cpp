@@ -245,9 +245,9 @@ private:
         return without ? put_back(change, *without) : leave(why_kept::changed);
     }
 
-    // What readers would see in a register without the step, beside which it has one other write. If that rival
-    // had seen the write that the step has replaced, they would see the rival, and else the winner of the two.
-    // The state does not say what a write has seen, so the answer can be unknown.
+    // What readers would see in a register without the step, beside which it has one other write. If that
+    // rival had seen the write that the step has replaced, they would see the rival, and else the winner of
+    // the two. The state does not say what a write has seen, so the answer can be unknown.
     [[nodiscard]] std::optional<value> read_without(const value_change& change,
                                                     const state_view& state) const {
         const auto& rival = *std::ranges::find_if(

@@ -1,6 +1,4 @@
 #include "recovery/disk/identity.hpp"
-#include "replica/api/rules_in_force.hpp"
-#include "tests/sim/attaching.hpp"
 #include "tests/sim/fork_story.hpp"
 
 #include <set>
@@ -184,31 +182,6 @@ BOOST_AUTO_TEST_CASE(counters_and_texts_are_written_again_once_in_each_area) {
         s.expect_everywhere(has_each_once);
         start_in(*s.gateway, "north");
         s.expect_everywhere(has_each_once);
-    }
-}
-
-BOOST_AUTO_TEST_CASE(healing_follows_rules_that_were_stored_meanwhile) {
-    auto sets = [](const char* key, int number) {
-        return [=](replica& at) { must_be(at.lww_register<int>(key).set(number)); };
-    };
-    for (const std::string area : {"", "site"}) {
-        rolled_back s({area}, false);
-        s.fork(sets("limit", 50), sets("other", 1), sets("third", 1));
-        for (std::uint64_t i = 0; !area.empty() && i < 20; ++i) { // the rules come behind these
-            must_be((*s.office)->map("backlog").put(std::to_string(i),
-                                                    value::of_bytes(noise_of(500'000, i))));
-            s.run_ms(100);
-        }
-        must_be(set_rules(**s.office,
-                          must_be(rules::make({{.key = "limit", .how = resolver({fold_min()})}}))));
-        sets("limit", 5)(*s.area_at(*s.office, area));
-        s.run_ms(10);
-        s.write(sets("limit", 80));
-        s.network().heal_all();
-        s.network().slow("office", "gateway", 1'000);
-        s.expect_everywhere(
-            [](replica& at) { return at.lww_register<int>("limit").get().value() == 5; });
-        BOOST_TEST(forking::void_at(s, *s.area_at(*s.gateway, area)).size() == 1U);
     }
 }
 

@@ -3,6 +3,8 @@
 #include "replica/api/rules_in_force.hpp"
 #include "resolve/rule_codec.hpp"
 #include "tests/sim/archiving_office.hpp"
+#include "tests/sim/attaching.hpp"
+#include "tests/sim/fork_story.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -286,6 +288,31 @@ BOOST_AUTO_TEST_CASE(a_device_follows_a_member_whose_disk_went_back) {
     s.isolate(tab);
     s.restart(tab);
     BOOST_TEST(must_be(tab->status()).rules_revision == 1U);
+}
+
+BOOST_AUTO_TEST_CASE(healing_follows_rules_that_were_stored_meanwhile) {
+    auto sets = [](const char* key, int number) {
+        return [=](replica& at) { must_be(at.lww_register<int>(key).set(number)); };
+    };
+    for (const std::string area : {"", "site"}) {
+        forking::rolled_back s({area}, false);
+        s.fork(sets("limit", 50), sets("other", 1), sets("third", 1));
+        for (std::uint64_t i = 0; !area.empty() && i < 20; ++i) { // the rules come behind these
+            must_be((*s.office)->map("backlog").put(std::to_string(i),
+                                                    value::of_bytes(noise_of(500'000, i))));
+            s.run_ms(100);
+        }
+        must_be(set_rules(**s.office,
+                          must_be(rules::make({{.key = "limit", .how = resolver({fold_min()})}}))));
+        sets("limit", 5)(*s.area_at(*s.office, area));
+        s.run_ms(10);
+        s.write(sets("limit", 80));
+        s.network().heal_all();
+        s.network().slow("office", "gateway", 1'000);
+        s.expect_everywhere(
+            [](replica& at) { return at.lww_register<int>("limit").get().value() == 5; });
+        BOOST_TEST(forking::void_at(s, *s.area_at(*s.gateway, area)).size() == 1U);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_revision_that_is_not_stored_is_reported_or_ignored) {
