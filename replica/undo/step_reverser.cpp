@@ -1,6 +1,5 @@
 #include "replica/undo/step_reverser.hpp"
 
-#include "crdt/sequence/sequence_edit.hpp"
 #include "replica/history/undo_plan.hpp"
 #include "replica/state/attachment_table.hpp"
 #include "replica/trees/kept_outline.hpp"
