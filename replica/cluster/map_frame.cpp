@@ -169,7 +169,8 @@ result<map_frame> decode_map_frame(byte_view data) {
         one.update = read_update(in, with_rules);
     }
     if ((bits & has_missing_bit) != 0) {
-        out.missing.emplace(read_bounded_count(in, 2, limits::view_members_max));
+        // An empty name takes one byte. It is harmless, because the names only filter the reader's own.
+        out.missing.emplace(read_bounded_count(in, 1, limits::view_members_max));
         for (std::string& name : *out.missing) name = in.text(limits::name_bytes_max);
     }
     if ((bits & has_rules_bit) != 0) {

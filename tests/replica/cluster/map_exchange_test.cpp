@@ -170,4 +170,12 @@ BOOST_AUTO_TEST_CASE(a_plan_that_an_older_release_sets_has_no_root_and_no_search
     BOOST_TEST(!decisions.cluster(now).shape.search);
 }
 
+BOOST_AUTO_TEST_CASE(a_frame_reads_the_same_with_and_without_bytes_behind_it) {
+    const map_frame frame{.missing = std::vector<std::string>{"", "", "c"}};
+    bytes encoded = encode_map_frame(frame);
+    BOOST_TEST((decode_map_frame(encoded).value() == frame));
+    encoded.resize(encoded.size() + 8);
+    BOOST_TEST((decode_map_frame(encoded).value() == frame));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
