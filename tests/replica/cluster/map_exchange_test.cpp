@@ -1,8 +1,6 @@
 #include "replica/cluster/map_frame.hpp"
 #include "tests/replica/engine.hpp"
 
-#include <algorithm>
-
 // What a member sends of the map of links, and what it makes of a neighbour's frames.
 using namespace weft;
 using namespace weft::tests;
