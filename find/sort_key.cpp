@@ -1,6 +1,7 @@
 #include "find/sort_key.hpp"
 
 #include "base/one_line.hpp"
+#include "base/system/machine.hpp"
 
 #include <algorithm>
 #include <locale>
@@ -19,6 +20,12 @@ result<sort_key> sort_key::of_locale(std::string_view name) {
     if (plain.empty() || plain.size() > name_bytes_max || !std::ranges::all_of(plain, is_allowed)) {
         return fail(errc::invalid_argument, "'" + one_line(name.substr(0, name_bytes_max)) +
                                                 "' is no name of a locale, such as 'sv_SE'");
+    }
+    // The C library of Windows can accept the name, and then misread each letter beyond ASCII.
+    if (is_windows) {
+        return fail(errc::invalid_argument,
+                    "weft has no locale " + plain +
+                        ".UTF-8 on Windows; let the program give its own sort key");
     }
     try {
         const std::locale found(std::locale::classic(), plain + ".UTF-8", std::locale::collate);

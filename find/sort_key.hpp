@@ -15,7 +15,8 @@ struct sort_key {
     // live result calls it from any thread, and it must not call the replica.
     std::function<std::string(std::string_view text)> of = {};
 
-    // The order of a locale of this machine, such as "sv_SE". invalid_argument if that is not installed.
+    // The order of a locale of this machine, such as "sv_SE". invalid_argument if that is not installed,
+    // and on Windows.
     [[nodiscard]] static result<sort_key> of_locale(std::string_view name);
 };
 

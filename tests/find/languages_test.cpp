@@ -1,4 +1,5 @@
 // Orders by sort keys, and the cursors of folded orders.
+#include "base/system/machine.hpp"
 #include "find/collection.hpp"
 #include "find/sql.hpp"
 #include "simulator/simulation.hpp"
@@ -80,6 +81,14 @@ BOOST_AUTO_TEST_CASE(only_a_plain_name_is_looked_up_as_a_locale) {
     for (const char* name : {"", "/tmp/sv_SE", "../sv_SE", "LC_ALL=C"})
         BOOST_TEST(sort_key::of_locale(name).error().detail.find("is no name") !=
                    std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(a_locale_gives_its_order_or_is_refused) {
+    const auto german = sort_key::of_locale("de_DE");
+    if (german && !is_windows)
+        BOOST_TEST((german->of("Bonn") < german->of("Öhringen")));
+    else
+        BOOST_TEST((german.error().code == errc::invalid_argument));
 }
 
 BOOST_AUTO_TEST_CASE(a_list_that_began_in_0_5_goes_on_in_its_order) {
