@@ -1,5 +1,6 @@
 // TLS over the application's streams, and members that have such a stream beside another address.
 #include "base/random.hpp"
+#include "base/system/files.hpp"
 #include "tests/replica/place.hpp"
 #include "tests/transport/authority.hpp"
 #include "tests/transport/socket_rig.hpp"
@@ -10,7 +11,6 @@
 
 #include <atomic>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <list>
 #include <thread>
@@ -22,9 +22,8 @@ namespace {
 struct secured_place : place {
     tls_files secret(const std::string& name = "secret") {
         const auto file = path / name;
-        if (!std::filesystem::exists(file)) std::ofstream(file) << new_tls_secret();
-        std::filesystem::permissions(file, std::filesystem::perms::owner_read |
-                                               std::filesystem::perms::owner_write);
+        if (!std::filesystem::exists(file))
+            create_private(file.string()).value().append(as_bytes(new_tls_secret())).value();
         return {.secret = file.string()};
     }
     durable_replica start(const std::string& name, replica_options options) {
