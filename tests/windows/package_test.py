@@ -32,6 +32,8 @@ class Package(Case):
 
     def wine(self, *words, status=0, **variables):
         """Without the toolchain's DLLs in the path."""
+        # Wine's desktop would inherit the pipes of the program that starts it, and keep them open.
+        variables["WINEDLLOVERRIDES"] = "explorer.exe="
         done = subprocess.run([TOOLS / "bin/run", *words], cwd=self.place, input="", capture_output=True,
                               encoding="utf-8", errors="replace", env={**os.environ, "WINEPATH": "", **variables},
                               timeout=20 * PATIENCE_S)
