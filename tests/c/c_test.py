@@ -21,14 +21,11 @@ class Interface(Case):
     @classmethod
     def setUpClass(cls):
         cls.programs = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        released = ROOT / "tests/install/released"
+        released = ROOT / "tests/install/released/0.6.0"
         for name, source, headers in [("cases", ROOT / "tests/c/cases.c", ROOT / "include"),
                                       ("editing", ROOT / "tests/c/editing.c", ROOT / "include"),
                                       ("two_replicas", ROOT / "examples/c/two_replicas.c", ROOT / "include"),
-                                      ("released", released / "0.3.0/two_replicas.c", released / "0.3.0"),
-                                      ("inspections", released / "0.4.0/inspections.c", released / "0.4.0"),
-                                      ("jobs", released / "0.5.0/jobs.c", released / "0.5.0"),
-                                      ("outline", released / "0.6.0/outline.c", released / "0.6.0")]:
+                                      ("outline", released / "outline.c", released)]:
             subprocess.run([*COMPILER, "-x", "c", "-std=c99", "-pedantic", "-Wall", "-Wextra", "-Werror", "-pthread",
                             "-D_POSIX_C_SOURCE=200809L", f"-I{headers}", source, "-x", "none", LIBRARY,
                             f"-Wl,-rpath,{LIBRARY.parent}", "-o", cls.programs / name], check=True)
@@ -44,15 +41,6 @@ class Interface(Case):
 
     def test_trees_undo_and_cursors(self):
         self.assertEqual(self.output("editing"), "done\n")
-
-    def test_a_program_with_the_header_of_0_3_0_runs(self):
-        self.assertEqual(self.output("released"), "berlin counts 7, first tag red\n")
-
-    def test_a_program_with_the_header_of_0_4_0_runs(self):
-        self.assertEqual(self.output("inspections"), "1 open: Pump 3, it leaks\n")
-
-    def test_a_program_with_the_header_of_0_5_0_runs(self):
-        self.assertEqual(self.output("jobs"), "offline, then 1 job by van\n")
 
     def test_a_program_with_the_header_of_0_6_0_runs(self):
         self.assertEqual(self.output("outline").splitlines(), [

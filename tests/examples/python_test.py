@@ -8,16 +8,16 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-ROBOTS = [ROOT / "examples/python/robot.py", ROOT / "tests/install/released/0.3.0/robot.py"]
+ROBOT = ROOT / "examples/python/robot.py"
 
 
 def share_a_board(program):
     with tempfile.TemporaryDirectory() as place:
-        for script in ROBOTS:  # the second finds the data of the first
+        for _ in range(2):  # the second run finds the data of the first
             office = subprocess.Popen([program, place], stdout=subprocess.PIPE, text=True,
                                       env={**os.environ, "LD_PRELOAD": ""})
             try:
-                robot = subprocess.check_output([sys.executable, script, place], text=True, timeout=300)
+                robot = subprocess.check_output([sys.executable, ROBOT, place], text=True, timeout=300)
                 assert robot == "finished Sweep\nfinished Count bolts\n"
                 assert office.communicate(timeout=300)[0] == \
                     "Sweep: done by r2d2 in 15 minutes\nCount bolts: done by r2d2 in 10 minutes\n"

@@ -4,6 +4,7 @@ import re
 import subprocess
 import sys
 import threading
+import warnings
 
 import pytest
 import weft
@@ -102,3 +103,35 @@ def test_it_ends_without_a_traceback(program):
     if "Skipped" in done.stderr:
         pytest.skip("this Python lacks _testcapi")
     assert done.returncode == 0 and "Traceback" not in done.stderr, done.stderr
+
+
+def test_the_connection_of_an_area_outlives_its_close(r):
+    connection = r.connection()
+    for cursor in (connection.cursor(), r.sql("select 1")):
+        cursor.close()
+        connection.close()
+        assert cursor.execute("select 2").fetchall() == [(2,)]
+
+
+def test_a_table_without_rows_is_no_warning(r):
+    r["price:1"] = {"cents": 1}
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        for cursor in (r.sql("select title from task"), r.area("shop").sql("select cents from price")):
+            assert cursor.notes
+
+
+@pytest.mark.parametrize("set_up, printed", [
+    ("", "Z info session.active"), ("logging.basicConfig()", "Z info session.active"),
+    ("logging.basicConfig(level='INFO')", "INFO:weft:session.active"),
+    ("logging.disable()", None), ("logging.getLogger('weft').setLevel('ERROR')", None)])
+def test_log_level_prints_each_event_once(set_up, printed):
+    program = f"""import logging, weft
+{set_up}
+with weft.open("a", name="a", listen="inproc:a"), weft.open("b", peer="inproc:a", log_level="info") as b:
+    b["k"] = 1
+    b.wait("replicated=2", 300)
+    b.wait_until_synced(300)"""
+    said = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=True).stderr
+    lines = [line for line in said.splitlines() if line.endswith("session.active a")]
+    assert [printed in line for line in lines] == ([True] if printed else [])
