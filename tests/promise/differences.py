@@ -10,9 +10,10 @@ def listed(commit, text):
     for number, line in enumerate(text.splitlines(), 1):
         if not line.strip() or line.startswith("#"):
             continue
-        parts = re.fullmatch(r"([0-9a-f]{7,40}) \| (.+?) \| (corrected|added): +\S+ .+", line)
+        parts = re.fullmatch(r"([0-9a-f]{7,40}) \| (.+?) \| (corrected|added|broken): +\S+ .+", line)
         if not parts:
-            raise ValueError(f"{LIST.name}:{number}: expected COMMIT | WHAT | corrected: A SENTENCE, or added: ...")
+            raise ValueError(f"{LIST.name}:{number}: expected COMMIT | WHAT | KIND: A SENTENCE, "
+                             "where KIND is corrected, added or broken")
         if parts[1][:7] == commit[:7]:
             out.add(parts[2])
     return out
