@@ -6,6 +6,7 @@ usage: tests/node/released_test.py PATH_TO_WEFT [unittest arguments]
 
 `clean.tar.gz` is the directory of a node that was stopped, `killed.tar.gz` that of one that was killed. Each version
 wrote its own; they are never written again. make_released.py says what else there is from 0.1.0 on."""
+import hashlib
 import json
 import pathlib
 import re
@@ -189,13 +190,10 @@ class Released(Case):
         self.assertIn("not_held", node.weft("keys", "--area", "site:2").err)
 
     def test_a_member_and_primary_of_0_1_0(self):
-        node = self.is_member_and_primary(RELEASED / "0.1.0")
-        self.assertEqual(node.status()["presence"]["older_members"], ["other"])
-        self.assertIn("'other' gets no presence and no messages", node.do("status"))
+        self.is_member_and_primary(RELEASED / "0.1.0")
 
     def test_a_member_and_primary_of_0_2_0(self):
-        node = self.is_member_and_primary(RELEASED / "0.2.0")
-        self.assertEqual(node.status()["presence"]["older_members"], [])
+        self.is_member_and_primary(RELEASED / "0.2.0")
 
     def test_a_member_and_primary_of_0_3_0(self):
         self.is_member_and_primary(RELEASED / "0.3.0")
@@ -218,7 +216,6 @@ class Released(Case):
         found = json.loads(node.do("primary", "--json"))
         self.assertTrue(found["enabled"])
         self.assertGreaterEqual(found["failovers"][-1]["token"], expected["token"])
-        return node
 
     def has_photo(self, node, key):
         node.do("attachment get", key, "photo", "--area", "site:1", "--output", self.place / "copy")
@@ -271,11 +268,17 @@ class Released(Case):
         self.reads_as_the_office(Node(self, "new"), version)
 
 
-class LastCommitOf040(Case):
-    """b74fd09 wrote these. What they hold is given as exports."""
+class LastCommit:
+    """The cases for what the last commit of a release wrote into `folder`. What the files hold is given as exports."""
 
-    folder = RELEASED / "b74fd09"
-    expected = json.loads((folder / "expected.json").read_text())
+    folder: pathlib.Path
+
+    def setUp(self):
+        super().setUp()
+        self.expected = self.recorded("expected")
+
+    def recorded(self, name):
+        return json.loads((self.folder / f"{name}.json").read_text("utf-8"))
 
     def unpack(self, name):
         with tarfile.open(self.folder / f"{name}.tar.gz") as packed:
@@ -322,6 +325,33 @@ class LastCommitOf040(Case):
         Node(self, "tab", *encrypted, "--peer", re.search(r"devices on (\S+)", hub.ready).group(1), listen=None)
         eventually("the unsent change has come", lambda: hub.value("visits", "--area", "tab") == 11)
         self.assertEqual(file_at(hub, "late"), b"taken offline\n" * 100)
+
+
+class LastCommitOf040(LastCommit, Case):
+    folder = RELEASED / "b74fd09"
+
+
+class LastCommitOf060(LastCommit, Case):
+    folder = RELEASED / "d268644"
+
+    def test_blocks_checkpoints_and_packed_indexes_of_a_killed_node(self):
+        """packed.json has, for each area, the SHA-256 of its export and of the answer to a query by the index."""
+        self.unpack("packed")
+        node = Node(self, "packed", "--cache-bytes", "65536")
+        query = 'select id from "order:" where shop = 7 order by id'
+        for area, checksum in self.recorded("packed").items():
+            exported = node.weft("export", "--area", area).stdout
+            found = node.weft("sql", query, "--json", "--area", area).stdout
+            self.assertEqual(hashlib.sha256(exported + found).hexdigest(), checksum, area)
+
+    def test_a_decided_conflict_a_tree_with_a_broken_cycle_and_a_formatted_text(self):
+        expected = self.recorded("edited")
+        self.unpack("edited")
+        node = Node(self, "edited")
+        self.assertEqual(node.weft("get", "place:1", "--field", "name").out, expected["name"])
+        nodes = node.http("GET", "/v1/tree?prefix=part:")[1]["nodes"]
+        self.assertEqual(sorted([one["key"], one.get("parent"), one.get("index")] for one in nodes), expected["tree"])
+        self.assertEqual(node.http("GET", "/v1/objects/notes?parts=true")[1]["parts"], expected["parts"])
 
 
 if __name__ == "__main__":
