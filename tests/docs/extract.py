@@ -72,6 +72,11 @@ def is_whole(lines):
     return any(line.startswith("#include") for line in lines)
 
 
+def in_source_tree(include):
+    """An installed <weft/crdt/set.hpp> is "crdt/set.hpp" here."""
+    return re.sub(r"<weft/(.+/.+)>", r'"\1"', include)
+
+
 def body_of(source, start, lines):
     body, checks = [f'#line {start} "{source}"'], 0
     for number, line in enumerate(lines, start):
@@ -100,7 +105,7 @@ def read_page(page_path):
     includes, cases = set(), []
     setup = next((body_of(source, start, lines) for _, start, lines in blocks(page) if is_whole(lines)), [])
     for heading, start, lines in blocks(page):
-        includes.update(line.strip() for line in lines if line.startswith("#include"))
+        includes.update(in_source_tree(line.strip()) for line in lines if line.startswith("#include"))
         body = ([] if is_whole(lines) else setup) + body_of(source, start, lines)
         cases.append("\n".join([f"BOOST_AUTO_TEST_CASE({name_of(heading, start)}) {{", *body, "}"]))
     if not cases:
