@@ -68,8 +68,6 @@ struct file_stat {
 
     bool operator==(const file_stat&) const = default;
 };
-// The name that file_stat had in 0.2.0.
-using file_facts = file_stat;
 
 // An open file of a `disk`. One thread at a time.
 class file {

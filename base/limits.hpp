@@ -88,8 +88,7 @@ inline constexpr std::size_t name_lookups_max = 64;
 // The wait before a peer is dialed again doubles with each failure, from backoff_ms_min to backoff_ms_max.
 inline constexpr std::uint32_t backoff_ms_min = 50;
 inline constexpr std::uint32_t backoff_ms_max = 5'000;
-// Before a command writes a value that old releases cannot read, it waits this long for the first answer of a
-// peer.
+// A command that needs a peer waits this long for the peer's first answer.
 inline constexpr std::uint32_t first_answer_ms_max = backoff_ms_max + 1'000;
 // An Ack follows a change of the applied or the durable vector after this time, or earlier if it returns
 // enough credit.
@@ -212,8 +211,7 @@ inline constexpr std::size_t strategy_reason_bytes_max = 1'024; // its reason fo
 inline constexpr std::size_t rules_max = 1'000;                 // conflict rules of one replica
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 
-// A clock that nobody confirms must have run evenly for this long before it ends objects. Members before
-// format level 5 keep an expired object hidden for as long.
+// A clock that nobody confirms must have run evenly for this long before it ends objects. 
 inline constexpr std::int64_t expired_kept_ms = 3'600'000;
 // The default for how long expired objects stay hidden while a holder of their area is away.
 inline constexpr std::uint64_t expired_wait_ms_max = 30 * std::uint64_t{86'400'000};
@@ -443,24 +441,5 @@ static_assert(favored_ms_max < stall_ms_max, "or who waits for it counts as stal
 static_assert(buffer_share(buffer_bytes_min) / 3 >= http_body_bytes_max);
 static_assert(buffer_share(buffer_bytes_min) / 3 >= http_answer_bytes_max);
 static_assert(buffer_share(buffer_bytes_min) / 3 >= watch_bytes_max);
-
-// The name that strategy_reason_bytes_max had in 0.2.0.
-inline constexpr auto strategy_says_bytes_max = strategy_reason_bytes_max;
-// The name that expiry_poll_ms had in 0.2.0.
-inline constexpr auto expiry_look_ms = expiry_poll_ms;
-// The name that tombstone_poll_ms had in 0.2.0.
-inline constexpr auto leftovers_look_ms = tombstone_poll_ms;
-// The name that audit_poll_ms had in 0.2.0.
-inline constexpr auto audit_look_ms = audit_poll_ms;
-// The name that strategy_slow_report_ms had in 0.2.0.
-inline constexpr auto strategy_slow_said_ms = strategy_slow_report_ms;
-// The name that refused_report_ms had in 0.2.0.
-inline constexpr auto refused_said_ms = refused_report_ms;
-// The name that reverted_keys_listed_max had in 0.2.0.
-inline constexpr auto reverted_keys_told_max = reverted_keys_listed_max;
-// The name that state_keys_per_event_max had in 0.2.0.
-inline constexpr auto state_keys_told_max = state_keys_per_event_max;
-// The name that listener_handshakes_max had in 0.2.0.
-inline constexpr auto greetings_max = listener_handshakes_max;
 
 } // namespace weft::limits

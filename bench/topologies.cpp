@@ -96,6 +96,8 @@ void read_as_member(const std::string& url, const std::string& name, double want
     hello.process_nonce = std::hash<std::string>()(name) | 1U;
     hello.id = replica_id{hello.process_nonce};
     hello.codecs = 1;
+    hello.features = feature_areas | feature_forks | feature_full;
+    hello.formats = {{name, format_level, 1}};
     say(hello);
     say(interest_message{});
     std::uint64_t told = 0;

@@ -79,10 +79,6 @@ inline constexpr type_id before_all_types{type_kind{}, element_kind{}};
     return kind == type_kind::map || kind == type_kind::list_objects ||
            kind == type_kind::sorted_set;
 }
-// The format level (base/format_level.hpp) from which on a release knows objects of that type.
-[[nodiscard]] constexpr std::uint32_t level_of(type_kind kind) {
-    return kind >= type_kind::expiry ? 4 : kind >= type_kind::text ? 3 : 1;
-}
 // True for last-writer-wins and multi-value registers.
 [[nodiscard]] constexpr bool is_register(type_kind kind) {
     return kind == type_kind::lww_register || kind == type_kind::mv_register;

@@ -31,11 +31,6 @@ enum class value_kind : std::uint8_t {
     object = 10,  // in a list: an object of its own, by its name; format level 3
 };
 [[nodiscard]] std::string_view to_string(value_kind kind);
-// The format level (base/format_level.hpp) from which on a release reads values of that kind.
-[[nodiscard]] constexpr std::uint32_t level_of(value_kind kind) {
-    if (kind == value_kind::object) return 3;
-    return kind == value_kind::uinteger || kind == value_kind::json ? 2 : 1;
-}
 
 // Whether every value of I fits into a signed integer of 64 bits.
 template <class I>

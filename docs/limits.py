@@ -30,7 +30,6 @@ Data can be larger than memory, but [some keys must fit](large-stores.md#what-mu
 ITEM = re.compile(r"^(?P<function>constexpr) |"
                   r"^//(?P<comment>.*)|^inline constexpr [\w:]+ (?P<name>\w+) =(?P<value>[^;]+);(?: *//(?P<note>.*))?",
                   re.M)
-ALIAS = re.compile(r"\bnames? that .* had in \d")
 STATED = re.compile(r'\[[^]]*\](?P<link>\((?:docs/|\.\./)?limits\.md "(?P<name>\w+)"\))')
 TITLE_WORDS_MAX = 8
 OTHERS = "Other limits"
@@ -84,7 +83,7 @@ def parse(header: str) -> tuple[dict[str, int], list[Group]]:
                 continue
             values[item["name"]] = evaluate(item["value"], values)
             note = (item["note"] or "").strip()
-            is_alias = item["value"].strip() in values and (ALIAS.search(f"{comment} {note}") or not comment + note)
+            is_alias = item["value"].strip() in values and not comment + note
             if not is_alias:
                 if group is None:
                     group = group_of(comment)

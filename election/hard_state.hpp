@@ -64,12 +64,11 @@ struct hard_state {
 
 // The kind of a raft_message.
 enum class raft_step : std::uint8_t {
-    announce,       // names the sender's voter to a member that may add it to the group
-    pre_vote,       // asks whether the receiver would vote for the sender; changes no state
-    vote,           // requests the receiver's vote
-    append,         // the leader's heartbeat, with the newest entry if the receiver lacks it
-    take_over,      // the leader asks the receiver to begin an election at once
-    ask = pre_vote, // the name that pre_vote had in 0.2.0
+    announce,  // names the sender's voter to a member that may add it to the group
+    pre_vote,  // asks whether the receiver would vote for the sender; changes no state
+    vote,      // requests the receiver's vote
+    append,    // the leader's heartbeat, with the newest entry if the receiver lacks it
+    take_over, // the leader asks the receiver to begin an election at once
 };
 
 // A request from one voter to another, or the answer to it.
@@ -103,14 +102,5 @@ struct raft_message {
 [[nodiscard]] bytes encode_hard_state(const hard_state& what);
 // Reads what encode_hard_state wrote. An error if the bytes are damaged.
 [[nodiscard]] result<hard_state> decode_hard_state(byte_view from);
-
-// The name that hard_state had in 0.2.0.
-using ballot = hard_state;
-// The name that encode_hard_state had in 0.2.0.
-[[nodiscard]] inline bytes encode_ballot(const hard_state& what) { return encode_hard_state(what); }
-// The name that decode_hard_state had in 0.2.0.
-[[nodiscard]] inline result<hard_state> decode_ballot(byte_view from) {
-    return decode_hard_state(from);
-}
 
 } // namespace weft

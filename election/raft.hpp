@@ -111,15 +111,6 @@ public:
     // The other voters. Empty unless this voter leads.
     [[nodiscard]] const std::map<voter_id, follower>& followers() const { return followers_; }
 
-    // The name that bootstrap had in 0.2.0.
-    void found(std::uint64_t term, const std::string& member, instant now) {
-        bootstrap(term, member, now);
-    }
-    // The name that has_lease had in 0.2.0.
-    [[nodiscard]] bool reigns() const { return has_lease(); }
-    // The name that lease_end had in 0.2.0.
-    [[nodiscard]] instant reigns_until() const { return lease_end(); }
-
 private:
     enum class role : std::uint8_t { follower, pre_candidate, candidate, leader };
 

@@ -12,11 +12,10 @@ void invert_from(std::string& rank, std::size_t begin) {
     for (std::size_t at = begin; at < rank.size(); ++at) rank[at] = static_cast<char>(~rank[at]);
 }
 
-// The cursors of such an order have a zero behind their key, which tells them from those of 0.5.0. That is
-// the same place, so members of 0.5.0 accept them, and go on from there in their own order.
-bool has_new_folding(const object_query& asked) {
-    return std::ranges::any_of(
-        asked.order, [](const member_order& by) { return by.is_folded && !by.keeps_old_folding; });
+// The cursors of such an order have a zero behind their key. Without it, members of 0.6.0 would continue in
+// the order of an earlier release.
+bool is_folded(const object_query& asked) {
+    return std::ranges::any_of(asked.order, &member_order::is_folded);
 }
 
 } // namespace
@@ -31,7 +30,7 @@ object_rank rank_by(const std::vector<member_order>& order, const frozen_object&
         if (const auto text = member.as_text(); text && by.key.of) {
             member = value(by.key.of(*text));
         } else if (text && by.is_folded) {
-            member = value(by.keeps_old_folding ? fold_text(*text) : fold_for_order(*text));
+            member = value(fold_for_order(*text));
         }
         append_in_order(out, member);
         if (begin == 0) first_bytes = out.size();
@@ -59,22 +58,18 @@ std::string cursor_at(const ranked_key& place, const object_query& asked) {
     }
     byte_writer out;
     out.text(as_text(place.rank.as_binary().value_or(byte_view())));
-    out.text(std::string(place.key.name()).append(has_new_folding(asked) ? 1 : 0, '\0'));
+    out.text(std::string(place.key.name()).append(is_folded(asked) ? 1 : 0, '\0'));
     out.u32(crc32c(out.view(), crc32c(list.view())));
     return to_hex(out.view());
 }
 
-result<std::optional<ranked_key>> start_of(object_query& asked) {
+result<std::optional<ranked_key>> start_of(const object_query& asked) {
     if (asked.cursor.empty()) return std::nullopt;
     const bytes data = parse_hex_bytes(asked.cursor).value_or(bytes());
     byte_reader in(data);
     value rank = value::of_bytes(in.raw(in.varint()));
     std::string_view key = as_text(in.raw(in.varint())).substr(0, limits::key_bytes_max + 1);
-    if (has_new_folding(asked) && key.ends_with('\0')) {
-        key.remove_suffix(1);
-    } else {
-        for (member_order& by : asked.order) by.keeps_old_folding = true;
-    }
+    if (is_folded(asked) && key.ends_with('\0')) key.remove_suffix(1);
     ranked_key place{std::move(rank), child_key({key, {type_kind::map}})};
     if (cursor_at(place, asked) == asked.cursor) return place;
     return fail(errc::invalid_argument,

@@ -19,7 +19,6 @@ struct object_rank {
 
 [[nodiscard]] std::string cursor_at(const ranked_key& place, const object_query& asked);
 // Where object_query::cursor stands; nothing if it is empty. invalid_argument if it is of another order.
-// It sets member_order::keeps_old_folding.
-[[nodiscard]] result<std::optional<ranked_key>> start_of(object_query& asked);
+[[nodiscard]] result<std::optional<ranked_key>> start_of(const object_query& asked);
 
 } // namespace weft

@@ -207,8 +207,6 @@ struct member_order {
     bool descends = false;
     bool is_folded = false; // texts are compared as fold_for_order gives them
     sort_key key = {};      // if it has a function, texts are compared by their keys instead
-    // A cursor of 0.5.0 sets this. The rest of its list is ordered by fold_text, as its first pages were.
-    bool keeps_old_folding = false;
 };
 // What order_by gives: an ascending order by one member.
 template <class Struct>

@@ -55,8 +55,6 @@ private:
     std::condition_variable_any freed_;
     std::size_t free_;
 };
-// The name that sql_limiter had in 0.2.0.
-using sql_turns = sql_limiter;
 
 // The parameters of one query, and its bounds. Beyond them it fails with timed_out or over_limit.
 struct sql_options {

@@ -109,7 +109,7 @@ private:
 
 result<std::size_t> leave_changes(const untyped_handle& map, std::vector<untyped_field>& fields) {
     record_comparison found;
-    auto was_read = map.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = map.inspect([&](const state_view& now, std::span<const std::string_view> path) {
         found.compare_at(now, path, map, fields);
     });
     if (!was_read) return fail(was_read.error());

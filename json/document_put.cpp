@@ -18,7 +18,7 @@ struct field_before_put {
 
 result<field_before_put> look_before_put(const untyped_handle& field) {
     field_before_put out;
-    auto was_read = field.look([&](const state_view& now, path_names path) {
+    auto was_read = field.inspect([&](const state_view& now, path_names path) {
         const std::vector<type_id> types = shown_types(now, path);
         if (types.empty()) return;
         const type_id type = out.type.emplace(types.front());

@@ -70,7 +70,7 @@ result<place_below> walk_below(const object_scope& in, std::string_view key,
     json::array parts = input->is_array() ? input->get_array() : json::array{*input};
     if (auto member = parts.size() == 1 ? string_in(parts[0]) : std::nullopt) {
         auto was_read =
-            out.at.look([&](const state_view& now, std::span<const std::string_view> path) {
+            out.at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
                 is_sorted_set =
                     is_sorted_set || (now.objects.resident().may_hold(type_kind::sorted_set) &&
                                       now.objects.find(path, {type_kind::map}) == nullptr &&

@@ -207,7 +207,7 @@ result<void> expect_document(const untyped_handle& key, const json::value* which
         return bad(
             "\"document\" must be true, or the \"document\" that a read of the object returned");
     bool is_there = false;
-    auto was_read = key.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = key.inspect([&](const state_view& now, std::span<const std::string_view> path) {
         const creation_store* made = now.objects.creations_of(path.front());
         is_there = made != nullptr && std::ranges::any_of(made->all(), [&](const auto& one) {
                        return !name || to_string(one.at) == *name;
@@ -429,17 +429,18 @@ result<void> json_writer::expect(const place_below& place, std::optional<type_id
     const untyped_handle& target = place.at;
     std::optional<json::value> found;
     if (const value* inner = place.inner_value(type)) found = json_of(*inner);
-    auto was_read = target.look([&](const state_view& now, std::span<const std::string_view> path) {
-        std::vector<type_id> there = shown_types(now, path);
-        if (type) std::erase_if(there, [&](type_id t) { return t != stored_type(*type); });
-        if (there.empty()) return;
-        const map_store& around = *now.objects.around(path);
-        read_bytes_ +=
-            text_bytes(around, {path.back(), there.front()}, limits::http_answer_bytes_max);
-        if (read_bytes_ > limits::http_answer_bytes_max) return;
-        found = json_of(around, *now.objects.find(path, there.front()), there.front(),
-                        {path.begin(), path.end()}, now.conflicts);
-    });
+    auto was_read =
+        target.inspect([&](const state_view& now, std::span<const std::string_view> path) {
+            std::vector<type_id> there = shown_types(now, path);
+            if (type) std::erase_if(there, [&](type_id t) { return t != stored_type(*type); });
+            if (there.empty()) return;
+            const map_store& around = *now.objects.around(path);
+            read_bytes_ +=
+                text_bytes(around, {path.back(), there.front()}, limits::http_answer_bytes_max);
+            if (read_bytes_ > limits::http_answer_bytes_max) return;
+            found = json_of(around, *now.objects.find(path, there.front()), there.front(),
+                            {path.begin(), path.end()}, now.conflicts);
+        });
     if (!was_read) return was_read;
     if (read_bytes_ > limits::http_answer_bytes_max)
         return fail(

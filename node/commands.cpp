@@ -173,17 +173,6 @@ std::string dir_key_words(const encryption_key& key) {
                                 : "FILE");
 }
 
-std::string held_back_for(const std::string& member) {
-    if (member.starts_with("readers that dial ")) {
-        return "texts, lists and JSON values are not written in the first seconds after an "
-               "upgrade: " +
-               member + " may be of an older release, and come back";
-    }
-    return "texts, lists and JSON values are not written, for the release of '" + member +
-           "' cannot read them. Upgrade it; if it is gone for good, 'weft member remove \"" +
-           member + "\"' takes it out";
-}
-
 result<json::value> ask_at_once(const std::string& dir, std::string_view what,
                                 const std::string& area) {
     auto node = client::connect(dir, area);
@@ -206,8 +195,7 @@ result<void> each_area(client& node, std::string_view prefix,
 result<void> check_state_is_here(client& node, const std::string& area) {
     if (!area.empty()) return {};
     auto status = node.ask("GET", target_of({"status"}));
-    const json::value* awaits = status ? status->as_object().if_contains("awaits_state") : nullptr;
-    if (awaits == nullptr || *awaits != true) return {};
+    if (!status || status->at("awaits_state") != true) return {};
     return fail(errc::not_here_yet, "objects may be missing: " + why_awaited({}));
 }
 
@@ -296,7 +284,7 @@ int follow(client& node, std::string_view target) { return follow(node, target, 
 int follow(client& node, std::string_view target,
            const std::function<void(std::string_view line)>& print) {
     // The connection stays open if the node hangs or the network fails, so the node is asked for signs of
-    // life. Older nodes send none, so silence counts only after the first one.
+    // life. Silence counts after the first one.
     constexpr std::chrono::seconds silence_max{20};
     std::optional<answer_deadline> patience;
     bool dropped = false;
@@ -318,9 +306,6 @@ int follow(client& node, std::string_view target,
     std::string asked(target);
     asked += asked.find('?') == asked.npos ? "?alive=5" : "&alive=5";
     auto ended = node.stream(asked, on_line);
-    bool is_older = !ended && ended.error().code == errc::invalid_argument &&
-                    ended.error().detail.find("'alive'") != std::string::npos;
-    if (is_older) ended = node.stream(target, on_line);
     if (dropped) return data_problem;
     if (ended) return complain({errc::unreachable, "the node stopped"});
     return complain(patience ? patience->explain(ended.error()) : ended.error());

@@ -119,8 +119,6 @@ bool note_missing_area(client& node, const std::string& area);
 [[nodiscard]] std::string plain_list(const boost::json::value& array, const char* separator = ", ");
 // "place:1/name": the key and the fields of a conflict, or of an entry of the audit trail.
 [[nodiscard]] std::string conflict_place(const boost::json::object& conflict);
-// The warning that `status` and `members` print when new types of values are held back because of `member`.
-[[nodiscard]] std::string held_back_for(const std::string& member);
 
 // Writes `text` into a file, in the place of what it held. io_failed names the file and the reason.
 [[nodiscard]] result<void> write_file(const std::string& path, const std::string& text);

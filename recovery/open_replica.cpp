@@ -478,9 +478,6 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                                 environment.events);
         start.state->basics.options.hold = options.hold;
     }
-    // Without `formats`, the core assumes that a release without format levels wrote the directory.
-    bool knew_levels = !*known || (*known)->spent_durably;
-    if (who.formats.empty() && knew_levels) who.formats.push_back({who.member, format_level, 1});
     auto begun = begin_log(environment, **snapshots, *log, start.at,
                            options.blocks && options.blocks->has_checkpoint(), who);
     if (!begun) return fail(begun.error());

@@ -310,8 +310,7 @@ private:
                     return !one.what.partial && one.what.name != c.name();
                 });
             for (const auto& [id, s] : c.links.sessions) {
-                if (s.open && (only_full ? s.is_full() : s.knows_areas()))
-                    return std::pair(id, s.name);
+                if (s.open && (!only_full || s.is_full())) return std::pair(id, s.name);
             }
             return std::nullopt;
         });

@@ -34,7 +34,6 @@ bool write_bundle_facts(core& c, std::uint64_t wall_ms) {
     };
     bool is_needed = false; // the receiver learns only of members that wrote
     for (const member_format& one : c.basics.formats.stated()) {
-        if (one.level < types_level) return false; // that release would show the key to its users
         if (format_in(c.state(), one.member).version >= one.version) continue;
         is_needed = is_needed || writers.contains(one.member);
         if (writers.contains(one.member) || one.member == c.name())
@@ -66,7 +65,7 @@ void read_bundle_facts(core& c) {
         if (one.version > 0 && one.member.size() <= limits::name_bytes_max)
             stated.push_back(std::move(one));
     }
-    c.links.old_members.hear(stated);
+    c.links.format_exchange.hear(stated);
 }
 
 void learn_from_bundle(core& c, const bundle_content& from) {

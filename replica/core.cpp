@@ -10,8 +10,8 @@
 namespace weft {
 
 core::core(replica_options options, std::uint64_t seed)
-    : basics(std::move(options), seed), data(basics, [this] { return links.peers.unmet(); }),
-      links(basics, data), relayed(basics, data, links) {
+    : basics(std::move(options), seed), data(basics), links(basics, data),
+      relayed(basics, data, links) {
     if (basics.options.is_common()) {
         common.emplace(basics, data, links);
     } else {
@@ -25,8 +25,7 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     data.history.start(who, there.log_floor);
     if (!basics.options.archive.url.empty()) data.ids.note_archived();
     if (!there.is_unsent_only_here) data.ids.note_archived_before(applied());
-    bool kept_no_list = who.formats.empty() && !applied().empty() && !basics.options.listen.empty();
-    basics.formats.start(name(), who.formats, kept_no_list);
+    basics.formats.start(name(), who.formats);
     bool may_lack =
         !links.peers.empty() && !basics.options.new_cluster && !basics.options.is_device();
     data.initial_sync.start(is_area() ? who.awaits_state
@@ -44,11 +43,6 @@ void core::start(const replica_identity& who, disk_contents there, instant now) 
     if (is_area()) return;
     start_number_ = (now.ns + static_cast<std::int64_t>(basics.step.wall_ms)) | 1;
     data.changes.mark_start(start_number_);
-}
-
-bool core::knows_levels() const {
-    return !data.initial_sync.awaits() && links.membership.knows_members() &&
-           links.peers.unmet().empty();
 }
 
 // ---- a step
@@ -163,7 +157,6 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 
     if (common) {
         links.handshake.tick();
-        links.old_members.tick();
         common->neighbours.tick();
         links.lags.tick();
         common->map_exchange.tick();
@@ -211,12 +204,11 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
 }
 
 instant core::deadline() const {
-    instant of_members =
-        area ? area->area_holders.due()
-             : std::min({links.handshake.due(), links.old_members.due(),
-                         common->member_registration.due(), common->neighbours.due(),
-                         common->map_exchange.due(), common->absence_checks.due(),
-                         common->priority_check.due(), common->rule_keeper.due()});
+    instant of_members = area ? area->area_holders.due()
+                              : std::min({links.handshake.due(), common->member_registration.due(),
+                                          common->neighbours.due(), common->map_exchange.due(),
+                                          common->absence_checks.due(),
+                                          common->priority_check.due(), common->rule_keeper.due()});
     if (!relayed.sessions.is_idle()) of_members = std::min(of_members, relayed.sessions.due());
     return std::min({basics.subscribers.due(),
                      data.durability.due(),
@@ -271,8 +263,7 @@ std::vector<effect> core::close() {
     data.arbiter.losses().report(basics.options.area, true);
     for (auto& [id, s] : links.sessions) {
         if (s.open) links.acks.send(s); // a short link may not have sent one yet
-        // An earlier release would warn of it.
-        if (!is_area() && s.open && (s.greeting.features & feature_forks) != 0)
+        if (!is_area() && s.open)
             links.sessions.send(s, notice_message{errc::closed, std::string(stop_notice), false});
         basics.step.ask(close_link{id});
     }
@@ -288,8 +279,6 @@ std::vector<effect> core::end_step(std::vector<effect> spare) {
     links.forks.pass_on_verdicts();
     data.arbiter.hand_out_audits();
     basics.subscribers.read_now(view());
-    if (!is_area())
-        data.changes.write_moments(basics.formats.all_read(moments_level) && knows_levels());
     data.pager.tick();
     data.changes.count_memory();
     data.changes.note_log(data.snapshots.is_log_full());
@@ -451,7 +440,7 @@ replica_identity core::identity() const {
 
 replica_status core::status(instant now) const {
     replica_status out = status_of(basics, data, links, now);
-    if (common) out.rule_warnings = common->rule_keeper.warnings(links.peers.reach.older());
+    if (common) out.rule_warnings = common->rule_keeper.warnings();
     return out;
 }
 

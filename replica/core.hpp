@@ -101,8 +101,6 @@ public:
     // Of the sessions. It holds between two steps.
     void check_invariants() const;
 
-    // In the common area: whether the format level of every member is known.
-    [[nodiscard]] bool knows_levels() const;
     // In the common area: the number that start marks of this process hold (state/start_marks.hpp).
     [[nodiscard]] std::int64_t start_number() const { return start_number_; }
 

@@ -13,16 +13,14 @@ basic_parts::basic_parts(replica_options chosen, std::uint64_t seed)
     if (!options.is_common()) formats.leave_to_member();
 }
 
-history_parts::history_parts(basic_parts& basics, std::function<std::string()> unmet_peer)
+history_parts::history_parts(basic_parts& basics)
     : ids(basics.step, basics.readers), durability(basics.options, basics.step),
       arbiter(basics.options, basics.step, basics.readers, basics.clocks, basics.subscribers, ids),
       history(basics.options, basics.random, basics.step, basics.readers, basics.clocks,
               basics.formats, basics.subscribers, ids, durability, arbiter),
-      initial_sync(basics.step),
-      snapshots(basics.options, basics.step, basics.formats, durability, history),
+      initial_sync(basics.step), snapshots(basics.options, basics.step, durability, history),
       marks(basics.step, basics.clocks, durability, history),
-      changes(basics.options, basics.formats, ids, durability, arbiter, history, initial_sync,
-              std::move(unmet_peer)),
+      changes(basics.options, ids, durability, arbiter, history, initial_sync),
       indexes(basics.step, arbiter, history, changes),
       resolutions(basics.options, ids, arbiter, history, changes),
       transfer(basics.step, basics.readers, basics.clocks, basics.subscribers, ids, durability,
@@ -54,12 +52,11 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
            sessions, interests, lags),
       forks(basics.options, basics.step, data.ids, data.durability, data.history, sessions,
             interests, session_teardown),
-      old_members(basics.step, basics.formats, data.history, membership, peers, sessions,
-                  session_teardown),
+      format_exchange(basics.step, basics.formats, membership, sessions),
       heartbeats(basics.options, basics.step, basics.clocks, basics.formats, data.history, sessions,
-                 addresses, digests, old_members),
+                 addresses, digests, format_exchange),
       sender(basics.options, basics.step, basics.formats, data.ids, data.durability, data.history,
-             data.snapshots, membership, sessions, forks, old_members, heartbeats),
+             data.snapshots, membership, sessions, forks, heartbeats),
       receiver(basics.options, basics.step, data.ids, data.durability, data.history, membership,
                sessions, holders, session_teardown, acks, forks),
       differences_in(basics.options, basics.step, data.history, data.transfer, peers, sessions,
@@ -67,7 +64,7 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
       differences_out(basics.options, basics.step, data.ids, data.durability, data.history,
                       sessions),
       giver(basics.options, basics.step, data.ids, data.durability, data.history, data.snapshots,
-            sessions, forks, old_members, differences_out),
+            sessions, forks, differences_out),
       exchange(basics.step, data.durability, data.history, data.transfer, sessions, interests,
                digests, acks, forks, receiver, session_teardown, differences_in, giver),
       watchdog(basics.options, basics.step, data.history, sessions, interests, session_teardown,
@@ -79,7 +76,8 @@ link_parts::link_parts(basic_parts& basics, history_parts& data)
 
       handshake(basics.options, basics.random, basics.step, basics.clocks, basics.formats, data.ids,
                 data.durability, data.history, data.initial_sync, membership, peers, sessions,
-                interests, addresses, session_teardown, acks, forks, old_members, claims, removals),
+                interests, addresses, session_teardown, acks, forks, format_exchange, claims,
+                removals),
       inbox(basics.step, data.transfer, sessions, addresses, digests, session_teardown,
             presence_channel, acks, forks, heartbeats, sender, receiver, giver, exchange, removals,
             handshake) {}
@@ -88,10 +86,10 @@ link_parts::~link_parts() = default;
 
 device_sessions& link_parts::serve_devices(basic_parts& basics, history_parts& data) {
     if (!devices) {
-        devices = std::make_unique<device_sessions>(
-            basics.options, basics.step, basics.formats, data.ids, data.durability, data.history,
-            data.snapshots, membership, peers, sessions, detours, expiry, forks, old_members,
-            heartbeats, handshake);
+        devices = std::make_unique<device_sessions>(basics.options, basics.step, basics.formats,
+                                                    data.ids, data.durability, data.history,
+                                                    data.snapshots, membership, peers, sessions,
+                                                    detours, expiry, forks, heartbeats, handshake);
     }
     return *devices;
 }
@@ -103,9 +101,9 @@ relay_parts::relay_parts(basic_parts& basics, history_parts& data, link_parts& l
                links.forks, links.giver, links.removals, links.handshake, links.inbox, polls) {}
 
 common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts& links)
-    : member_registration(basics.options, basics.random, basics.step, basics.formats, data.ids,
-                          data.durability, data.history, data.initial_sync, data.changes,
-                          links.membership, links.peers, links.sessions, links.addresses),
+    : member_registration(basics.options, basics.random, basics.step, data.ids, data.durability,
+                          data.history, data.initial_sync, data.changes, links.membership,
+                          links.peers, links.sessions, links.addresses),
       rule_keeper(basics.options, basics.step, data.history, data.changes, member_registration,
                   links.sessions),
       map_exchange(basics.options, basics.step, links.membership, links.peers, links.sessions,
@@ -122,9 +120,8 @@ common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts&
                      links.sessions, links.lags, member_registration) {}
 
 area_parts::area_parts(basic_parts& basics, history_parts& data, link_parts& links)
-    : area_holders(basics.options, basics.step, basics.formats, data.durability, data.history,
-                   data.initial_sync, data.changes, links.membership, links.peers, links.sessions,
-                   links.expiry, links.interests, links.handshake, links.session_teardown,
-                   links.forks.roll()) {}
+    : area_holders(basics.options, basics.step, data.durability, data.history, data.initial_sync,
+                   data.changes, links.membership, links.peers, links.sessions, links.expiry,
+                   links.interests, links.handshake, links.session_teardown, links.forks.roll()) {}
 
 } // namespace weft

@@ -45,8 +45,7 @@ struct basic_parts {
 
 // One history, with all that is decided about it alone. These parts know no links.
 struct history_parts {
-    // `unmet_peer` is as in local_changes.
-    history_parts(basic_parts& basics, std::function<std::string()> unmet_peer);
+    explicit history_parts(basic_parts& basics);
 
     own_ids ids;
     weft::durability durability;
@@ -85,7 +84,7 @@ struct link_parts {
     weft::lags lags;
     weft::acks acks;
     weft::forks forks;
-    weft::old_members old_members;
+    weft::format_exchange format_exchange;
     weft::heartbeats heartbeats;
     weft::sender sender;
     weft::receiver receiver;

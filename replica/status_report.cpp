@@ -192,21 +192,9 @@ void add_state(member_status& m, const member& listed, const history_parts& data
         m.heard_ms = now.ms_since(before->heard);
 }
 
-// The releases that know areas know presence. So the format levels also tell of members without a link.
-presence_status presence_of(const basic_parts& basics, const link_parts& links) {
-    std::set<std::string> older;
-    for (std::string& name : basics.formats.known_below(areas_level)) {
-        if (!member_formats::is_search(name)) older.insert(std::move(name));
-    }
-    for (const auto& [id, s] : links.sessions) {
-        if (s.open && !s.has(feature_presence) && !basics.options.is_device()) older.insert(s.name);
-    }
+presence_status presence_of(const basic_parts& basics) {
     const messages::totals& counted = basics.messages.counted();
-    return {basics.presence.members(),
-            counted.published,
-            counted.received,
-            counted.dropped,
-            {older.begin(), older.end()}};
+    return {basics.presence.members(), counted.published, counted.received, counted.dropped};
 }
 
 } // namespace
@@ -302,9 +290,8 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
     const std::set<std::string> other_rules = links.handshake.rules_of_peers().others();
     out.other_rules.assign(other_rules.begin(), other_rules.end());
     basics.clocks.describe(out, now);
-    out.older_members = basics.formats.unable_to_read(types_level);
     out.indexes = data.indexes.status();
-    out.presence = presence_of(basics, links);
+    out.presence = presence_of(basics);
     out.join_warnings =
         join_warnings(links.peers, links.membership, basics.options, out.awaits_state);
     if (!links.peers.discovery_warning.empty())
@@ -321,8 +308,6 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         out.peers.push_back(status_of(p, data, links, now));
     }
     if (basics.options.is_common()) out.distant = distant_members(out, basics, links, now);
-    if (links.membership.listed().members.size() > links.sessions.size() + 1)
-        out.unmapped.assign(links.peers.reach.older().begin(), links.peers.reach.older().end());
     return out;
 }
 
@@ -330,15 +315,11 @@ cluster_status cluster_of(const basic_parts& basics, const history_parts& data,
                           const link_parts& links, const common_parts& common, instant now) {
     const catalogue all =
         read_catalogue(data.history.objects()); // also what no step has looked at yet
-    cluster_status out{all.id,
-                       followed_shape(all, basics.formats),
-                       {},
-                       basics.formats.unable_to_read(types_level)};
+    cluster_status out{all.id, followed_shape(all, basics.formats), {}};
     out.root_waits_for = root_waits_for(all, basics.formats);
     out.open_links = common.map_exchange.map().open_links();
     out.knows_links = common.map_exchange.wants_records();
     out.knows_reach = links.peers.reach.is_complete();
-    out.unmapped.assign(links.peers.reach.older().begin(), links.peers.reach.older().end());
     std::map<std::string_view, std::vector<replica_id>> ids;
     for (const auto& [id, known] : data.history.origins()) ids[known.who.member].push_back(id);
     const std::set<std::string> relaying = common.neighbours.relays();

@@ -41,8 +41,6 @@ public:
     [[nodiscard]] std::unique_ptr<object_store> open();
     // How the replicas of hosts reach this store (host::set_archive).
     [[nodiscard]] archive_environment environment();
-    // The name that `environment` had in 0.2.0.
-    [[nodiscard]] archive_environment doors() { return environment(); }
 
 private:
     friend class store_view;

@@ -15,7 +15,7 @@ from sanitizer_turns import ASAN, TURNS, WITHOUT_ASAN, introspect
 BUILD = sys.argv.pop(1)
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 TURN_COUNT = len(re.search(r"^turns=\((.*)\)", (ROOT / "dev").read_text(), re.M)[1].split())
-EVERY_RUN = ["test", "released turn", "test tidy", "lint turn", "site", "site_test"]
+EVERY_RUN = ["test", "released", "test tidy", "lint turn", "site", "site_test"]
 
 
 def ci(number, *words, failing=""):
@@ -74,6 +74,26 @@ class Turns(unittest.TestCase):
             (place / "build/meson-logs/sanitizer.7").write_text(report)
             done = subprocess.run([sys.executable, ROOT / "tests/tally.py", "build"], cwd=place, capture_output=True)
             self.assertEqual(done.returncode, status)
+
+
+class PrecompiledHeaders(unittest.TestCase):
+    def test_a_system_header_that_is_updated_with_an_old_date_removes_them(self):
+        with tempfile.TemporaryDirectory() as place:
+            header = pathlib.Path(place, "include/stdio.h")
+            made = pathlib.Path(place, "units/libprecompiled_tests.a.p/precompiled_tests.cc.o")
+            for path in (header, made):
+                path.parent.mkdir(parents=True)
+                path.touch()
+            os.utime(header, (1, 1))
+
+            def stays(made_ns_after_the_update):
+                os.utime(made, ns=(0, header.stat().st_ctime_ns + made_ns_after_the_update))
+                subprocess.run(["bash", "-c", 'source "$1"; drop_stale_precompiled "$2" "$2/include"', "dev",
+                                ROOT / "dev", place], check=True)
+                return made.exists()
+
+            self.assertTrue(stays(10 ** 10))
+            self.assertFalse(stays(-10 ** 10))
 
 
 class LastLine(unittest.TestCase):

@@ -138,7 +138,6 @@ map_reach link_map::reach(way_over links) const {
                 to.via = way.via;
                 to.lag = way.lag;
             }
-            if (link.is_older) out.older.insert(link.peer);
             if (!leads_on || std::exchange(to.is_followed, true)) continue;
             const link_record* theirs = find(link.peer, link.nonce);
             (theirs != nullptr ? out.relays : out.missing).insert(link.nonce);

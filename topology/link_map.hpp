@@ -36,7 +36,6 @@ struct map_reach {
     std::map<std::string, member_way, std::less<>> members; // without the map's own member
     std::set<std::uint64_t> relays;  // the processes whose records were followed
     std::set<std::uint64_t> missing; // those whose records should be here, but are not
-    std::set<std::string> older; // reached members that state no links: anybody may be behind them
     std::multimap<std::string, std::uint64_t, std::less<>>
         stopped;                // processes that stopped cleanly
     bool meets_blocked = false; // some link is blocked

@@ -20,10 +20,10 @@ struct stated_link {
     std::string peer;        // its name
     std::uint64_t nonce = 0; // of the peer's process; 0 if that is not known
     link_state state = link_state::open;
-    std::uint8_t lag = 0;     // of the peer: 0 is normal, 1 a warning, 2 critical
-    bool relays = false;      // the peer states others, too, and records come over this link
-    bool is_edge = false;     // the peer is partial or metered, so it usually gets no records
-    bool is_older = false;    // the peer is a full member whose release states no links
+    std::uint8_t lag = 0;  // of the peer: 0 is normal, 1 a warning, 2 critical
+    bool relays = false;   // the peer states others, too, and records come over this link
+    bool is_edge = false;  // the peer is partial or metered, so it usually gets no records
+    bool is_older = false; // only passed on: members of 0.6.0 say it of peers of earlier releases
     bool is_unwanted = false; // the plan does not ask this member for the link
     std::uint64_t rules_version =
         0; // of the peer's conflict rules; 0 if it has none, or is not linked

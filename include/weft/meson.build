@@ -7,7 +7,7 @@ endforeach
 weft_headers = custom_target('headers',
   output: 'weft',
   command: [public_headers, '@OUTDIR@'],
-  depend_files: header_files + files('former_paths'),
+  depend_files: header_files,
   install: true,
   install_dir: get_option('includedir'))
 

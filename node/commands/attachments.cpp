@@ -147,7 +147,6 @@ int run(const attachments_command& args) {
     return done;
 }
 
-// A node of an earlier release refuses the request.
 void warn_of_attachments(client& node, const std::string& area, const std::string& what) {
     auto all = node.ask("GET", target_of({"attachments"}, {{"areas", "true"}}));
     if (!all) return;

@@ -54,9 +54,8 @@ void print(const json::object& made) {
                        (made.at("kind") == "full" ? " written" : " of changes");
     auto reused = made.at("reused_bytes").to_number<double>();
     if (reused > 0) size += ", " + bytes_text(reused) + " were there already";
-    const json::value* areas = made.if_contains("areas"); // a node of release 0.1.0 has none
-    if (areas != nullptr && *areas != 0)
-        size = "with " + counted(areas->to_number<std::uint64_t>(), "area") + ", " + size;
+    if (const json::value& areas = made.at("areas"); areas != 0)
+        size = "with " + counted(areas.to_number<std::uint64_t>(), "area") + ", " + size;
     print_line(plain(made.at("name")) + ": " + plain(made.at("kind")) + " backup of " +
                plain(made.at("moment")) + ", " + size);
 }

@@ -63,7 +63,7 @@ void print_all(const json::array& conflicts, bool as_json) {
 void warn_of_conflicts_in_areas(client& node) {
     std::uint64_t count = 0;
     std::string first;
-    (void)each_area(node, "", [&](const json::object& one) { // an older node has none
+    (void)each_area(node, "", [&](const json::object& one) {
         const json::value* waiting = one.if_contains("conflicts_waiting");
         if (waiting == nullptr || !waiting->is_number()) return;
         if (count == 0) first = one.at("name").as_string();

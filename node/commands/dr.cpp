@@ -71,12 +71,6 @@ int print_status(const dr_command& args, const json::object& now) {
     }
     print_regions(now);
     print_line("");
-    const json::value* areas = now.if_contains("areas");
-    if (areas != nullptr && *areas != 0 && !now.contains("stores")) { // a node of an older release
-        print_line("other areas    not counted above. Only this member has " +
-                   counted(now.at("only_here_in_areas").to_number<std::uint64_t>(), "operation") +
-                   " of them; see 'weft areas' at each member");
-    }
     if (const json::value& how = now.at("last_failover"); how.is_object()) {
         print_line("last failover  " + plain_or_dash(how.at("elected")) + ": " +
                    plain(how.at("to")) + " after " + plain(how.at("elected_after_ms")) + " ms; " +

@@ -124,9 +124,6 @@ int run(const members_command& args) {
     } else {
         print(*now, args);
     }
-    if (!now->older_members.empty()) print_line("");
-    for (const std::string& name : now->older_members)
-        print_line("WARNING: " + held_back_for(name));
     return done;
 }
 

@@ -11,7 +11,7 @@ namespace weft {
 inline void warn_of_other_areas(client& node, const std::string& what) {
     std::uint64_t count = 0;
     std::string first;
-    (void)each_area(node, "", [&](const boost::json::object& one) { // an older node has none
+    (void)each_area(node, "", [&](const boost::json::object& one) {
         if (count++ == 0) first = one.at("name").as_string();
     });
     if (count == 0) return;

@@ -15,8 +15,7 @@ namespace {
 std::string names_of(const json::array& voters, bool all) {
     std::string out;
     for (const json::value& one : voters) {
-        const json::value* relayed = one.as_object().if_contains("relayed"); // an older node: none
-        bool there = one.at("linked").as_bool() || (relayed != nullptr && *relayed == true);
+        bool there = one.at("linked").as_bool() || one.at("relayed").as_bool();
         if (!all && there) continue;
         out += (out.empty() ? "" : ", ") + plain(one.at("name")) + (there ? "" : " (away)");
     }

@@ -19,11 +19,8 @@ std::string text_field(const json::value& answer, std::string_view name) {
     return std::string(string_in(answer.at(name)).value_or(""));
 }
 
-// A node of 0.4.0 does not count them apart.
 std::uint64_t lost_own(const json::value& summary) {
-    return summary.as_object().contains("lost_own_operations")
-               ? count_at(summary, "lost_own_operations")
-               : 0;
+    return count_at(summary, "lost_own_operations");
 }
 
 void print_reset(const json::value& summary, const reset_command& args, bool is_plan) {

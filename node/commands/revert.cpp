@@ -15,8 +15,7 @@ namespace json = boost::json;
 namespace {
 
 std::uint64_t number_in(const json::object& from, std::string_view name) {
-    const json::value* there = from.if_contains(name); // not of an older node
-    return there == nullptr ? 0 : there->to_number<std::uint64_t>();
+    return from.at(name).to_number<std::uint64_t>();
 }
 
 void print_deeds(const json::object& plan) {

@@ -98,13 +98,11 @@ void print_links(const json::array& peers) {
         {"PEER", "IN/s", "OUT/s", "PACKED", "LAG ms, 1 min", "1 hour", "1 day: p50/p99/max"}};
     for (const json::value& one : peers) {
         const json::object& p = one.as_object();
-        const json::value* over = p.if_contains("lag_over_ms"); // an older node does not say it
-        if (over == nullptr) return;
         std::vector<std::string> row{peer_label(p), bytes_of(p.at("bytes_in_per_s")),
                                      bytes_of(p.at("bytes_out_per_s")),
                                      plain_or_dash(p.at("compression")) + "x"};
         for (const char* span : {"minute", "hour", "day"}) {
-            const json::value& lag = over->at(span);
+            const json::value& lag = p.at("lag_over_ms").at(span);
             row.push_back(plain_or_dash(lag.at("p50")) + "/" + plain_or_dash(lag.at("p99")) + "/" +
                           plain_or_dash(lag.at("max")));
         }
@@ -123,10 +121,10 @@ std::string time_left(const json::value& ms) {
 }
 
 void print_usage(const json::object& status) {
-    const json::value* usage = status.if_contains("usage"); // an older node does not say it
-    if (usage == nullptr || usage->as_array().empty()) return;
+    const json::array& usage = status.at("usage").as_array();
+    if (usage.empty()) return;
     std::vector<std::vector<std::string>> table{{"PEER", "TODAY", "THIS MONTH"}};
-    for (const json::value& one : usage->as_array())
+    for (const json::value& one : usage)
         table.push_back({plain(one.at("peer")), bytes_of(one.at("today_bytes")),
                          bytes_of(one.at("month_bytes"))});
     print_line("");
@@ -134,10 +132,10 @@ void print_usage(const json::object& status) {
 }
 
 void print_link_progress(const json::object& status) {
-    const json::value* links = status.if_contains("links"); // an older node does not say it
-    if (links == nullptr || links->as_array().empty()) return;
+    const json::array& links = status.at("links").as_array();
+    if (links.empty()) return;
     std::vector<std::vector<std::string>> table{{"PEER", "DELIVERS/s", "WAITING", "TIME LEFT"}};
-    for (const json::value& link : links->as_array()) {
+    for (const json::value& link : links) {
         const json::value& rate = link.at("bytes_per_s");
         table.push_back({plain_or_dash(link.at("peer")), rate.is_null() ? "-" : bytes_of(rate),
                          bytes_of(link.at("waiting_bytes")), time_left(link.at("remaining_ms"))});
@@ -146,13 +144,10 @@ void print_link_progress(const json::object& status) {
     print_table(table, 1);
 }
 
-// Adds warnings about wrong clocks. A node that still runs an older release does not report them.
+// Adds warnings about wrong clocks.
 void warn_of_clocks(const json::object& status,
                     std::vector<std::pair<std::string, std::string>>& to) {
-    const json::value* ahead = status.if_contains("clocks_ahead");
-    const json::value* behind = status.if_contains("clock_behind_ms");
-    if (ahead == nullptr || behind == nullptr) return;
-    for (const json::value& one : ahead->as_array()) {
+    for (const json::value& one : status.at("clocks_ahead").as_array()) {
         const json::object& clock = one.as_object();
         to.emplace_back("WARNING",
                         "the clock of " + plain_or_dash(clock.at("member")) + " is " +
@@ -160,13 +155,11 @@ void warn_of_clocks(const json::object& status,
                             " ahead, so its writes win over later ones of others: set the "
                             "time there, then restart it; no write is lost");
     }
-    if (behind->to_number<std::uint64_t>() > 0) {
-        to.emplace_back("WARNING", "this machine's clock is " + seconds_of(*behind) +
+    if (const json::value& behind = status.at("clock_behind_ms"); behind != 0) {
+        to.emplace_back("WARNING", "this machine's clock is " + seconds_of(behind) +
                                        " behind those of most others: set the time");
     }
-    const json::value* differing = status.if_contains("clocks_differ");
-    if (differing == nullptr) return;
-    for (const json::value& one : differing->as_array()) {
+    for (const json::value& one : status.at("clocks_differ").as_array()) {
         auto later_ms = one.at("later_ms").to_number<std::int64_t>();
         to.emplace_back("WARNING", "the clocks of " + plain_or_dash(status.at("name")) + " and " +
                                        plain_or_dash(one.at("member")) + " differ by " +
@@ -176,10 +169,8 @@ void warn_of_clocks(const json::object& status,
     }
 }
 
-// A node of an older release does not say it.
 void add_archive(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
-    const json::value* only_here = status.if_contains("only_here");
-    if (only_here == nullptr) return;
+    const json::value& only_here = status.at("only_here");
     auto part = [](const json::value& of) {
         return counted(of.at("changes").to_number<std::uint64_t>(), "change") + ", " +
                bytes_of(of.at("bytes"));
@@ -200,9 +191,7 @@ void add_archive(const json::object& status, std::vector<std::pair<std::string, 
         }
         auto add_each = [&](const char* field, const char* label, const char* before,
                             const char* after) {
-            const json::value* all = archive.if_contains(field); // a node of 0.2.0 has none
-            if (all == nullptr) return;
-            for (const json::value& one : all->as_array())
+            for (const json::value& one : archive.at(field).as_array())
                 to.emplace_back(label, before + plain(one) + after);
         };
         add_each("only_there", "WARNING", "the archive has more than this member, ", "");
@@ -210,16 +199,15 @@ void add_archive(const json::object& status, std::vector<std::pair<std::string, 
         add_each("gaps", "archive gap", "", ": only the moments before and after can be restored");
     }
     bool alone = status.at("peers").as_array().empty() && !archives;
-    if (only_here->at("operations").to_number<std::uint64_t>() == 0) return;
+    if (only_here.at("operations").to_number<std::uint64_t>() == 0) return;
     to.emplace_back("only here",
                     alone ? "everything: there is neither another member nor an archive"
-                          : part(*only_here) + ": lost if this machine were destroyed now");
+                          : part(only_here) + ": lost if this machine were destroyed now");
 }
 
 void add_backup(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
-    const json::value* found = status.if_contains("backup");
-    if (found == nullptr || !found->is_object()) return;
-    const json::object& backup = found->as_object();
+    if (!status.at("backup").is_object()) return;
+    const json::object& backup = status.at("backup").as_object();
     std::string line = plain(backup.at("name")) + " to " + plain(backup.at("url")) + ": " +
                        plain(backup.at("doing"));
     if (backup.at("under_way").as_bool() && backup.at("all_bytes").to_number<std::uint64_t>() > 0)
@@ -229,10 +217,9 @@ void add_backup(const json::object& status, std::vector<std::pair<std::string, s
     to.emplace_back("backup", line);
 }
 
-// A node of an older release does not say it.
 void add_areas(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
-    const json::value* areas = status.if_contains("areas");
-    if (areas == nullptr || !areas->is_object()) return;
+    const json::object* areas = status.at("areas").if_object(); // null in a named area
+    if (areas == nullptr) return;
     auto number = [&](const char* name) { return areas->at(name).to_number<std::uint64_t>(); };
     bool partial = areas->at("partial").as_bool();
     if (number("held") == 0 && !partial) return;
@@ -251,7 +238,6 @@ void add_areas(const json::object& status, std::vector<std::pair<std::string, st
         if (number(name) > 0)
             to.emplace_back("WARNING", counted(number(name), "area") + what + "; see 'weft areas'");
     }
-    if (!areas->as_object().contains("largest")) return; // an older node
     for (auto [name, thing, what] :
          {std::tuple{"conflicts_failing", "conflict", " that a strategy could not decide"},
           {"conflicts_out_of_bounds", "value", " outside of what a rule allows"},
@@ -296,31 +282,25 @@ void add_cache(const json::object& cache, std::vector<std::pair<std::string, std
                     fmt::format("{:.1f} % of reads hit; writers have waited {:.1f} s for packing",
                                 100 * cache.at("hit_share").to_number<double>(),
                                 cache.at("writers_waited_us").to_number<double>() / 1e6));
-    if (const json::value* unpackable = cache.if_contains("unpackable"))
-        add_unpackable(*unpackable, to);
+    add_unpackable(cache.at("unpackable"), to);
 }
 
 void add_memory(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
-    const json::value* all = status.if_contains("memory_bytes"); // an older node has none
-    if (all == nullptr) return;
+    const json::value& all = status.at("memory_bytes");
     const json::value& most = status.at("memory_bytes_max");
     bool has_limit = most.to_number<std::uint64_t>() > 0;
-    to.emplace_back("memory", bytes_of(*all) + (has_limit ? " of " + bytes_of(most) : "") +
+    to.emplace_back("memory", bytes_of(all) + (has_limit ? " of " + bytes_of(most) : "") +
                                   " for the states of all areas");
-    if (const json::value* cache = status.if_contains("cache");
-        cache != nullptr && cache->is_object())
-        add_cache(cache->get_object(), to);
-    if (has_limit && all->to_number<std::uint64_t>() > most.to_number<std::uint64_t>())
+    if (const json::object* cache = status.at("cache").if_object()) add_cache(*cache, to);
+    if (has_limit && all.to_number<std::uint64_t>() > most.to_number<std::uint64_t>())
         to.emplace_back("WARNING", "that memory is used up: writes that add something are refused");
     if (status.at("expiry_waits") != "")
         to.emplace_back("WARNING", "expired objects wait: " + plain(status.at("expiry_waits")));
 }
 
 std::string state_of_peer(const json::object& peer) {
-    const json::value* stopped = peer.if_contains("stopped"); // an older node does not say it
-    const json::value* metered = peer.if_contains("metered");
-    if (metered != nullptr && *metered == true && peer.at("state") == "failed") return "away";
-    return stopped != nullptr && *stopped == true ? "stopped" : plain_or_dash(peer.at("state"));
+    if (peer.at("metered") == true && peer.at("state") == "failed") return "away";
+    return peer.at("stopped") == true ? "stopped" : plain_or_dash(peer.at("state"));
 }
 
 bool is_unreachable(const json::object& peer) {
@@ -328,29 +308,19 @@ bool is_unreachable(const json::object& peer) {
 }
 
 // The first member on the way to a peer whose link is down; else empty.
-std::string way_to(const json::object& peer) {
-    const json::value* via = peer.if_contains("via"); // an older node does not say it
-    return via == nullptr ? "" : plain(*via);
-}
+std::string way_to(const json::object& peer) { return plain(peer.at("via")); }
 
 void add_distant(const json::object& status,
                  std::vector<std::pair<std::string, std::string>>& lines) {
     constexpr std::size_t names_max = 10;
-    const json::value* all = status.if_contains("distant"); // an older node has none
-    if (all == nullptr) return;
     std::vector<std::string> excused; // health warns of the others
-    for (const json::value& one : all->as_array()) {
+    for (const json::value& one : status.at("distant").as_array()) {
         if (one.at("state") != "away" || (one.at("stopped") == false && one.at("metered") == false))
             continue;
         excused.push_back(plain(one.at("name")) +
                           (one.at("stopped") == true ? " (stopped)" : " (metered)"));
     }
     if (!excused.empty()) lines.emplace_back("away", comma_list(excused, names_max));
-    auto older = json::value_to<std::vector<std::string>>(status.at("unmapped"));
-    if (older.empty()) return;
-    lines.emplace_back("older",
-                       "a member that is gone may be shown as relayed until these are upgraded: " +
-                           comma_list(older, names_max));
 }
 
 constexpr std::string_view all_is_well = "all is well";
@@ -403,63 +373,57 @@ void add_health(const json::object& status, const json::object& checks,
 
 void add_devices(const json::object& status,
                  std::vector<std::pair<std::string, std::string>>& lines) {
-    if (const json::value* own = status.if_contains("device"); own != nullptr && own->is_object()) {
-        lines.emplace_back("device", grants_text(*own));
-        for (const json::value& one : own->at("waits").as_array())
+    if (const json::value& own = status.at("device"); own.is_object()) {
+        lines.emplace_back("device", grants_text(own));
+        for (const json::value& one : own.at("waits").as_array())
             lines.emplace_back(
                 "WAITS", (one.at("area") == "" ? "" : "area '" + plain(one.at("area")) + "': ") +
                              plain(one.at("why")));
     }
-    const json::value* all = status.if_contains("devices"); // an older node has none
-    if (all == nullptr || (all->at("enrolled") == 0 && all->at("listen").as_array().empty()))
-        return;
-    lines.emplace_back("devices", plain(all->at("enrolled")) + " enrolled; " +
-                                      (all->at("listen").as_array().empty()
+    const json::value& all = status.at("devices");
+    if (all.at("enrolled") == 0 && all.at("listen").as_array().empty()) return;
+    lines.emplace_back("devices", plain(all.at("enrolled")) + " enrolled; " +
+                                      (all.at("listen").as_array().empty()
                                            ? "this member serves none"
-                                           : plain(all->at("linked")) + " linked at " +
-                                                 plain_list(all->at("listen"))));
+                                           : plain(all.at("linked")) + " linked at " +
+                                                 plain_list(all.at("listen"))));
 }
 
 void print_status(const json::object& status, const json::object& checks) {
-    const json::value* version = status.if_contains("version");
     std::vector<std::pair<std::string, std::string>> lines{
         {"replica",
          plain_or_dash(status.at("name")) + " (" + plain_or_dash(status.at("replica_id")) + ")"},
         {"cluster", plain_or_dash(status.at("cluster"))},
-        {"version", version == nullptr ? "before 0.1.0" : plain(*version)},
+        {"version", plain(status.at("version"))},
         {"objects", plain_or_dash(status.at("objects"))},
         {"digest", plain_or_dash(status.at("digest"))},
         {"log", log_of(status)},
         {"snapshot", snapshots_of(status)},
     };
-    if (const json::value* area = status.if_contains("area"); area != nullptr && *area != "")
-        lines.emplace(lines.begin(), "area", plain(*area));
+    if (status.at("area") != "") lines.emplace(lines.begin(), "area", plain(status.at("area")));
     add_areas(status, lines);
     add_devices(status, lines);
     if (const json::value* left = status.if_contains("pending"))
         lines.emplace_back("pending", pending_text(*left));
     for (const std::string& line : held_of(status)) lines.emplace_back("held", line);
-    const json::value* disk = status.if_contains("disk"); // an older node has none
+    const json::value& disk = status.at("disk");
     constexpr double worth_freeing_bytes = 1U << 20U;
-    if (disk != nullptr && disk->at("freeable_bytes").to_number<double>() >= worth_freeing_bytes)
+    if (disk.at("freeable_bytes").to_number<double>() >= worth_freeing_bytes)
         lines.emplace_back("disk",
-                           "'weft compact' can free up to " + bytes_of(disk->at("freeable_bytes")));
+                           "'weft compact' can free up to " + bytes_of(disk.at("freeable_bytes")));
     add_archive(status, lines);
     add_backup(status, lines);
     lines.emplace_back("state", bytes_of(status.at("state_bytes")) + " of " +
                                     bytes_of(status.at("state_bytes_max")));
     add_memory(status, lines);
-    if (const json::value* all = status.if_contains("join_warnings")) { // an older node has none
-        for (const json::value& one : all->as_array()) lines.emplace_back("WARNING", plain(one));
-    }
-    if (const json::value* indexes = status.if_contains("indexes")) { // an older node has none
-        for (const json::value& one : indexes->as_array()) {
-            lines.emplace_back("index",
-                               plain(one.at("prefix")) + " " + plain(one.at("field")) + ", " +
-                                   counted(one.at("entries").to_number<std::uint64_t>(), "key") +
-                                   ", " + bytes_of(one.at("memory_bytes")) +
-                                   (one.at("ready") == true ? "" : "; it is being built"));
-        }
+    for (const json::value& one : status.at("join_warnings").as_array())
+        lines.emplace_back("WARNING", plain(one));
+    for (const json::value& one : status.at("indexes").as_array()) {
+        lines.emplace_back("index",
+                           plain(one.at("prefix")) + " " + plain(one.at("field")) + ", " +
+                               counted(one.at("entries").to_number<std::uint64_t>(), "key") + ", " +
+                               bytes_of(one.at("memory_bytes")) +
+                               (one.at("ready") == true ? "" : "; it is being built"));
     }
     lines.emplace_back("buffers", buffers_of(status));
     if (status.at("conflicts").to_number<std::uint64_t>() > 0 ||
@@ -484,8 +448,8 @@ void print_status(const json::object& status, const json::object& checks) {
                 " outside of what a rule allows; see 'weft "
                 "conflicts list'");
     }
-    if (const json::value* key = status.if_contains("dir_key"); key != nullptr && key->is_string())
-        lines.emplace_back("encrypted", "the directory, with the key " + plain(*key));
+    if (const json::value& key = status.at("dir_key"); key.is_string())
+        lines.emplace_back("encrypted", "the directory, with the key " + plain(key));
     lines.emplace_back("ids", plain_or_dash(status.at("known_ids")) + " of " +
                                   plain_or_dash(status.at("known_ids_max")));
     if (!status.at("transfer").is_null())
@@ -496,27 +460,20 @@ void print_status(const json::object& status, const json::object& checks) {
             (vector.empty() ? "" : " ") + std::string(e.key()) + ":" + plain_or_dash(e.value());
     }
     lines.emplace_back("vector", vector);
-    const json::value* missing = status.if_contains("listen_missing"); // an older node: none
+    const json::array& missing = status.at("listen_missing").as_array();
     for (const json::value& url : status.at("listen").as_array()) {
-        bool here = missing == nullptr ||
-                    std::find(missing->as_array().begin(), missing->as_array().end(), url) ==
-                        missing->as_array().end();
+        bool here = std::ranges::find(missing, url) == missing.end();
         lines.emplace_back("listening", plain_or_dash(url) + (here ? ""
                                                                    : " (this machine does not have "
                                                                      "that address now)"));
     }
-    const json::value* awaits =
-        status.if_contains("awaits_state"); // a node of an older release does not say it
-    const json::value* totals = status.if_contains("areas");
-    const json::value* listed = totals != nullptr && totals->is_object()
-                                    ? totals->as_object().if_contains("void_changes")
-                                    : nullptr;
-    if (listed != nullptr && *listed != 0) {
+    if (const json::value& totals = status.at("areas");
+        totals.is_object() && totals.at("void_changes") != 0) {
         lines.emplace_back("void",
-                           counted(listed->to_number<std::uint64_t>(), "change") +
+                           counted(totals.at("void_changes").to_number<std::uint64_t>(), "change") +
                                " of a fork, not written again: see 'weft void [--area AREA]'");
     }
-    if (awaits != nullptr && awaits->as_bool()) {
+    if (status.at("awaits_state").as_bool()) {
         lines.emplace_back("awaits",
                            "the state of its peers: this replica started empty, so reads miss "
                            "what is not here yet, and removes that find nothing are refused");
@@ -524,30 +481,18 @@ void print_status(const json::object& status, const json::object& checks) {
     auto warn = [&](std::string_view name, const char* text) {
         if (status.at(name).as_bool()) lines.emplace_back("WARNING", text);
     };
-    const json::value* unclaimed = status.if_contains("unclaimed_counters"); // an older node: none
-    if (unclaimed != nullptr && unclaimed->to_number<std::uint64_t>() > 0) {
+    if (const json::value& unclaimed = status.at("unclaimed_counters"); unclaimed != 0) {
         lines.emplace_back("WARNING",
                            "earlier ids of this replica have rights on " +
-                               counted(unclaimed->to_number<std::uint64_t>(), "bounded counter") +
+                               counted(unclaimed.to_number<std::uint64_t>(), "bounded counter") +
                                " that it may not spend; see 'weft "
                                "claim --help'");
     }
     warn("disk_full", "the disk is full: writes are refused until there is space");
-    if (disk != nullptr && disk->at("remedy") != "")
-        lines.emplace_back("WARNING", plain(disk->at("remedy")));
-    if (const json::value* older = status.if_contains("older_members")) { // an older node: none
-        for (const json::value& name : older->as_array())
-            lines.emplace_back("WARNING", held_back_for(plain(name)));
-    }
-    if (const json::value* presence = status.if_contains("presence")) { // an older node: none
-        for (const json::value& name : presence->at("older_members").as_array()) {
-            lines.emplace_back("older", "'" + plain(name) +
-                                            "' gets no presence and no messages, and passes none "
-                                            "on: its release is older. Upgrade it");
-        }
-        if (auto lost = presence->at("messages_dropped").to_number<std::uint64_t>(); lost > 0)
-            lines.emplace_back("dropped", counted(lost, "message") + ": a link was too slow");
-    }
+    if (disk.at("remedy") != "") lines.emplace_back("WARNING", plain(disk.at("remedy")));
+    if (auto lost = status.at("presence").at("messages_dropped").to_number<std::uint64_t>();
+        lost > 0)
+        lines.emplace_back("dropped", counted(lost, "message") + ": a link was too slow");
     add_distant(status, lines);
     warn_of_clocks(status, lines);
     for (const json::value& one : status.at("peers").as_array()) {
@@ -603,12 +548,11 @@ int run(const status_command& args) {
         print_content(to_text(*answer));
         return done;
     }
-    json::object checks; // they are of the whole member, and the oldest nodes have none
+    json::object checks; // they are of the whole member
     if (args.area.empty()) {
         if (auto health = ask_at_once(args.dir, "health"))
             checks = health->at("checks").as_object();
-        const json::value* areas = answer->as_object().if_contains("areas");
-        if (areas != nullptr && areas->at("partial") == true) {
+        if (answer->at("areas").at("partial") == true) {
             if (auto left = ask_at_once(args.dir, "pending"); left && left->at("uploaded") != true)
                 answer->as_object()["pending"] = std::move(*left);
         }

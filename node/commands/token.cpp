@@ -45,7 +45,7 @@ int run(const token_command& args) {
     if (!answer) return complain(answer.error());
     std::string bearer_token = plain(answer->at("token"));
     std::string for_curl;
-    if (const json::value* pin = answer->as_object().if_contains("pin")) // a newer node says it
+    if (const json::value* pin = answer->as_object().if_contains("pin")) // with TLS
         for_curl = std::string(pin_in_access_token(bearer_token).empty() ? "this member"
                                                                          : "every member") +
                    " is known to curl by -k --pinnedpubkey " + plain(*pin);

@@ -41,15 +41,12 @@ void drop_unlinked(json::value& compared) {
     peers.erase(std::remove_if(peers.begin(), peers.end(), is_away), peers.end());
 }
 
-// A node of 0.5.0 does not know `linked`, and compares only linked peers anyway.
 result<json::value> compare(client& node, std::string_view peer, std::string_view area,
                             bool only_linked, std::string_view skip = {}) {
-    auto out = node.ask("POST", target_of({"verify"}, {{"peer", peer},
-                                                       {"area", area},
-                                                       {"linked", only_linked ? "true" : ""},
-                                                       {"skip", skip}}));
-    if (out || !only_linked || out.error().code != errc::invalid_argument) return out;
-    return compare(node, peer, area, false);
+    return node.ask("POST", target_of({"verify"}, {{"peer", peer},
+                                                   {"area", area},
+                                                   {"linked", only_linked ? "true" : ""},
+                                                   {"skip", skip}}));
 }
 
 // Adds the members that were left out to a list with commas, so that a slow one is waited for only once.

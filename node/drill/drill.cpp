@@ -178,8 +178,7 @@ private:
         }
         doing("copying the data");
         std::string scratch = fence_.folder + "/backup";
-        json::object request{{"url", scratch}};
-        if (real_.dr.contains("stores")) request["scratch"] = true; // older nodes know neither
+        json::object request{{"url", scratch}, {"scratch", true}};
         archive_options copied{scratch};
         if (is_encrypted()) {
             copied.store.key = fence_.key;

@@ -9,21 +9,15 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-// A node of an older release lacks some fields.
-bool says(const json::object& answer, std::string_view field) {
-    return answer.contains(field) && answer.at(field) == true;
-}
-
 result<dr_settings> dr_settings_in(const json::object& dr, const json::object& status) {
     auto seconds = [&](const char* name) {
         return dr.at(name).is_null() ? 0 : dr.at(name).to_number<std::uint64_t>();
     };
-    dr_settings out{says(dr, "configured"), seconds("rto_s"), seconds("rpo_s"),
-                    says(dr, "primary_moves")};
+    dr_settings out{dr.at("configured") == true, seconds("rto_s"), seconds("rpo_s"),
+                    dr.at("primary_moves") == true};
     for (const auto& [place, region] : dr.at("places").as_object())
         out.places[place] = plain(region);
-    for (const json::value& one :
-         dr.contains("stores") ? dr.at("stores").as_array() : json::array()) {
+    for (const json::value& one : dr.at("stores").as_array()) {
         out.stores.push_back(
             {plain(one.at("url")), one.at("interval_ms").to_number<std::int64_t>()});
         if (auto read = read_store_options(one.at("store"), out.stores.back().store); !read)
@@ -72,7 +66,7 @@ result<real_cluster> real_cluster::read(client& node) {
                 return v.at("name") == one.at("name");
             });
         next.away = one.at("state") == "away";
-        if (says(one.as_object(), "partial")) {
+        if (one.at("partial") == true) {
             next.hold = held[next.name];
             if (next.hold.empty()) next.hold = {""};
         }

@@ -25,7 +25,7 @@ instant archive_merger::after(engine_port& member, std::int64_t intervals) const
 }
 
 // Nothing is planned while needless objects are there: they would be merged again.
-void archive_merger::tick(engine_port& member, bool merges) {
+void archive_merger::tick(engine_port& member) {
     if (busy_ || member.now() < next_poll_) return;
     busy_ = true;
     if (!needless_.empty()) {
@@ -37,13 +37,13 @@ void archive_merger::tick(engine_port& member, bool merges) {
         };
         return archive_.run<void>(remove, *this, &archive_merger::take_removal);
     }
-    if (merges && member.now() >= next_areas_) {
+    if (member.now() >= next_areas_) {
         next_areas_ = after(member, area_merge_intervals);
         return archive_.run<names>([](repository& in) { return archived_areas(in.store()); }, *this,
                                    &archive_merger::take_areas);
     }
-    if (merges && member.now() >= next_common_) return take_areas(member, names{});
-    auto keep_ms = static_cast<std::uint64_t>(merges ? common_merge_intervals * interval_ms_ : 0);
+    if (member.now() >= next_common_) return take_areas(member, names{});
+    auto keep_ms = static_cast<std::uint64_t>(common_merge_intervals * interval_ms_);
     archive_.run<steps>(
         [keep_ms, now_ms = member.wall_ms()](repository& in) {
             return plan_parcel_merges(in.store(), now_ms, keep_ms);

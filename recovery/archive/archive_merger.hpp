@@ -18,9 +18,8 @@ class archive_merger : public std::enable_shared_from_this<archive_merger> {
 public:
     explicit archive_merger(const std::shared_ptr<engine_port>& member);
 
-    // After each round that succeeded. While a member of an older release may read the archive, `merges` is
-    // false, and parcels are only unpacked.
-    void tick(engine_port& member, bool merges);
+    // After each round that succeeded.
+    void tick(engine_port& member);
 
 private:
     using steps = std::vector<merge_step>;

@@ -200,8 +200,8 @@ private:
         }
         runs_->take_all_of(silent_);
         runs_->scan_before_copying(engine->other_full_members().size() > silent_.size());
-        // Without areas a round makes few objects anyway, and every release reads them.
-        parcels_->gather(engine->uses_areas() && all_read_parcels(*engine), engine->wall_ms());
+        // Without areas a round makes few objects anyway.
+        parcels_->gather(engine->uses_areas(), engine->wall_ms());
         if (!areas_->waiting()) return ship();
         engine->mark([weak = weak_from_this(), &run = engine->run()](const time_mark&) {
             run.post([weak] {
@@ -209,8 +209,6 @@ private:
             });
         });
     }
-
-    static bool all_read_parcels(engine_port& engine) { return engine.all_read(parcels_level); }
 
     // A mark of the common area promises that the archive has all that the areas had at its time.
     void ship_areas() {
@@ -321,7 +319,7 @@ private:
         bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
             return name > engine->options().name || silent_.contains(name);
         });
-        if (is_first && !engine->finishing()) merger_->tick(*engine, all_read_parcels(*engine));
+        if (is_first && !engine->finishing()) merger_->tick(*engine);
         end_round({});
     }
 

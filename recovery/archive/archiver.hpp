@@ -24,8 +24,6 @@ struct archive_environment {
     // Directories and S3 as stores, and a thread for each worker.
     [[nodiscard]] static archive_environment real();
 };
-// The name that archive_environment had in 0.2.0.
-using archive_doors = archive_environment;
 
 // Copies a replica's runs and marks to the archive of its cluster, every `archive.interval_ms`, for as long
 // as the replica runs. A mark says what the replica had at some time, and is copied after all runs that it

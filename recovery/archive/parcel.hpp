@@ -14,8 +14,6 @@
 namespace weft {
 
 inline constexpr std::string_view parcels_prefix = "parcels/";
-// The format level of members that read parcels and merged packs: base/format_level.hpp.
-inline constexpr std::uint32_t parcels_level = 5;
 
 using object_set = std::map<std::string, bytes>; // by name
 

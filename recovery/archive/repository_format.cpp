@@ -336,7 +336,7 @@ bytes encode(const backup_manifest& manifest) {
     out.u64(manifest.made_ms);
     mark_series().write(out, manifest.moment);
     out.text(manifest.base);
-    bytes state = manifest.state ? encode(*manifest.state, newest_image_format) : bytes{};
+    bytes state = manifest.state ? encode(*manifest.state) : bytes{};
     out.u8(static_cast<std::uint8_t>(newest_image_format));
     out.varint(state.size());
     out.raw(state);

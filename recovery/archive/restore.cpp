@@ -469,8 +469,7 @@ private:
             who.earlier.add(o.id, true);
             members.insert(o.who.member);
         }
-        // The old cluster's members do not belong to the new one, so no format has to be kept readable for
-        // them. A member of an older release that joins later announces its level itself.
+        // The old cluster's members do not belong to the new one, so nothing waits for them.
         members.erase(who.member);
         for (const std::string& member : members)
             who.formats.push_back({member, member_formats::uncounted, 1});

@@ -56,8 +56,7 @@ inline bytes record_header(log_index at, std::uint64_t offset, chunk_kind kind, 
 class snapshot_writer {
 public:
     snapshot_writer(disk& files, state_image image)
-        : files_(files), at_(image.header.at), format_(image.format),
-          header_(encode(image.header, format_)),
+        : files_(files), at_(image.header.at), header_(encode(image.header)),
           chunks_(std::move(image.objects), limits::snapshot_chunk_bytes) {}
 
     result<void> begin() {
@@ -65,7 +64,8 @@ public:
         auto made = files_.create(fresh_name());
         if (!made) return fail(made.error());
         out_ = std::move(*made);
-        return append(wrap(snapshot_magic, static_cast<std::uint32_t>(format_), header_));
+        return append(
+            wrap(snapshot_magic, static_cast<std::uint32_t>(newest_image_format), header_));
     }
     [[nodiscard]] std::uint64_t header_bytes() const {
         return envelope_front_bytes + header_.size();
@@ -120,7 +120,6 @@ private:
 
     disk& files_;
     log_index at_;
-    image_format format_;
     bytes header_;
     image_chunks chunks_;
     bytes packed_; // the chunk before: memory for the next one

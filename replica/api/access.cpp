@@ -71,8 +71,8 @@ std::optional<access_token> find_access_token(const keyspace& state, std::string
     return read_token(*there);
 }
 
-result<std::map<std::string, access_token>> replica::tokens() const {
-    if (auto common = member(); common != driver_) return view_of(common)->tokens();
+result<std::map<std::string, access_token>> replica::access_tokens() const {
+    if (auto common = member(); common != driver_) return view_of(common)->access_tokens();
     std::map<std::string, access_token> out;
     auto read_all = read([&](const keyspace& state) {
         const map_store* all = all_access_tokens(state);
@@ -87,7 +87,7 @@ result<std::map<std::string, access_token>> replica::tokens() const {
     return out;
 }
 
-result<commit> replica::allow_token(const std::string& hash, access_token what) {
+result<commit> replica::allow_access_token(const std::string& hash, access_token what) {
     if (what.name.empty() || what.name.size() > limits::name_bytes_max ||
         what.name.find('\n') != what.name.npos)
         return fail(errc::invalid_argument, "an access token's name must be one line of 1 to " +
@@ -95,7 +95,7 @@ result<commit> replica::allow_token(const std::string& hash, access_token what) 
     if (what.prefix.size() > limits::key_bytes_max)
         return fail(errc::over_limit, "the prefix is too long: a key has at most " +
                                           std::to_string(limits::key_bytes_max) + " bytes");
-    auto there = tokens();
+    auto there = access_tokens();
     if (!there) return fail(there.error());
     for (const auto& [other_hash, other] : *there) {
         if (other.name == what.name)
@@ -109,8 +109,8 @@ result<commit> replica::allow_token(const std::string& hash, access_token what) 
     return change_tokens({{{std::string(access_tokens_field), hash}, value(text)}});
 }
 
-result<commit> replica::revoke_token(const std::string& name) {
-    auto there = tokens();
+result<commit> replica::revoke_access_token(const std::string& name) {
+    auto there = access_tokens();
     if (!there) return fail(there.error());
     std::vector<catalogue_write> writes;
     std::string names;
@@ -134,8 +134,6 @@ replica::change_access(const std::function<result<std::vector<catalogue_write>>(
     if (auto common = member(); common != driver_) return view_of(common)->change_access(how);
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
-        if (auto good = open.common->member_registration.check_catalogue_readable(); !good)
-            return good;
         auto writes = how(open);
         if (!writes) return fail(writes.error());
         for (const catalogue_write& one : *writes) {

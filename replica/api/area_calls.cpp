@@ -1,5 +1,4 @@
 // The calls of `replica` that are about areas.
-#include "base/format_level.hpp"
 #include "base/limits.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/replica.hpp"
@@ -170,7 +169,7 @@ void replica::when_synced(std::string_view area, std::int64_t timeout_ms,
     });
 }
 
-result<void> replica::wait_until_here(std::string_view area, std::int64_t timeout_ms) {
+result<void> replica::wait_until_synced(std::string_view area, std::int64_t timeout_ms) {
     return blocking_call<void>(
         *member(), [&](auto answer) { when_synced(area, timeout_ms, std::move(answer)); });
 }
@@ -259,11 +258,6 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
         if (is_joint && driver_->options().is_device())
             return fail(errc::forbidden, "a device cannot write in several areas in one "
                                          "transaction: make one for each area");
-        if (is_joint && written.front()->of->area_name().empty()) {
-            auto readable = first.data.changes.check_readable(
-                areas_level, "a change in the common area and another one");
-            if (!readable) return fail(readable.error());
-        }
         joint_part joint{first.basics.random.next() | 1U,
                          static_cast<std::uint32_t>(written.size())};
         std::vector<part_place> places;

@@ -264,7 +264,7 @@ private:
     }
 
     static void look(const transaction& in, const std::function<void(const state_view&)>& see) {
-        (void)in.untyped("-").look([&](const state_view& state, auto) { see(state); });
+        (void)in.untyped("-").inspect([&](const state_view& state, auto) { see(state); });
     }
 
     [[nodiscard]] std::optional<std::string> key_behind(const transaction& from,

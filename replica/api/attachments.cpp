@@ -124,7 +124,7 @@ result<attachment_entry> listed_entry(replica& area, const attachment& what) {
 // Inside of a transaction of that area.
 result<void> write_entry(replica& area, const std::vector<catalogue_write>& writes) {
     core& open = area.engine().unlocked_core();
-    auto done = open.basics.formats.check_readable(2, "an attachment");
+    result<void> done;
     for (const catalogue_write& one : writes) {
         if (done) done = open.data.changes.write_reserved(attachments_key, one);
     }

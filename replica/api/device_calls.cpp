@@ -80,19 +80,6 @@ result<void> check_member_names(const core& c) {
                                             "device can be added until it is renamed or removed");
 }
 
-// An older member would believe a device's stamps.
-result<void> check_new_writes(core& c, const device_grants& before, const device_grants& wanted) {
-    auto is_new = [&](const std::string& entry) {
-        return std::ranges::count(before.write, entry) == 0;
-    };
-    if (std::ranges::none_of(wanted.write, is_new)) return {};
-    auto readable = c.data.changes.check_readable(devices_level, "a grant to write");
-    if (readable || c.basics.formats.knows_one_below(devices_level)) return readable;
-    // A restored member knows no levels, but an earlier grant shows that all were new enough.
-    auto writes = [](const listed_device& one) { return !one.settings.grants.write.empty(); };
-    return std::ranges::any_of(devices_in(c.state(), {}), writes) ? result<void>() : readable;
-}
-
 access_writes writes_of_decision(core& c, resume_options scope, std::uint64_t wall_ms) {
     if (c.data.initial_sync.awaits())
         return fail(errc::not_here_yet, why_awaited(c.basics.options));
@@ -165,8 +152,6 @@ result<replica::invited> replica::add_device(std::string_view name, device_setti
         if (c.data.initial_sync.awaits())
             return fail(errc::not_here_yet, why_awaited(c.basics.options));
         if (auto good = check_member_names(c); !good) return fail(good.error());
-        if (auto good = check_new_writes(c, {}, out.settings.grants); !good)
-            return fail(good.error());
         if (!devices_named(c.state(), out.name).empty()) {
             return fail(errc::invalid_argument,
                         "there is a device '" + out.name +
@@ -202,8 +187,6 @@ result<commit> replica::change_device(std::string_view name,
                 quota.attachment_bytes = old.attachment_bytes_or_default();
             auto settings = checked_settings(one.settings);
             if (!settings) return fail(settings.error());
-            if (auto good = check_new_writes(c, before, settings->grants); !good)
-                return fail(good.error());
             one.settings = std::move(*settings);
             out.push_back(write_of_device(one));
         }

@@ -242,28 +242,6 @@ template <class Struct, class T>
     return {name, member};
 }
 
-// Fills the members of a struct with what `read` finds in the fields of these names. A member without a field
-// keeps its default; an optional one is then empty. For programs of 0.2.0: it knows no former fields.
-template <has_fields Struct, class Read>
-void fill_members(Struct& into, Read read) {
-    auto fill = [&](const auto& m) {
-        using member_type = std::decay_t<decltype(into.*(m.member))>;
-        static_assert(check_field<member_type>());
-        if constexpr (is_optional_struct<member_type>) {
-            using content_type = typename member_type::value_type;
-            into.*(m.member) = read(m.name, std::type_identity<content_type>());
-        } else {
-            std::optional<member_type> content = read(m.name, std::type_identity<member_type>());
-            if (content) {
-                into.*(m.member) = std::move(*content);
-            } else if constexpr (is_optional<member_type>) {
-                into.*(m.member) = std::nullopt;
-            }
-        }
-    };
-    std::apply([&](const auto&... member) { (fill(member), ...); }, fields<Struct>::list);
-}
-
 } // namespace weft
 
 // A field_of unpacks into its name and its member.

@@ -18,7 +18,6 @@ result<std::shared_ptr<replica>> weak_replica::lock() const {
 result<commit> replica::add_index(std::string_view prefix, std::string_view field) {
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
-        if (auto good = open.data.changes.check_readable(2, "an index"); !good) return good;
         return open.data.indexes.add(prefix, field);
     });
 }

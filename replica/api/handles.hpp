@@ -110,11 +110,6 @@ protected:
         if (!done) return fail(done.error());
         return out;
     }
-    // The name that read_or had in 0.2.0.
-    template <class T, class Visit>
-    [[nodiscard]] result<T> look(Visit visit, T absent) const {
-        return read_or<T>(std::move(visit), std::move(absent));
-    }
     // Calls `visit` with the object if it is live, and else does nothing.
     [[nodiscard]] result<void> find(const std::function<void(const object&)>& visit) const;
     // Reads a register by its conflict rule, if it has one, and otherwise as its type says.

@@ -25,7 +25,5 @@ public:
 private:
     counter& counter_;
 };
-// The name that lifetime_token had in 0.2.0.
-using life_mark = lifetime_token;
 
 } // namespace weft

@@ -106,12 +106,10 @@ void replica::advertise_http(const std::string& url) {
 result<commit> replica::remove_member(const std::string& name) {
     if (auto common = member(); common != driver_) return view_of(common)->remove_member(name);
     auto done = driver_->with_open_core([&](core& c) -> result<bool> {
-        // A linked member that reads all types is removed through the list, also if it is not listed yet.
-        std::vector<std::string> older = c.basics.formats.unable_to_read(types_level);
+        // A linked member is removed through the list, also if it is not listed yet.
         bool through_list =
-            std::find(older.begin(), older.end(), name) == older.end() &&
             check_name(c.common->member_registration.members_to_be(), name).has_value();
-        return c.links.old_members.leave_out(name) && !through_list &&
+        return c.links.format_exchange.leave_out(name) && !through_list &&
                c.links.membership.listed().find(name) == nullptr;
     });
     if (!done) return fail(done.error());

@@ -26,13 +26,16 @@ bool needs_link_first(driver& member, const std::string& peer, bool is_of_area) 
                        return e.second.open && e.second.name == all[*id].name;
                    });
         }
-        // A killed device may have no note of its members.
-        const bool may_be_one = all.recalled().contains(peer) ||
-                                std::ranges::count(c.basics.formats.counted(), peer) > 0 ||
-                                (c.basics.options.is_device() && all.recalled().empty());
-        return may_be_one && std::ranges::any_of(all, [](const peer_entry& p) {
-                   return !p.url.empty() && p.name.empty();
-               });
+        // Any configured peer may turn out to have that name. An address to join by keeps no name, so it
+        // counts only until this member has joined, or for a name that is known. A killed device may have
+        // no note of its members.
+        const bool may_be_joined = !c.links.membership.knows_members() ||
+                                   all.recalled().contains(peer) ||
+                                   std::ranges::count(c.basics.formats.counted(), peer) > 0 ||
+                                   (c.basics.options.is_device() && all.recalled().empty());
+        return std::ranges::any_of(all, [&](const peer_entry& p) {
+            return !p.url.empty() && p.name.empty() && (!p.joins || may_be_joined);
+        });
     });
     return needs.value_or(false);
 }
@@ -51,8 +54,12 @@ void replica::when_peer(std::string_view peer, peer_wait what, std::int64_t time
             std::move(done), [is_ready, name = std::string(peer), what, until](const auto& self,
                                                                                const auto& answer) {
                 auto go_on = [view = view_of(self), name, what, until, answer](bool in_time) {
-                    if (!in_time && ties_of(*view->driver_).all->is_running())
-                        return answer(fail(errc::timed_out, "there is no link with that peer"));
+                    if (!in_time && ties_of(*view->driver_).all->is_running()) {
+                        const auto known = view->peer_of(name);
+                        return answer(
+                            fail(errc::timed_out, "there is no link with that peer" +
+                                                      (known ? "" : ": " + known.error().detail)));
+                    }
                     view->when_peer(name, what, in_time ? until.ms_since(view->driver_->now()) : 0,
                                     answer);
                 };
@@ -113,8 +120,7 @@ void replica::when_peer_now(std::string_view peer, peer_wait what, std::int64_t 
         }
         c.wait_for_peer({.member = *name}, what, now, until,
                         [done, unknown = found.error()](const result<void>& outcome) {
-                            if (outcome || (outcome.error().code != errc::not_held &&
-                                            outcome.error().code != errc::incompatible))
+                            if (outcome || outcome.error().code != errc::not_held)
                                 return done(outcome);
                             done(
                                 fail(unknown.code, unknown.detail + "; " + outcome.error().detail));

@@ -220,7 +220,7 @@ primary_status replica::primary() const {
     return out;
 }
 
-result<void> replica::check_token(std::uint64_t token) const {
+result<void> replica::check_fencing_token(std::uint64_t token) const {
     if (member()->closed()) return fail(member()->why_closed());
     std::uint64_t newest = primary().token;
     if (token >= newest) return {};
@@ -381,8 +381,6 @@ result<commit> note_named_job(replica& at, const std::string& name, const named_
         if (!open.common)
             return fail(errc::invalid_argument,
                         "jobs are noted in the common area, not in another one");
-        if (auto good = open.common->member_registration.check_catalogue_readable(); !good)
-            return good;
         for (const std::string& old : outdated_jobs(open.state(), at.wall_ms())) {
             if (old == name) continue;
             auto done =

@@ -189,7 +189,6 @@ result<commit> replica::count_in_registers() {
     return transact_erased([&](transaction&) -> result<void> {
         core& open = driver_->unlocked_core();
         if (open.state().find({&registers_key, 1}, {type_kind::lww_register}) != nullptr) return {};
-        if (auto good = open.data.changes.check_readable(4, "an area of Redis"); !good) return good;
         return open.data.changes.write_reserved(registers_key, {{}, value(true)});
     });
 }

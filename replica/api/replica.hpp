@@ -128,8 +128,6 @@ public:
     [[nodiscard]] const std::string& area_name() const;
     // not_here_yet while this is an area whose state has not come. Call it before reading all objects.
     [[nodiscard]] result<void> check_synced() const;
-    // The name that check_synced had in 0.2.0.
-    [[nodiscard]] result<void> check_whole() const { return check_synced(); }
     // wrong_cluster, with the remedy, if this member knows that it was removed from its cluster. Its writes
     // still succeed, and no other member gets them.
     [[nodiscard]] result<void> check_member() const;
@@ -152,24 +150,14 @@ public:
                      std::function<void(result<void>)> done) {
         when_synced(area, to_ms(timeout), std::move(done));
     }
-    // The name that when_synced had in 0.2.0.
-    void when_here(std::string_view area, std::int64_t timeout_ms,
-                   std::function<void(result<void>)> done) {
-        when_synced(area, timeout_ms, std::move(done));
-    }
     // Blocks until the state of the area is here; otherwise like when_synced.
     [[nodiscard]] result<void> wait_until_synced(std::string_view area,
-                                                 std::int64_t timeout_ms = 30'000) {
-        return wait_until_here(area, timeout_ms);
-    }
+                                                 std::int64_t timeout_ms = 30'000);
     template <class Rep, class Period>
     [[nodiscard]] result<void> wait_until_synced(std::string_view area,
                                                  std::chrono::duration<Rep, Period> timeout) {
         return wait_until_synced(area, to_ms(timeout));
     }
-    // The name that wait_until_synced had in 0.2.0.
-    [[nodiscard]] result<void> wait_until_here(std::string_view area,
-                                               std::int64_t timeout_ms = 30'000);
     // A partial member gives an area up. It stops writing there, and gives its rights on bounded counters to
     // a full member. Once that member has everything on its disk, the area is erased from all files here.
     // Nothing is deleted for others. `done` is called once, on the loop.
@@ -430,29 +418,18 @@ public:
     result<commit> set_member(const std::string& name, const member_settings& what);
     // Tells all members where programs reach this one by HTTP.
     void advertise_http(const std::string& url);
-    // The name that advertise_http had in 0.2.0.
-    void state_http(const std::string& url) { advertise_http(url); }
     // Removes a member for good. Its links are closed, no log is kept for it, and it no longer counts for
-    // `majority`. Its changes stay. Also takes a name from `older_members`. invalid_argument: the name is
-    // this replica's own.
+    // `majority`. Its changes stay. invalid_argument: the name is this replica's own.
     result<commit> remove_member(const std::string& name);
 
     // Access tokens allow the use of the cluster's nodes over HTTP from other machines. A token is identified
     // by a hash, which the caller computes. It is valid at a member from when this change arrives there until
     // its revocation arrives.
-    result<commit> allow_access_token(const std::string& hash, access_token what) {
-        return allow_token(hash, std::move(what));
-    }
+    result<commit> allow_access_token(const std::string& hash, access_token what);
     // Takes access_token::name. not_found names the tokens.
-    result<commit> revoke_access_token(const std::string& name) { return revoke_token(name); }
+    result<commit> revoke_access_token(const std::string& name);
     // All valid access tokens, by hash.
-    [[nodiscard]] result<std::map<std::string, access_token>> access_tokens() const {
-        return tokens();
-    }
-    // allow_token, revoke_token and `tokens` are the names that these three had in 0.2.0.
-    result<commit> allow_token(const std::string& hash, access_token what);
-    result<commit> revoke_token(const std::string& name);
-    [[nodiscard]] result<std::map<std::string, access_token>> tokens() const;
+    [[nodiscard]] result<std::map<std::string, access_token>> access_tokens() const;
 
     // ---- devices: docs/devices.md. A name may be given with or without device_name_prefix
 
@@ -531,11 +508,7 @@ public:
     // stale_token if a primary with a higher fencing token is known. The holder of `token` must then do
     // nothing more as the primary. Success proves nothing, because a newer primary may be unknown here. So a
     // guarded resource remembers the highest token that it has accepted.
-    [[nodiscard]] result<void> check_fencing_token(std::uint64_t token) const {
-        return check_token(token);
-    }
-    // The name that check_fencing_token had in 0.2.0.
-    [[nodiscard]] result<void> check_token(std::uint64_t token) const;
+    [[nodiscard]] result<void> check_fencing_token(std::uint64_t token) const;
     // Runs `job` in a thread of its own whenever this replica is the primary. The job starts only when no
     // such job of an earlier primary can still run. When the role ends, the job is asked to stop, and has
     // primary_settings::stop_ms to return.

@@ -69,8 +69,7 @@ void adopt_rules(replica& any_area, rules fresh, std::function<void(result<void>
 result<rules_in_force> rules_of(replica& any_area) {
     return any_area.area("").engine().with_open_core([](core& c) -> result<rules_in_force> {
         const rule_keeper& keeper = c.common->rule_keeper;
-        return rules_in_force{c.conflicts().rules(), keeper.overrides_given(),
-                              keeper.warnings(c.links.peers.reach.older())};
+        return rules_in_force{c.conflicts().rules(), keeper.overrides_given(), keeper.warnings()};
     });
 }
 

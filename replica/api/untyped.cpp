@@ -113,7 +113,7 @@ untyped_handle untyped_handle::as(std::optional<type_id> type) const {
 }
 
 result<void>
-untyped_handle::look(const std::function<void(const state_view&, path_names)>& see) const {
+untyped_handle::inspect(const std::function<void(const state_view&, path_names)>& see) const {
     object_path::parts path(path_);
     return access_->read_alone_at(path_, [&](const state_view& now) { see(now, path); });
 }
@@ -381,7 +381,7 @@ result<std::size_t> untyped_handle::index(text_anchor anchor) const {
 result<void> untyped_handle::merge(const std::vector<item_range>& shown,
                                    const std::vector<older_edit>& edits) const {
     bool has_expired = false;
-    auto was_read = look([&](const state_view& now, path_names) {
+    auto was_read = inspect([&](const state_view& now, path_names) {
         has_expired = now.objects.is_hidden(path_.key());
     });
     if (!was_read) return was_read;

@@ -157,12 +157,6 @@ public:
     // directly.
     result<void> inspect(
         const std::function<void(const state_view&, std::span<const std::string_view>)>& visitor)
-        const {
-        return look(visitor);
-    }
-    // The name that `inspect` had in 0.2.0.
-    result<void>
-    look(const std::function<void(const state_view&, std::span<const std::string_view>)>& visitor)
         const;
     // Whether it is a map that has a place in a tree of records.
     [[nodiscard]] result<bool> has_place() const;

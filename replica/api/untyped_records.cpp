@@ -118,7 +118,7 @@ result<bool>
 untyped_handle::read_record(const std::function<void(const stored_fields&)>& visit) const {
     result<bool> out = false;
     std::optional<element_fragment> left_out;
-    auto was_read = look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = inspect([&](const state_view& now, std::span<const std::string_view> path) {
         out = visit_record(now, path, &left_out,
                            [&](const stored_fields& fields, bool) { visit(fields); });
         if (out && !*out && now.awaits_state) out = fail(not_known_yet(place()));
@@ -149,7 +149,7 @@ result<void> untyped_handle::check_record(const member_tree* before, const membe
 
 result<bool> untyped_handle::has_place() const {
     bool out = false;
-    auto was_read = look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto was_read = inspect([&](const state_view& now, std::span<const std::string_view> path) {
         std::optional<unreadable_object> failure;
         out = stored_fields(now.objects.find(path, {type_kind::map}), path, &now.conflicts, failure)
                   .has_place();
@@ -166,8 +166,8 @@ result<std::uint64_t> untyped_handle::convert_to_maps() const {
         std::vector<std::string> below;                        // fields and objects
         std::vector<std::pair<std::uint64_t, value>> elements; // that are JSON objects
         std::int64_t moment_ms = never_ms;
-        auto was_read = here.look([&](const state_view& now,
-                                      std::span<const std::string_view> path) {
+        auto was_read = here.inspect([&](const state_view& now,
+                                         std::span<const std::string_view> path) {
             moment_ms = now.objects.moment_of(path_.key());
             if (const object* one = find_shown(now, path, {type_kind::lww_register})) {
                 content = one_value_in(*one, path, {type_kind::lww_register}, now.conflicts);

@@ -27,12 +27,12 @@ bool has_session(driver& member, const std::string& peer, Test holds) {
 
 bool area_links::is_compared(session_id id) const {
     const area_offers::peer& peer = offers_.links().at(id);
-    return peer.named_all && peer.compared.is_done(areas_.now());
+    return peer.named_all && peer.compared.is_done();
 }
 
 bool area_links::awaits_first_offers(const std::string& peer) {
     return !areas_.in_use() && has_session(areas_.member(), peer, [](const session& s) {
-        return s.is_partial() || (s.has(feature_offers) && s.has(feature_comparisons));
+        return s.is_partial() || s.has(feature_offers);
     });
 }
 
@@ -91,22 +91,18 @@ void area_links::when_peer(const std::string& peer, peer_wait what, instant unti
         return std::nullopt;
     };
     if (areas_.view().is_stale()) follow_member();
-    if (!areas_.is_running() ||
-        has_session(areas_.member(), peer, [](const session& s) { return !s.knows_areas(); }))
-        return done({});
+    if (!areas_.is_running()) return done({});
     // The peer may have written in an area that has no channel yet. A later link compares all anew.
     const std::optional<session_id> asked =
         what == peer_wait::until_it_gave_all ? link_of() : std::nullopt;
-    const auto question = asked ? offers_.find(*asked)->compared.ask() : std::nullopt;
-    if (asked && question) channels_->send(*asked, *question);
-    auto have_caught_up = [this, link_of, what, asked, unlinked,
-                           number = question ? question->number : 0] {
+    const area_comparison question =
+        asked ? offers_.find(*asked)->compared.ask() : area_comparison{};
+    if (asked) channels_->send(*asked, question);
+    auto have_caught_up = [this, link_of, asked, unlinked, number = question.number] {
         const auto id = link_of();
         if (!id && unlinked) return true;
-        // Own work asks for its channels by itself, so it need not wait for an older peer's silence.
-        const instant now = what == peer_wait::until_it_gave_all ? areas_.now() : instant::never();
         return id && has_caught_up(*id) &&
-               offers_.find(*id)->compared.is_done(now, id == asked ? number : 0);
+               offers_.find(*id)->compared.is_done(id == asked ? number : 0);
     };
     auto ask_channels = [this, link_of, peer, what, until, unlinked,
                          done = std::move(done)](bool in_time) {

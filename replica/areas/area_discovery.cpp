@@ -7,17 +7,6 @@
 #include <algorithm>
 
 namespace weft {
-namespace {
-
-// Offers follow a Hello within one round trip, which is at most twice the time of the handshake. Those of an
-// older release count as ended after a pause of twice that, and these milliseconds for a busy machine.
-constexpr std::int64_t offers_pause_ms = 2'000;
-
-instant end_by_silence(const area_discovery::peer& of, instant now) {
-    return now.after_ms(offers_pause_ms + 4 * of.handshake_ms);
-}
-
-} // namespace
 
 // The note of an older release is empty.
 void area_discovery::start(const std::optional<bytes>& stored) {
@@ -43,7 +32,7 @@ std::optional<bytes> area_discovery::note() const {
 void area_discovery::begin() {
     is_active_ = true;
     for (const auto& [id, one] : links_) {
-        if (one.with.announced == peer::offers::follow) meet(one.with);
+        if (one.with.offers) meet(one.with);
     }
 }
 
@@ -62,23 +51,21 @@ void area_discovery::meet(const peer& giver) {
         met_[giver.name] = giver.is_new;
 }
 
-void area_discovery::add_link(session_id id, peer with, instant now) {
-    instant ends_at = with.announced == peer::offers::none     ? now
-                      : with.announced == peer::offers::follow ? instant::never()
-                                                               : end_by_silence(with, now);
-    // A giver that returns without areas has lost them.
-    if (with.announced == peer::offers::none) met_.erase(with.name);
-    if (with.announced == peer::offers::follow) meet(with);
-    links_[id] = {std::move(with), ends_at};
+void area_discovery::add_link(session_id id, peer with) {
+    const bool offers = with.offers;
+    if (offers) {
+        meet(with);
+    } else {
+        met_.erase(with.name); // a giver that returns without areas has lost them
+    }
+    links_[id] = {std::move(with), !offers};
 }
 
-void area_discovery::on_offer(session_id from, offers_end ends, std::set<std::string> lacking,
-                              instant now) {
+void area_discovery::on_offer(session_id from, offers_end ends, std::set<std::string> lacking) {
     auto found = links_.find(from);
     if (found == links_.end()) return; // a partial member
     link& one = found->second;
-    if (one.with.announced == peer::offers::unstated) one.ends_at = end_by_silence(one.with, now);
-    if (ends != offers_end::more) one.ends_at = now;
+    if (ends != offers_end::more) one.has_ended = true;
     if (ends == offers_end::whole) one.with.is_new = false;
     meet(one.with);
     if (is_active_) one.lacking.merge(lacking);
@@ -96,25 +83,17 @@ bool area_discovery::has_met_established() const {
     return std::ranges::any_of(met_, [](const auto& e) { return !e.second; });
 }
 
-bool area_discovery::is_complete(instant now) const {
+bool area_discovery::is_complete() const {
     bool needs_established =
         has_met_established() ||
         std::ranges::any_of(links_, [](const auto& e) { return !e.second.with.is_new; });
     bool has_one = false;
     for (const auto& [id, one] : links_) {
         if (needs_established && one.with.is_new) continue;
-        if (now < one.ends_at || !one.lacking.empty()) return false;
+        if (!one.has_ended || !one.lacking.empty()) return false;
         has_one = true;
     }
     return has_one;
-}
-
-instant area_discovery::due(instant now) const {
-    instant out = instant::never();
-    for (const auto& [id, one] : links_) {
-        if (is_active_ && now < one.ends_at) out = std::min(out, one.ends_at);
-    }
-    return out;
 }
 
 bool area_discovery::awaits(const std::string& area) const {

@@ -1,6 +1,5 @@
 #pragma once
 #include "base/bytes.hpp"
-#include "base/env.hpp"
 #include "base/ids.hpp"
 #include "replica/areas/area_frame.hpp"
 
@@ -39,24 +38,19 @@ public:
 
     // What the Hello of a full peer says.
     struct peer {
-        enum class offers : std::uint8_t { none, follow, unstated };
         std::string name;
-        offers
-            announced{}; // `unstated` by releases up to 0.3, which do not end their offers either
+        bool offers = false; // offers of its areas follow
         bool is_new = false;
-        std::int64_t handshake_ms = 0; // from the link's start to that Hello
     };
-    void add_link(session_id id, peer with, instant now);
+    void add_link(session_id id, peer with);
     void remove_link(session_id id) { links_.erase(id); }
     // `lacking` are the areas of that frame which are not here.
-    void on_offer(session_id from, offers_end ends, std::set<std::string> lacking, instant now);
+    void on_offer(session_id from, offers_end ends, std::set<std::string> lacking);
     void on_arrived(const std::string& area);
     // These members were removed, and will never give their areas.
     void forget(const std::set<std::string>& gone);
 
-    [[nodiscard]] bool is_complete(instant now) const;
-    // When is_complete may change though nothing else happens.
-    [[nodiscard]] instant due(instant now) const;
+    [[nodiscard]] bool is_complete() const;
     // Whether a linked peer has offered that area, and it has not arrived.
     [[nodiscard]] bool awaits(const std::string& area) const;
     // Whether the discovery is active, and knows a full member that may have areas.
@@ -71,7 +65,7 @@ public:
 private:
     struct link {
         peer with;
-        instant ends_at; // of its offers; never while that is not known
+        bool has_ended = false; // its offers
         std::set<std::string> lacking = {};
     };
     void meet(const peer& giver);

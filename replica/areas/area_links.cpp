@@ -1,6 +1,5 @@
 #include "replica/areas/area_links.hpp"
 
-#include "base/format_level.hpp"
 #include "base/limits.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_expiry.hpp"
@@ -17,8 +16,6 @@ namespace {
 
 constexpr std::size_t channels_at_once = 16; // that one task of the loop opens
 constexpr std::int64_t linking_ms_max = 3'000;
-constexpr std::int64_t offering_ms = 20;   // for one area, on a slow line
-constexpr std::int64_t comparing_ms = 500; // for a peer that does not say when it is done
 
 // Whether the area has a channel, or is about to get one.
 bool is_brought(const std::string& area, area_offers& offers, const area_channels& channels) {
@@ -26,15 +23,6 @@ bool is_brought(const std::string& area, area_offers& offers, const area_channel
         return channels.has(e.first, area) ||
                (e.second.has(area) && offers.is_coming(e.first, area));
     });
-}
-
-area_discovery::peer as_giver(const session& s, instant now) {
-    using offers = area_discovery::peer::offers;
-    offers announced = !s.has(feature_ends_offers) ? offers::unstated
-                       : s.has(feature_offers)     ? offers::follow
-                                                   : offers::none;
-    return {s.name, announced, s.has(feature_is_new),
-            std::min<std::int64_t>(now.ms_since(s.opened), limits::handshake_ms_max)};
 }
 
 } // namespace
@@ -73,8 +61,7 @@ void area_links::resume_discovery() {
 }
 
 instant area_links::due() const {
-    return std::min(discovery_.due(areas_.now()),
-                    areas_.view().awaits() ? instant::never() : offers_.due());
+    return areas_.view().awaits() ? instant::never() : offers_.due();
 }
 
 void area_links::check_invariants() const {
@@ -101,7 +88,6 @@ void area_links::follow_member() {
         area_discovery::peer peer;
         std::string url;
         bool full = false;
-        bool answers = false; // questions about comparisons
         link_timeouts timeouts;
     };
     areas_.follow_rules(); // before areas learn that the member's state is here
@@ -110,9 +96,11 @@ void area_links::follow_member() {
     const bool lacked_offers = areas_.view().lacks_offers();
     areas_.member().with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
-            if (s.open && s.knows_areas())
-                links[id] = {as_giver(s, areas_.now()), s.url, s.is_full(),
-                             s.has(feature_comparisons), s.beats.timeouts};
+            if (s.open)
+                links[id] = {{s.name, s.has(feature_offers), s.has(feature_is_new)},
+                             s.url,
+                             s.is_full(),
+                             s.beats.timeouts};
         }
         *circle = areas_.view().refresh(c);
     });
@@ -148,14 +136,8 @@ void area_links::follow_member() {
         offers_.add_link(id, one.peer.name, one.full);
         offers_.find(id)->since = areas_.now();
         offers_.find(id)->awaits_end = one.full && one.peer.is_new;
-        // Only a full member answers a partial one by channels alone. Others make offers of their own.
-        if (!one.answers)
-            offers_.find(id)->compared.go_by_silence(
-                one.full && areas_.is_partial() ? comparing_ms + 4 * one.peer.handshake_ms +
-                                                      offering_ms * std::ssize(areas_.held())
-                                                : 0);
         if (one.full) note_full_link();
-        if (one.full) discovery_.add_link(id, one.peer, areas_.now());
+        if (one.full) discovery_.add_link(id, one.peer);
     }
     discovery_.forget(circle->gone);
     auto is_full = [](const auto& e) { return e.second.full; };
@@ -202,7 +184,7 @@ void area_links::follow_member() {
 }
 
 void area_links::tick_discovery() {
-    if (discovery_.is_active() && discovery_.is_complete(areas_.now())) {
+    if (discovery_.is_active() && discovery_.is_complete()) {
         discovery_.end();
         follow_member();
         if (!areas_.is_running()) return;
@@ -278,10 +260,7 @@ void area_links::on_frame(session_id over, const area_message& incoming) {
                          : offers_.on_question(over, about->number);
         areas_.hooks().on_step(false); // what is pending may have changed
     }
-    if (auto* opens = std::get_if<channel_open>(&*frame)) {
-        from->compared.on_channel_opened(areas_.now());
-        channels->take(over, *opens);
-    }
+    if (auto* opens = std::get_if<channel_open>(&*frame)) channels->take(over, *opens);
     if (auto* closes = std::get_if<channel_close>(&*frame)) channels->take(over, *closes);
     if (auto* offered = std::get_if<area_offer>(&*frame)) on_offer(over, *offered);
     if (auto* terms = std::get_if<device_terms>(&*frame)) areas_.hooks().on_terms(over, *terms);
@@ -327,7 +306,7 @@ void area_links::offer(session_id to, const std::vector<held_area*>& areas, bool
         out.ends = peer.sent_end = discovery_.own_end();
     const bool offers = out.ends != offers_end::more || !out.areas.empty();
     const auto question =
-        last && areas_.in_use() ? peer.compared.ask_about_offers(areas_.now()) : std::nullopt;
+        last && areas_.in_use() ? std::optional(peer.compared.ask_about_offers()) : std::nullopt;
     if (offers) channels_->send(to, out);
     if (question) channels_->send(to, *question);
     if (offers) areas_.tick_soon();
@@ -364,7 +343,7 @@ void area_links::on_offer(session_id from, const area_offer& incoming) {
         if (area->wants_links()) offers_.want(from, name);
     }
     if (!peer.full) areas_.hooks().on_offer(from);
-    discovery_.on_offer(from, incoming.ends, std::move(lacking), areas_.now());
+    discovery_.on_offer(from, incoming.ends, std::move(lacking));
     if (incoming.ends == offers_end::more || peer.full) return;
     peer.named_all = true;
     areas_.view().on_all_offered(peer.name);

@@ -53,7 +53,6 @@ struct core_glance {
     std::uint64_t member_news = 0; // membership::news
     std::uint64_t format_news = 0; // member_formats::revision
     std::uint64_t rule_news = 0;   // rule_keeper::news
-    bool knows_levels = false;
     std::uint64_t area_givers = 0; // as in initial_sync
     bool is_removed = false;
     bool hears_of_restore = false; // members refuse this device as a restored one would

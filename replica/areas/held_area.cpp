@@ -41,7 +41,6 @@ core_glance glance_at(const core& decisions) {
         out.format_news = decisions.basics.formats.revision();
         out.rule_news = decisions.common->rule_keeper.news();
         out.area_givers = decisions.data.initial_sync.area_givers();
-        out.knows_levels = decisions.knows_levels();
         out.is_removed = decisions.links.membership.knows_removal();
         out.clock = decisions.links.expiry.clock();
         if (is_device) out.time_of_members = decisions.basics.clocks.time_of_members();

@@ -10,15 +10,13 @@
 namespace weft {
 namespace {
 
-// A peer that never answered, or whose format level is unknown, may be a full member. So it counts as one.
+// A peer that never answered may be a full member. So it counts as one.
 member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
     member_circle out;
     const catalogue& list = c.links.membership.listed();
-    std::vector<std::string> older = c.basics.formats.known_below(areas_level);
     for (const listed_member& one : list.members) {
         auto stated = is_full.find(one.what.name);
-        bool is_older = std::binary_search(older.begin(), older.end(), one.what.name);
-        if (stated == is_full.end() ? !one.what.partial && !is_older : stated->second)
+        if (stated == is_full.end() ? !one.what.partial : stated->second)
             out.full.insert(one.what.name);
     }
     for (const peer_entry& p : c.links.peers) {
@@ -41,9 +39,6 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
     out.complete_mesh = c.links.membership.complete_mesh();
     out.knows_members = c.links.membership.knows_members();
     out.distant = c.links.expiry.distant_members();
-    std::ranges::set_difference(c.basics.formats.known_below(moments_level), older,
-                                std::back_inserter(out.older));
-    out.knows_levels = c.knows_levels();
     out.clock = c.links.expiry.clock();
     out.start_number = c.start_number();
     return out;

@@ -101,8 +101,8 @@ std::optional<part_link_id> attachment_cache::keeper_of(const file_name& name,
                                                         const cached_file& file) const {
     std::vector<part_link_id> all;
     for (const auto& [id, link] : links_) {
-        if (link.is_full && link.has_many_parts &&
-            std::ranges::count(file.kept_by, link.name) > 0 && link.gives(name.first))
+        if (link.is_full && std::ranges::count(file.kept_by, link.name) > 0 &&
+            link.gives(name.first))
             all.push_back(id);
     }
     return all.empty() ? std::nullopt : std::optional(all[file.refusals % all.size()]);
@@ -191,7 +191,7 @@ instant attachment_cache::tick(bool knows_all) {
         environment_.events.on({severity::warning, "attachment.cache_full",
                                 "attachments take " + std::to_string(held_bytes_) +
                                     " bytes, over the budget of " + std::to_string(budget_bytes_) +
-                                    ", because no linked full member of 0.5.0 or later has shown "
+                                    ", because no linked full member has shown "
                                     "that it keeps them. If the cluster has an archive, that "
                                     "member must also have archived this replica's own files"});
     }

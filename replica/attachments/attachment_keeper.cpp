@@ -119,13 +119,12 @@ void attachment_keeper::remove_link(part_link_id id) {
 }
 
 void attachment_keeper::add_device(session_id id, const std::shared_ptr<device_account>& account,
-                                   bool has_many_parts, std::function<paced_line*()> line) {
+                                   std::function<paced_line*()> line) {
     if (is_stopped_) return;
     add_link(
         link_of_device(id),
         {.name = account->name,
          .is_device = true,
-         .has_many_parts = has_many_parts,
          // It is asked only for files whose entries were admitted, so they finish without a grant.
          .gives = [](const std::string&) { return true; },
          .takes =
@@ -152,8 +151,7 @@ void attachment_keeper::follow_member() {
     std::map<session_id, part_link> open;
     member_.with_core([&](core& c) {
         for (const auto& [id, s] : c.links.sessions) {
-            if (s.open && s.has(feature_attachments))
-                open[id] = {s.name, s.is_full(), false, s.has(feature_many_parts)};
+            if (s.open) open[id] = {s.name, s.is_full()};
         }
         archive_.is_elsewhere = has_continuous_archive(c.state());
         members_ = {c.name()};
@@ -481,7 +479,7 @@ std::optional<std::string> attachment_keeper::hand_over(driver& engine) {
     if (unnoted == 0) return "a full member has lost a part of an attachment, and fetches it again";
     return "no linked full member has all bytes of " + std::to_string(unnoted) +
            " of its attachments yet; 'weft attachments --area " + word_for_shell(area) +
-           "' lists them. Give more time with --timeout. Members of 0.3.0 take no attachments";
+           "' lists them. Give more time with --timeout";
 }
 
 std::optional<std::string> attachment_keeper::release_waits_for(driver& engine, bool hands_over) {

@@ -80,7 +80,7 @@ public:
 
     // For the door. `line` gives null once the link is gone.
     void add_device(session_id id, const std::shared_ptr<device_account>& account,
-                    bool has_many_parts, std::function<paced_line*()> line);
+                    std::function<paced_line*()> line);
     [[nodiscard]] bool fetches_from_device(session_id id) const;
     void remove_device(session_id id);
     void on_frame_of_device(session_id from, const part_frame& frame);

@@ -287,8 +287,7 @@ instant part_fetcher::ask(part_link_id id, source& from, instant now) {
     auto has_room = [&] {
         const bool is_small =
             from.asked.empty() && from.queued.front()->id->size <= small_part_bytes;
-        return from.asked.size() <
-                   (link.has_many_parts ? limits::parts_asked_wide_max : limits::parts_asked_max) &&
+        return from.asked.size() < limits::parts_asked_wide_max &&
                (!link.is_device || is_small || asked_bytes_ < asked_of_devices_bytes_max) &&
                asked_bytes < asked_bytes_max && unwritten_bytes_ < unwritten_part_bytes_max;
     };

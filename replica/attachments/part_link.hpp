@@ -13,7 +13,6 @@ struct part_link {
     std::string name; // of the peer
     bool is_full = false;
     bool is_device = false;
-    bool has_many_parts = false; // feature_many_parts
     // Whether the peer may be asked for parts of that area, and whether it may be given them.
     std::function<bool(const std::string& area)> gives = {};
     std::function<bool(const std::string& area)> takes = {};

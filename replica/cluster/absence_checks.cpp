@@ -70,14 +70,6 @@ std::optional<result<void>> absence_checks::verdict(absence_check& one) {
         one.asks_at = step_.now.after_ms(limits::heartbeat_ms);
         return std::nullopt;
     }
-    std::string older;
-    for (const std::string& name : reach.older()) add_quoted(older, name);
-    if (!older.empty()) {
-        step_.report_rate_limited(
-            severity::warning, "rights.unchecked", older,
-            "an older release does not say whom it is linked with, so a member "
-            "that is called gone may still run behind it");
-    }
     return result<void>();
 }
 

@@ -7,12 +7,11 @@
 namespace weft {
 
 area_holders::area_holders(const replica_options& options, step_context& step,
-                           member_formats& formats, durability& durability, history& history,
-                           initial_sync& initial_sync, local_changes& changes,
-                           membership& membership, peers& peers, sessions& sessions, expiry& expiry,
-                           interests& interests, handshake& handshake, session_teardown& teardown,
-                           roll_relay& roll)
-    : options_(options), step_(step), formats_(formats), durability_(durability), history_(history),
+                           durability& durability, history& history, initial_sync& initial_sync,
+                           local_changes& changes, membership& membership, peers& peers,
+                           sessions& sessions, expiry& expiry, interests& interests,
+                           handshake& handshake, session_teardown& teardown, roll_relay& roll)
+    : options_(options), step_(step), durability_(durability), history_(history),
       initial_sync_(initial_sync), changes_(changes), membership_(membership), peers_(peers),
       sessions_(sessions), expiry_(expiry), interests_(interests), handshake_(handshake),
       teardown_(teardown), roll_(roll) {}
@@ -20,8 +19,6 @@ area_holders::area_holders(const replica_options& options, step_context& step,
 void area_holders::follow(std::shared_ptr<const member_circle> circle, bool expected) {
     circle_ = std::move(circle);
     expected_ = expected;
-    formats_.follow(circle_->older);
-    changes_.write_moments(circle_->knows_levels && circle_->older.empty());
     changes_.mark_start(circle_->start_number);
     read_partial();
     count_holders();

@@ -25,8 +25,6 @@ struct member_circle {
     bool complete_mesh = true;
     bool knows_members = true;
     std::vector<std::string> distant; // as in expiry::distant_members
-    std::vector<std::string> older;   // the members that hold areas, and are of format level 4
-    bool knows_levels = false;        // no member of an unknown format level may come
     clock_standing clock;
     std::int64_t start_number = 0; // as in core
     bool lacks_areas =
@@ -44,11 +42,11 @@ struct member_circle {
 // area. So only holders of an area learn who else holds it.
 class area_holders {
 public:
-    area_holders(const replica_options& options, step_context& step, member_formats& formats,
-                 durability& durability, history& history, initial_sync& initial_sync,
-                 local_changes& changes, membership& membership, peers& peers, sessions& sessions,
-                 expiry& expiry, interests& interests, handshake& handshake,
-                 session_teardown& teardown, roll_relay& roll);
+    area_holders(const replica_options& options, step_context& step, durability& durability,
+                 history& history, initial_sync& initial_sync, local_changes& changes,
+                 membership& membership, peers& peers, sessions& sessions, expiry& expiry,
+                 interests& interests, handshake& handshake, session_teardown& teardown,
+                 roll_relay& roll);
 
     // `expected`: a peer may have something of the area, so a first state is worth waiting for.
     void follow(std::shared_ptr<const member_circle> circle, bool expected);
@@ -72,7 +70,6 @@ private:
 
     const replica_options& options_;
     step_context& step_;
-    member_formats& formats_;
     durability& durability_;
     history& history_;
     initial_sync& initial_sync_;

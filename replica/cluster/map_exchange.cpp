@@ -196,7 +196,6 @@ std::vector<stated_link> map_exchange::own_links() {
                        .lag = static_cast<std::uint8_t>(peers_[*s.peer].lag.level),
                        .relays = theirs != nullptr && theirs->states_others(),
                        .is_edge = is_edge(s),
-                       .is_older = !knows_map(s) && !s.is_partial(),
                        .is_unwanted = !peers_[*s.peer].plan.should_link,
                        .rules_version = s.greeting.rules_version};
     }
@@ -298,7 +297,6 @@ void map_exchange::add_view(const session& s, const neighbour& n, member_reach::
     for (const stated_link& one : n.view.links()) {
         if (one.peer == options_.name) continue;
         if (one.is_linked()) to.alive.emplace(one.peer, s.name);
-        if (one.is_older) to.working.older.insert(one.peer);
         if (one.state == link_state::lost) to.lost.insert(one.peer);
         if (one.state == link_state::stopped) to.working.stopped.emplace(one.peer, one.nonce);
         if (one.state != link_state::open || s.blocked) continue;
@@ -358,7 +356,6 @@ void map_exchange::state_view() {
                          .nonce = one.way.nonce,
                          .state = state,
                          .lag = one.is_reached ? one.way.lag : std::uint8_t{0},
-                         .is_older = reach_.older().contains(name),
                          .rules_version = one.is_reached ? one.way.rules_version : 0};
         }
         for (const auto& [name, via] : reach_.alive())

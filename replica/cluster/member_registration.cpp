@@ -16,15 +16,14 @@ constexpr std::int64_t alone_ms = 3 * std::int64_t{limits::backoff_ms_max};
 } // namespace
 
 member_registration::member_registration(const replica_options& options, random_generator& random,
-                                         step_context& step, const member_formats& formats,
-                                         const own_ids& ids, const durability& durability,
-                                         history& history, const initial_sync& initial_sync,
-                                         local_changes& changes, membership& membership,
-                                         const peers& peers, const sessions& sessions,
-                                         addresses& addresses)
-    : options_(options), random_(random), step_(step), formats_(formats), ids_(ids),
-      durability_(durability), history_(history), initial_sync_(initial_sync), changes_(changes),
-      membership_(membership), peers_(peers), sessions_(sessions), addresses_(addresses) {}
+                                         step_context& step, const own_ids& ids,
+                                         const durability& durability, history& history,
+                                         const initial_sync& initial_sync, local_changes& changes,
+                                         membership& membership, const peers& peers,
+                                         const sessions& sessions, addresses& addresses)
+    : options_(options), random_(random), step_(step), ids_(ids), durability_(durability),
+      history_(history), initial_sync_(initial_sync), changes_(changes), membership_(membership),
+      peers_(peers), sessions_(sessions), addresses_(addresses) {}
 
 void member_registration::is_served_at(std::string url) {
     own_http_ = std::move(url);
@@ -69,7 +68,6 @@ instant member_registration::writes_from() const {
 bool member_registration::enlist() {
     if (!membership_.follows_list() || initial_sync_.awaits() || durability_.disk_full())
         return false;
-    if (formats_.searches()) return false; // the end of the search brings us here again
     if (!membership_.listed().exists && !membership_.begins_list())
         return false; // a joining member waits for the list
     instant from = writes_from();
@@ -80,11 +78,6 @@ bool member_registration::enlist() {
     if (step_.now < from) {
         membership_.mark(stale::own_entry);
         enlists_at_ = from;
-        return false;
-    }
-    if (auto readable = check_catalogue_readable(); !readable) {
-        step_.report_rate_limited(severity::warning, "member.not_listed", options_.name,
-                                  readable.error().detail);
         return false;
     }
     auto written = changes_.make(step_.wall_ms, [&] { return write_catalogue(writes); });
@@ -102,7 +95,6 @@ std::vector<catalogue_write> member_registration::own_entry() {
     // These are stated only where they differ from the default, or were stated before.
     if (known.priority || options_.priority != default_priority)
         states.priority = options_.priority;
-    // A partial member also states that it observes: members of 0.1.0 know only that field.
     if (known.observer || options_.observes()) states.observer = options_.observes();
     if (known.partial || options_.is_partial()) states.partial = options_.is_partial();
     bool is_metered = options_.line == line_kind::metered;
@@ -200,14 +192,6 @@ std::vector<member> member_registration::members_to_be() const {
     return out;
 }
 
-result<void> member_registration::check_catalogue_readable() const {
-    // All members could read what was written before, so a guess is no reason to refuse more of it.
-    bool was_written = membership_.listed().exists ||
-                       history_.objects().find({&access_key, 1}, {type_kind::map}) != nullptr;
-    if (was_written && !formats_.knows_one_below(2)) return {};
-    return changes_.check_readable(2, "the list of members");
-}
-
 result<void> member_registration::check_joined() const {
     if (initial_sync_.awaits()) {
         return fail(
@@ -226,7 +210,6 @@ result<void> member_registration::check_joined() const {
 }
 
 result<void> member_registration::write_catalogue(std::span<const catalogue_write> writes) {
-    if (auto good = check_catalogue_readable(); !good) return good;
     if (auto joined = check_joined(); !joined) return joined;
     if (membership_.listed().id == 0 && read_catalogue(history_.state()).id == 0) {
         auto id = write_of_id(random_.next() | 1U);

@@ -9,7 +9,6 @@
 #include "replica/links/membership.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/sessions.hpp"
-#include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
 
@@ -24,9 +23,8 @@ namespace weft {
 class member_registration {
 public:
     member_registration(const replica_options& options, random_generator& random,
-                        step_context& step, const member_formats& formats, const own_ids& ids,
-                        const durability& durability, history& history,
-                        const initial_sync& initial_sync, local_changes& changes,
+                        step_context& step, const own_ids& ids, const durability& durability,
+                        history& history, const initial_sync& initial_sync, local_changes& changes,
                         membership& membership, const peers& peers, const sessions& sessions,
                         addresses& addresses);
 
@@ -46,8 +44,6 @@ public:
     [[nodiscard]] std::vector<catalogue_write> missing_entries(bool by_command);
     // In the open change.
     [[nodiscard]] result<void> write_catalogue(std::span<const catalogue_write> writes);
-    // An error unless all members can read a list.
-    [[nodiscard]] result<void> check_catalogue_readable() const;
     // An error until this replica has reached its cluster: a list of its own would keep it out.
     [[nodiscard]] result<void> check_joined() const;
 
@@ -61,7 +57,6 @@ private:
     const replica_options& options_;
     random_generator& random_;
     step_context& step_;
-    const member_formats& formats_;
     const own_ids& ids_;
     const durability& durability_;
     history& history_;

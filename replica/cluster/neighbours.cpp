@@ -222,8 +222,7 @@ void neighbours::find_spare(const link_survey& survey) {
 
 void neighbours::find_missing(const link_survey& survey) {
     std::set<std::string> missing;
-    if (map_.wants_records() ? peers_.reach.is_complete() : peers_.reach.older().empty())
-        missing = survey.missing();
+    if (!map_.wants_records() || peers_.reach.is_complete()) missing = survey.missing();
     if (const auto told = map_.missing_by_neighbours())
         std::erase_if(missing, [&](const std::string& name) { return !told->contains(name); });
     if (!peers_.reach.note_missing(missing, step_.now)) return;
@@ -264,8 +263,6 @@ change_ways neighbours::find_ways(const std::vector<member>& members,
     for (auto& [name, first] : survey.ways(planned_.all)) {
         if (!is_mesh || first != name) out.via[name] = std::move(first);
     }
-    // The links between two older members are not in the map.
-    for (const std::string& name : peers_.reach.older()) sparse.erase(name);
     if (membership_.complete_mesh()) out.not_linked_with_all = std::move(sparse);
     return out;
 }
@@ -445,10 +442,6 @@ void neighbours::trust_again() {
 
 // Whether this side closes a link that it has not wanted for long enough.
 bool neighbours::may_leave(const peer_entry& p, const session& s) const {
-    // Older members hide the links behind them, so hardly a link would be seen to be spare.
-    if (!peers_.reach.older().empty() && s.dialed && !p.plan.is_searched &&
-        !s.greeting.finds_missing)
-        return true;
     const stated_link* theirs = map_.stated_by_peer(s);
     const bool is_given_up = theirs != nullptr && theirs->is_unwanted;
     const auto spare = spare_.find(p.name);

@@ -13,12 +13,6 @@ namespace {
 constexpr std::int64_t store_rules_again_ms = 5'000;
 constexpr std::int64_t follow_lower_rules_ms = 20'000;
 
-bool has_priority(const rule& one) {
-    return one.how && std::ranges::any_of(one.how->chain(), [](const strategy& each) {
-               return !each.prefers.empty();
-           });
-}
-
 } // namespace
 
 rule_keeper::rule_keeper(const replica_options& options, step_context& step, history& history,
@@ -59,7 +53,7 @@ bool rule_keeper::follow_lower() {
     std::size_t stating = 0;
     std::size_t linked = 0;
     for (const auto& [id, s] : sessions_) {
-        if (!s.open || !s.has(feature_stored_rules)) continue;
+        if (!s.open) continue;
         ++linked;
         const std::uint64_t revision = s.greeting.rules_revision;
         if (std::pair(revision, revision == 0 ? 0 : s.greeting.rules_version) == lower_->set.rank())
@@ -141,7 +135,6 @@ result<void> rule_keeper::store_next(const rules& fresh) {
 }
 
 result<void> rule_keeper::write(const stored_rules& fresh) {
-    if (auto good = changes_.check_readable(2, "a set of stored rules"); !good) return good;
     for (const catalogue_write& one : writes_of(fresh, history_.state())) {
         if (auto done = changes_.write_reserved(rules_key, one); !done) return done;
     }
@@ -169,7 +162,7 @@ bool rule_keeper::overrides_given() const {
     return !given_.empty() && given_.version() != in_force().version();
 }
 
-std::vector<std::string> rule_keeper::warnings(const std::set<std::string>& older) const {
+std::vector<std::string> rule_keeper::warnings() const {
     std::vector<std::string> out;
     const std::string revision = "revision " + std::to_string(stored_.revision);
     if (unreadable_) {
@@ -188,13 +181,6 @@ std::vector<std::string> rule_keeper::warnings(const std::set<std::string>& olde
         out.push_back(
             "revision " + std::to_string(given_.revision()) +
             " of this member's options is in force here, but is not stored in the cluster yet");
-    }
-    if (!older.empty() && in_force().revision() > 0 &&
-        std::ranges::any_of(in_force().all(), has_priority) &&
-        count_devices(history_.state()) > 0) {
-        out.push_back("'" + *older.begin() +
-                      "' runs an earlier release, where the region of a device counts in a "
-                      "priority. It may read other values until it is upgraded");
     }
     std::string names;
     for (const std::string& name : in_force().missing_functions())

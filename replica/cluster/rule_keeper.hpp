@@ -46,8 +46,7 @@ public:
 
     // Whether the application has given rules that differ from those in force.
     [[nodiscard]] bool overrides_given() const;
-    // `older` has the members of 0.5.0 and before.
-    [[nodiscard]] std::vector<std::string> warnings(const std::set<std::string>& older) const;
+    [[nodiscard]] std::vector<std::string> warnings() const;
     // Grows whenever `choose` gives rules.
     [[nodiscard]] std::uint64_t news() const { return news_; }
     void check_invariants() const;

@@ -11,7 +11,6 @@ namespace {
 bool can_relay(const session& s) { return s.open && s.is_full() && s.has(feature_detours); }
 
 relay_kind kind_as_relay(const core& c, std::string_view name) {
-    if (c.links.peers.reach.older().contains(std::string(name))) return relay_kind::none;
     const listed_member* one = c.links.membership.listed().find(name);
     if (one == nullptr) return relay_kind::free; // if it cannot, the member before it refuses
     if (one->what.partial) return relay_kind::none;
@@ -35,23 +34,9 @@ const session* former_relay_to(const core& c, const std::string& member) {
     return s != nullptr && !c.links.sessions.is_metered(*s) ? s : nullptr;
 }
 
-error too_old_for_detours(const std::string& name) {
-    return {errc::incompatible, "the release of '" + name +
-                                    "' is too old for sessions through relays: upgrade weft there"};
-}
-
 error why_no_relay(const core& c, const std::string& member) {
     const member_reach& reach = c.links.peers.reach;
     if (may_be_mapped_soon(c, member)) return {errc::link_lost, no_way_to(member).detail};
-    constexpr std::uint32_t detours_level = 7;
-    if (reach.older().contains(member) ||
-        std::ranges::count(c.basics.formats.known_below(detours_level), member) > 0)
-        return too_old_for_detours(member);
-    // Not `incompatible`, which would let a claim pass over a member that is merely away.
-    if (!reach.older().empty()) {
-        return {errc::unreachable, "'" + member + "' is away, or is behind an older relay: " +
-                                       too_old_for_detours(*reach.older().begin()).detail};
-    }
     const auto way = reach.alive().find(member);
     const auto& listed = c.links.membership.listed().members;
     if (way == reach.alive().end() || link_with(c, way->second) == nullptr ||
@@ -148,7 +133,8 @@ result<neighbour_link> detour_routes::next(const core& common, const detour_open
     }
     if (over == nullptr) over = relay_to(common, asked.to, came_by);
     if (over == nullptr) return fail(why_no_relay(common, asked.to));
-    if (!over->has(feature_detours)) return fail(too_old_for_detours(over->name));
+    if (!over->has(feature_detours))
+        return fail(errc::unreachable, "a device has no sessions through relays");
     if (!is_call && common.links.sessions.is_metered(*over)) {
         return fail(errc::unreachable,
                     "the link between '" + common.name() + "' and '" + over->name + "' is metered");

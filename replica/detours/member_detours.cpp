@@ -88,8 +88,8 @@ result<void> member_detours::begin(driver& engine, const detour_end& with) {
         const session* s = link_with(c, with.member);
         return s != nullptr ? std::optional(s->id) : std::nullopt;
     });
-    // A neighbour gets a channel, which older releases know, too. But channels open on metered links as well,
-    // so work in the background takes a detour without a relay.
+    // A neighbour gets a channel. But channels open on metered links as well, so work in the background
+    // takes a detour without a relay.
     if (!linked || (!area.empty() && with.purpose != detour_purpose::call))
         return router_->open(with, area);
     if (area.empty()) return fail(errc::closed, "it is linked now");

@@ -274,6 +274,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     std::string token_hash = sha256_hex(hello.token);
     auto settings = find_settings(hello.name, token_hash);
     if (!settings) return fail(settings.error());
+    if (const auto level = level_of_peer(hello); !level) return fail(level.error());
     instant now = member_.now();
     known_device& device = known_[hello.name];
     if (!device.account)
@@ -330,9 +331,7 @@ result<void> device_door::let_in(session_id id, const hello_message& hello) {
     member_.environment().events.on(
         {severity::info, "device.linked", hello.name + " (" + one.url + ")"});
     greet(id, hello);
-    if ((hello.features & feature_attachments) != 0)
-        attachments_.add_device(id, device.account, (hello.features & feature_many_parts) != 0,
-                                [this, id] { return links_.line(id); });
+    attachments_.add_device(id, device.account, [this, id] { return links_.line(id); });
     return {};
 }
 
@@ -466,16 +465,7 @@ void device_door::look_at_member() {
     if (is_list_stale_ || commons_->known_members.empty())
         member_.with_core([this](core& c) { read_decisions(c); });
     commons_->unoffered = restored_ms_ > 0 ? areas_.view().unoffered() : std::set<std::string>();
-    // A grant to write shows that all members were new enough, even if a restore has lost their levels.
-    auto has_older = [](core& c) {
-        return !c.basics.formats.all_read(devices_level) &&
-               c.basics.formats.knows_one_below(devices_level);
-    };
-    if (member_.with_core(has_older)) {
-        commons_->why_all_wait = {errc::incompatible,
-                                  "some member of the cluster is not known to run 0.4.0 or later. "
-                                  "Upgrade it"};
-    } else if (disk.free < reserve_against_devices(disk)) {
+    if (disk.free < reserve_against_devices(disk)) {
         // Removals take log, too, and a device must not fill the disk with them.
         commons_->takes_removals = disk.free >= reserve_against_devices(disk) / 16;
         commons_->why_all_wait = {errc::disk_full,

@@ -20,10 +20,7 @@ void device_rules::hear(core& common, const hello_message& hello, const std::str
             "the device settles conflicts by other rules than this member: both may read the same "
             "siblings differently");
     }
-    // Under stored rules, only older releases see the region of a device.
-    if (own_.revision > 0 && (hello.features & feature_stored_rules) != 0 &&
-        common.links.peers.reach.older().empty())
-        return;
+    if (own_.revision > 0) return; // stored rules do not see the region of a device
     const std::span<const rule> all = common.conflicts().rules().all();
     const auto favouring =
         std::ranges::find_if(all, [&](const rule& one) { return one.prefers(hello.region); });
@@ -62,7 +59,7 @@ void device_rules::follow(core& common, bool rereads) {
 std::optional<stored_rules> device_rules::lacked_by(const hello_message& hello) const {
     const bool has_them = hello.rules_revision == own_.revision &&
                           (own_.revision == 0 || hello.rules_version == own_.version);
-    if (has_them || (hello.features & feature_stored_rules) == 0) return std::nullopt;
+    if (has_them) return std::nullopt;
     return own_;
 }
 

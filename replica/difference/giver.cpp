@@ -14,9 +14,7 @@ difference_giver::difference_giver(state_image frozen, version_vector taker_has,
     : frozen_(std::move(frozen)), taker_has_(std::move(taker_has)), salt_(salt),
       bytes_max_(bytes_max) {
     frozen_.header.floor = {}; // a join does not read it
-    then([this] {
-        add_block(difference_block::header, encode(frozen_.header, image_format::differences));
-    });
+    then([this] { add_block(difference_block::header, encode(frozen_.header)); });
     for_each_entry(frozen_.objects, [this](const state_entry& one) {
         std::uint64_t hash = one.hash(scratch_, salt_);
         spend_bytes(scratch_.size());

@@ -403,7 +403,6 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
     const decision_pass pass;
     bool notifies = !replaying && subscribers_.of_changes();
     version_vector& seen = dependencies_.open(run.header.origin);
-    formats_.hold(run.operations);
     keyspace::series left(state_, run.operations);
     const bool is_of_device = is_device_name(from.who.member);
     const bool evicts = state_.is_paged() && !revisits_keys(run.operations);
@@ -549,7 +548,6 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     step_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
     state_.follow_siblings(&arbiter_.listener());
     rights_came_ = taken_sums_.anywhere = true;
-    formats_.hold_other_state();
     subscribers_.following().note_all();
     for (const image_origin& o : joined.header.origins) {
         known_origin& known = origins_[o.id];

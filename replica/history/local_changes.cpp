@@ -103,13 +103,12 @@ void find_counted(const object& here, type_id type, std::vector<std::string_view
 
 } // namespace
 
-local_changes::local_changes(const replica_options& options, member_formats& formats,
-                             const own_ids& ids, durability& durability, const arbiter& arbiter,
-                             history& history, const initial_sync& initial_sync,
-                             std::function<std::string()> unmet_peer)
-    : options_(options), formats_(formats), ids_(ids), durability_(durability), arbiter_(arbiter),
-      history_(history), initial_sync_(initial_sync), unmet_peer_(std::move(unmet_peer)),
-      further_checks_{options.is_device()}, device_{options.is_device()} {}
+local_changes::local_changes(const replica_options& options, const own_ids& ids,
+                             durability& durability, const arbiter& arbiter, history& history,
+                             const initial_sync& initial_sync)
+    : options_(options), ids_(ids), durability_(durability), arbiter_(arbiter), history_(history),
+      initial_sync_(initial_sync), further_checks_{options.is_device()},
+      device_{options.is_device()} {}
 
 local_changes::~local_changes() {
     if (options_.memory) counted_.count(*options_.memory, 0, 0);
@@ -135,7 +134,6 @@ result<void> local_changes::begin(std::uint64_t wall_ms, hlc stamp_max) {
     }
     emptied_.clear();
     unlisted_.clear();
-    checked_level_ = 0;
     last_field_.next_counter = 0;
     begun_bytes_ = history_.state_bytes();
     allowed_bytes_ = options_.state_bytes_max;
@@ -207,11 +205,6 @@ result<void> local_changes::apply(operation&& op) {
     }
     if (auto good = check_value(op); !good)
         return fail(good.error().code, where() + good.error().detail);
-    if (std::uint32_t level = level_of(op.argument.kind()); level > 1) {
-        auto kind = "a value of kind " + std::string(to_string(op.argument.kind()));
-        if (auto good = check_readable(level, where() + kind); !good) return good;
-        formats_.may_hold(level);
-    }
     if (op.what == action::retract && op.type.kind == type_kind::map && op.path.size() == 1)
         return remove_seen(op.path.front());
     if (arbiter_.conflicts().guards_writes() && adds_state(op.what)) [[unlikely]] {
@@ -220,23 +213,6 @@ result<void> local_changes::apply(operation&& op) {
     }
     const keyspace& state = history_.objects();
     if (op.in_document && op.path.size() == 1) op.in_document = false;
-    // Members that cannot read what the state holds already do not count: see old_members.
-    if (needs_format_3(op) && !state.may_hold_level_4() && op.what != action::remove) {
-        auto what = op.type.kind == type_kind::expiry              ? "an expiry"
-                    : is_of_sorted_set(op.path, op.type)           ? "a sorted_set"
-                    : is_register(op.type.kind) && !op.in_document ? "an increment of a register"
-                                                                   : "a remove_wins_map";
-        if (auto good = check_readable(run_format_3_level, shown(op.path.first(1)) + ": " + what);
-            !good)
-            return good;
-    }
-    if (std::uint32_t level = level_of_object(op);
-        level > 1 && level <= types_level && level > checked_level_) {
-        // Naming the object costs more than the check.
-        if (!check_readable(level, {})) return check_readable(level, where() + "its type");
-        checked_level_ = level;
-        formats_.may_hold(level);
-    }
     // Of an expiry, `reset` ends objects that are hidden. It is no operation of a run.
     bool ends_expired = op.type.kind == type_kind::expiry && op.what == action::reset;
     bool is_ours =
@@ -524,9 +500,7 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
 result<void> local_changes::write_start_mark() {
     if (is_start_marked()) return {};
     replica_id id = start_mark_.take();
-    if (id != ids_.id() || !formats_.all_read(types_level) ||
-        has_start_mark(history_.state(), id, start_mark_.start()))
-        return {};
+    if (id != ids_.id() || has_start_mark(history_.state(), id, start_mark_.start())) return {};
     start_mark_.note_written(id);
     auto marked =
         write_reserved(starts_key, {fields_of_start_mark({id, history_.own().next_counter()}),
@@ -540,19 +514,6 @@ result<void> local_changes::write_start_mark() {
         begun_bytes_ = history_.state_bytes();
     }
     return marked;
-}
-
-// Who never answered may be of an older release, too.
-result<void> local_changes::check_readable(std::uint32_t level, const std::string& what) const {
-    if (auto good = formats_.check_readable(level, what); !good) return good;
-    std::string unmet =
-        device_.is_one ? "" : unmet_peer_(); // members decide what they take of a device
-    if (unmet.empty()) return {};
-    return fail(
-        errc::unreachable,
-        what + " is not written before the peer " + unmet +
-            " answered once: its release may be too old to read it. Start that peer, or "
-            "start this replica without it (--peer): name it to join (--join), or add it later");
 }
 
 // ---- objects in lists

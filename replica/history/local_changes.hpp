@@ -7,7 +7,6 @@
 #include "replica/history/owed_start_mark.hpp"
 #include "replica/history/own_ids.hpp"
 #include "replica/state/catalogue.hpp"
-#include "replica/step/formats.hpp"
 #include "replica/types/options.hpp"
 
 #include <functional>
@@ -19,13 +18,11 @@
 namespace weft {
 
 // The open change is the history's. This part decides what a change of this replica may do. Checks each
-// operation against limits, types, rights and the formats that members read, and turns a removal into the
-// operations that it takes.
+// operation against limits, types and rights, and turns a removal into the operations that it takes.
 class local_changes {
 public:
-    local_changes(const replica_options& options, member_formats& formats, const own_ids& ids,
-                  durability& durability, const arbiter& arbiter, history& history,
-                  const initial_sync& initial_sync, std::function<std::string()> unmet_peer);
+    local_changes(const replica_options& options, const own_ids& ids, durability& durability,
+                  const arbiter& arbiter, history& history, const initial_sync& initial_sync);
 
     ~local_changes();
     local_changes(const local_changes&) = delete;
@@ -72,15 +69,11 @@ public:
     // with a start mark (state/start_marks.hpp), which holds the number `start`.
     void continue_id() { start_mark_.owe(ids_.id()); }
     void mark_start(std::int64_t start) { start_mark_.set_start(start); }
-    // Whether all members are known to read moments that come with a write. The core says so after each step.
-    void write_moments(bool allowed) { writes_moments_ = allowed; }
     // `free_one` removes an expired object in the open change, when a write needs its memory. It returns
     // false if there is none to remove.
     void when_full(std::function<bool()> free_one) { free_one_ = std::move(free_one); }
     // Whether a write was refused for lack of memory, and would still be.
     [[nodiscard]] bool needs_room();
-    // An error, with the remedy, unless all members can read `what`, which is of that format level.
-    [[nodiscard]] result<void> check_readable(std::uint32_t level, const std::string& what) const;
 
 private:
     using owned_place = std::pair<std::vector<std::string>, type_id>;
@@ -141,22 +134,14 @@ private:
     void find_kept(const object& here, type_id type, std::vector<std::string>& path,
                    std::vector<owned_place>& out) const;
     [[nodiscard]] result<void> retract(std::span<const owned_place> kept);
-    // Without its carried moment, a write has another effect. So only a member that is known to be older
-    // prevents carrying.
-    [[nodiscard]] bool carries_moments() const {
-        return writes_moments_ || !formats_.knows_one_below(moments_level);
-    }
 
     const replica_options& options_;
-    member_formats& formats_;
     const own_ids& ids_;
     durability& durability_;
     const arbiter& arbiter_;
     history& history_;
     const initial_sync& initial_sync_;
 
-    // Gives the URL of a configured peer that never answered; empty if there is none.
-    std::function<std::string()> unmet_peer_;
     std::function<bool()> free_one_;
     memory_share counted_;
     std::uint64_t allowed_bytes_ = 0; // for the state, in the open change
@@ -166,12 +151,10 @@ private:
     std::set<std::vector<std::string>> unlisted_;
     owed_start_mark start_mark_;
     bool writes_reserved_ = false;
-    bool writes_moments_ = false;
     bool carries_later_ = false; // the write that is being prepared: open_change::carry_later
     bool ends_expired_ = false;  // such a remove is not kept, whatever rules say
     // Keys with an expiry of which the open change took something away. They keep it if it fills them again.
     std::set<std::string, std::less<>> emptied_;
-    std::uint32_t checked_level_ = 0; // all members read it, as the open change has found
     // The last write of a field. What was found for its key also holds for such a write right behind it.
     struct field_write {
         std::uint64_t next_counter = 0; // behind it; 0 if there is none

@@ -28,7 +28,7 @@ result<void> local_changes::apply_expiring(operation&& op) {
 
 // Whether `op` writes the expiry of the key that the operation before it wrote, and became a part of that.
 bool local_changes::joins_last_write(const operation& op) {
-    if (!writes_moments_ || op.what != action::write || op.path.size() != 1) return false;
+    if (op.what != action::write || op.path.size() != 1) return false;
     std::int64_t moment_ms = op.argument.as_time_ms().value_or(0);
     return moment_ms > history_.now_ms() && history_.set_moment(op.path.front(), moment_ms);
 }
@@ -45,7 +45,7 @@ result<void> local_changes::prepare_expiry(operation& op) {
         const object* there = state.find_record(op.path, {type_kind::lww_register});
         is_plain = there == nullptr || there->summed() == nullptr;
     }
-    if (is_plain && writes_moments_ && emptied_.empty() && !state.is_hidden(key)) {
+    if (is_plain && emptied_.empty() && !state.is_hidden(key)) {
         if (pending >= pending_moments_max) history_.apply_pending();
         carries_later_ = true;
         return {};
@@ -61,7 +61,7 @@ result<void> local_changes::prepare_expiry(operation& op) {
         if (auto ended = end_expired(key); !ended) return ended;
         moment_ms = state.moment_of(key);
     }
-    if (moment_ms != never_ms && carries_moments()) op.moment = carried(moment_ms);
+    if (moment_ms != never_ms) op.moment = carried(moment_ms);
     return {};
 }
 

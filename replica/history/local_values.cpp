@@ -183,7 +183,7 @@ result<void> local_changes::remove_seen(std::string_view key) {
 
 result<void> local_changes::end_emptied(std::string_view key) {
     if (auto marked = write_start_mark(); !marked) return marked;
-    if (!carries_moments() || history_.state().types_at({&key, 1}).size() > 1) return {};
+    if (history_.state().types_at({&key, 1}).size() > 1) return {};
     operation ending = operation_at({&key, 1}, type_kind::expiry, action::remove);
     ending.moment = carried(
         std::max(history_.now_ms() - std::int64_t{limits::clock_drift_ms_max}, std::int64_t{1}));

@@ -6,10 +6,9 @@
 
 namespace weft {
 
-snapshots::snapshots(const replica_options& options, step_context& step,
-                     const member_formats& formats, durability& durability, history& history)
-    : options_(options), step_(step), formats_(formats), durability_(durability),
-      history_(history) {}
+snapshots::snapshots(const replica_options& options, step_context& step, durability& durability,
+                     history& history)
+    : options_(options), step_(step), durability_(durability), history_(history) {}
 
 void snapshots::start(log_index log_first, std::vector<snapshot_info> there) {
     retention_.start(log_first, std::move(there));
@@ -52,8 +51,7 @@ void snapshots::take(callback on_taken) {
     step_.again();
 }
 
-void snapshots::take_for_peer(bool reads_old_only) {
-    for_old_reader_ = reads_old_only;
+void snapshots::take_for_peer() {
     if (!in_progress_ && next_waiters_.empty()) take([](const result<snapshot_info>&) {});
 }
 
@@ -61,7 +59,7 @@ void snapshots::take_for_peer(bool reads_old_only) {
 
 bool snapshots::grew_since_newest() const {
     const auto& all = retention_.snapshots();
-    return for_old_reader_ || history_.tail().end() > (all.empty() ? log_index{0} : all.back().at);
+    return history_.tail().end() > (all.empty() ? log_index{0} : all.back().at);
 }
 
 bool snapshots::is_due_by_size() const {
@@ -130,11 +128,6 @@ void snapshots::want_snapshot() {
     if (durability_.durable_end() >= taken_->header.at) {
         at_taken_ = taken_->header.vector();
         taken_state_bytes_ = taken_->objects.state_bytes();
-        // Peers fetch the file as it is, so all members must be able to read its format.
-        bool all_read_it =
-            !for_old_reader_ && formats_.unable_to_read(level_of(newest_image_format)).empty();
-        taken_->format = all_read_it ? newest_image_format : image_format::whole_vectors;
-        if (!all_read_it) old_format_.insert(taken_->header.at);
         step_.ask(write_snapshot{*std::exchange(taken_, std::nullopt)});
     } else {
         durability_.ask_for_sync();
@@ -171,7 +164,7 @@ void snapshots::on_written(const snapshot_written& written,
         answer_all(current_waiters_, fail(*written.failed));
         return;
     }
-    replacing_ = for_old_reader_ = is_overdue_ = false;
+    replacing_ = is_overdue_ = false;
     not_before_ = {};
     const std::vector<snapshot_info>& all = retention_.snapshots();
     bool was_idle =

@@ -4,7 +4,6 @@
 #include "replica/history/retention.hpp"
 #include "replica/history/snapshot_size.hpp"
 #include "replica/step/event.hpp"
-#include "replica/step/formats.hpp"
 #include "replica/step/step_context.hpp"
 #include "replica/types/options.hpp"
 
@@ -24,8 +23,8 @@ namespace weft {
 // snapshot, and applies the log after it.
 class snapshots {
 public:
-    snapshots(const replica_options& options, step_context& step, const member_formats& formats,
-              durability& durability, history& history);
+    snapshots(const replica_options& options, step_context& step, durability& durability,
+              history& history);
 
     void start(log_index log_first, std::vector<snapshot_info> there);
     // Takes a snapshot as soon as possible; calls back, through an effect, when it is durable. If nothing
@@ -37,9 +36,7 @@ public:
     void await_overdue(callback on_taken);
     [[nodiscard]] bool writes_overdue() const { return in_progress_ && is_overdue_; }
     // A peer asks for a state and none fits it: takes a snapshot, unless one comes anyway.
-    void take_for_peer(bool reads_old_only);
-    // Whether a peer that reads only the older format can read that snapshot.
-    [[nodiscard]] bool has_old_format(log_index at) const { return old_format_.contains(at); }
+    void take_for_peer();
     // A snapshot was lost: the next one is due as soon as it would differ from the newest that is left.
     void replace_lost() { replacing_ = true; }
     // The file of a snapshot is damaged: it is put aside, and another snapshot is taken.
@@ -116,7 +113,6 @@ private:
 
     const replica_options& options_;
     step_context& step_;
-    const member_formats& formats_;
     durability& durability_;
     history& history_;
 
@@ -130,8 +126,6 @@ private:
     std::optional<log_index> idle_before_;
     std::optional<log_index> superseded_; // the next drop_old removes it
     bool replacing_ = false;
-    bool for_old_reader_ = false;    // a peer needs a snapshot in the older format
-    std::set<log_index> old_format_; // the snapshots that this process wrote in that format
     bool in_progress_ = false;
     bool writes_joined_ = false;              // the snapshot under way is that of a joined state
     std::optional<state_image> taken_;        // waits until the log is durable up to it

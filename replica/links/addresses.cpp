@@ -28,14 +28,12 @@ void addresses::ask(session& s) {
             return e.first != s.id && e.second.open && fits(e.second);
         });
     };
-    auto answers = [&](const session& one) {
-        return (one.greeting.features & feature_address) != 0 && own_address_.learns_from(one.url);
-    };
+    auto answers = [&](const session& one) { return own_address_.learns_from(one.url); };
     if (answers(s)) {
         if (own_address_.asks(s.id, !others(answers), step_.now))
             sessions_.send(s, address_message{own_address_.unknown(), {}, {}});
     } else if (!others(answers) && step_.now.ms_since(s.opened) >= limits::silence_ms_max) {
-        report_no_address("its peers run a release that cannot report its address");
+        report_no_address("all its peers are on this machine, so none can report its address");
     }
 }
 

@@ -29,16 +29,14 @@ device_sessions::device_sessions(const replica_options& options, step_context& s
                                  durability& durability, history& history, snapshots& snapshots,
                                  membership& membership, peers& peers, sessions& of_members,
                                  detours& detours, expiry& expiry, forks& forks,
-                                 old_members& old_members, heartbeats& heartbeats,
-                                 const handshake& handshake)
+                                 heartbeats& heartbeats, const handshake& handshake)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       snapshots_(snapshots), expiry_(expiry), forks_(forks), heartbeats_(heartbeats),
       handshake_(handshake), table_(options, step, durability, history, peers),
       sender_(options, step, formats, ids, durability, history, snapshots, membership, table_,
-              forks, old_members, heartbeats),
+              forks, heartbeats),
       differences_(options, step, ids, durability, history, table_),
-      giver_(options, step, ids, durability, history, snapshots, table_, forks, old_members,
-             differences_),
+      giver_(options, step, ids, durability, history, snapshots, table_, forks, differences_),
       intake_(options, step, durability, history, forks, expiry.holds(), table_),
       roll_call_(options, step, history, of_members, detours, expiry, forks),
       greeted_as_(ids.id()) {}
@@ -183,12 +181,12 @@ result<void> device_sessions::deliver(session& s, const message& what) {
 }
 
 result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
-    if (hello.formats.empty() || hello.formats.front().level < moments_level)
-        return fail(errc::incompatible, "its Hello names no format level that a device can have");
+    const auto level = level_of_peer(hello);
+    if (!level) return fail(level.error());
     s.open = true;
     s.greeting.features = hello.features;
     s.greeting.claimed_id = hello.id;
-    s.greeting.reads = hello.formats.front().level;
+    s.greeting.reads = *level;
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
     await_backlog(s);

@@ -25,7 +25,7 @@ public:
                     const member_formats& formats, own_ids& ids, durability& durability,
                     history& history, snapshots& snapshots, membership& membership, peers& peers,
                     sessions& of_members, detours& detours, expiry& expiry, forks& forks,
-                    old_members& old_members, heartbeats& heartbeats, const handshake& handshake);
+                    heartbeats& heartbeats, const handshake& handshake);
 
     [[nodiscard]] sessions& table() { return table_; }
     [[nodiscard]] const sessions& table() const { return table_; }

@@ -119,7 +119,7 @@ void expiry::find_holders() {
 
 bool expiry::has_what_peers_have() const {
     return !initial_sync_.awaits() && std::ranges::all_of(sessions_, [](const auto& e) {
-        return !e.second.open || e.second.caught_up || e.second.too_old;
+        return !e.second.open || e.second.caught_up;
     });
 }
 
@@ -162,25 +162,20 @@ void expiry::report() {
 
 // ---- removal
 
-// `awaited` gets the holders that have not reported the key that expired first. Members before format level 5
-// make no reports. They agree to what expired an hour ago, if all their changes are here.
+// `awaited` gets the holders that have not reported the key that expired first.
 expiry::permit expiry::find_permit(const expiry_index::due_key& first,
                                    std::vector<std::string>& awaited) const {
     const keyspace& state = history_.objects();
     std::vector<dot> first_dots = dots_of(state.moments_of(first.key.name()));
-    std::vector<std::string> older = formats_.known_below(moments_level);
     permit out{std::min(trusted_ms_, state.expiries().last_hidden_ms()),
                state.expiries().hidden_dots()};
     for (const std::string& name : holders_) {
         if (name == options_.name) continue;
         holder_report its = report_of(state, name);
-        auto peer = std::ranges::count(older, name) > 0 ? peers_.named(name) : std::nullopt;
-        bool agrees_later = peer && peers_[*peer].session && clock_.is_confirmed;
-        if (agrees_later) its = {trusted_ms_ - limits::expired_kept_ms, out.hidden};
         auto has_hidden = [&](dot one) { return its.hidden.covers(one); };
         bool has_reported =
             its.upto_ms >= first.moment_ms && std::ranges::all_of(first_dots, has_hidden);
-        if (!has_reported && !agrees_later) awaited.push_back(name);
+        if (!has_reported) awaited.push_back(name);
         out.upto_ms = std::min(out.upto_ms, its.upto_ms);
         out.hidden.meet(its.hidden);
     }
@@ -309,7 +304,7 @@ void expiry::update_outlook(std::int64_t first_ms, const std::vector<std::string
     auto wait_ms = std::min<std::uint64_t>(options_.expired_wait_ms_max, map_timer::unset);
     std::int64_t overdue_ms = first_ms + static_cast<std::int64_t>(wait_ms);
     outlook_.check_at_ms = overdue_ms > now_ms ? overdue_ms : now_ms + limits::expired_kept_ms;
-    if (awaited.empty()) // perhaps a member of an older release agrees in an hour
+    if (awaited.empty()) // no report will come, so only time can allow the removal
         outlook_.check_at_ms = std::min(outlook_.check_at_ms, now_ms + limits::expired_kept_ms);
     if (now_ms - first_ms < notable_wait_ms) {
         outlook_.check_at_ms = first_ms + notable_wait_ms;

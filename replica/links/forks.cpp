@@ -102,10 +102,8 @@ bool forks::found(session& s, replica_id which, const error& why) {
     ask_again(s);
     fork_message evidence = evidence_for(s);
     bool has_verdict = evidence.verdicts.at(which) > 1;
-    if ((s.greeting.features & feature_forks) != 0) {
-        told_verdicts_[s.id] = evidence.verdicts;
-        sessions_.send(s, std::move(evidence));
-    }
+    told_verdicts_[s.id] = evidence.verdicts;
+    sessions_.send(s, std::move(evidence));
     step_.ask(mend{s.id});
     // Some link on the way of a detour has the same fork, and its two ends mend it.
     return has_verdict || s.detour || stop_spreading(which, why);
@@ -277,7 +275,7 @@ bool forks::check_hello(session& s, const hello_message& hello) {
         // A power cut can take an area's note that these have left.
         if (findings[i] == finding::same) ids_.note_sent({theirs.origin, theirs.counter}, s.name);
     }
-    if (!void_runs.empty() && (hello.features & feature_forks) != 0 && !options_.is_device())
+    if (!void_runs.empty() && !options_.is_device())
         sessions_.send(
             s, fork_message{.what = fork_message::step::void_runs, .points = std::move(void_runs)});
     if (!on_disk.empty()) {

@@ -22,14 +22,14 @@ handshake::handshake(const replica_options& options, random_generator& random, s
                      durability& durability, const history& history, initial_sync& initial_sync,
                      membership& membership, peers& peers, sessions& sessions, interests& interests,
                      addresses& addresses, session_teardown& session_teardown, acks& acks,
-                     forks& forks, old_members& old_members, const rights_claims& claims,
+                     forks& forks, format_exchange& format_exchange, const rights_claims& claims,
                      removals& removals)
     : options_(options), step_(step), clocks_(clocks), formats_(formats), ids_(ids),
       durability_(durability), history_(history), initial_sync_(initial_sync),
       membership_(membership), peers_(peers), sessions_(sessions), interests_(interests),
       addresses_(addresses), teardown_(session_teardown),
       peer_rules_(options, step, membership, peers, sessions, session_teardown), acks_(acks),
-      forks_(forks), old_members_(old_members), claims_(claims), removals_(removals),
+      forks_(forks), format_exchange_(format_exchange), claims_(claims), removals_(removals),
       nonce_(random.next()) {}
 
 // ---- our side
@@ -83,8 +83,7 @@ void handshake::on_link_up(const link_up& up) {
     if (dialed == nullptr) {
         kept.greeting.greets_at = step_.now.after_ms(preface_wait_ms);
     } else if (!tries && std::exchange(dialed->dialing.sends_preface, false)) {
-        sessions_.send(kept,
-                       share_lists(kept)); // an older release ends this link, and takes the next
+        sessions_.send(kept, share_lists(kept));
     } else if (!dialed->name.empty() && !dialed->dialing.misleads && dialed->dialing.also.empty() &&
                !tries) {
         greet(kept);
@@ -197,9 +196,10 @@ void handshake::on_hello(session& s, const hello_message& hello) {
         return refuse(s, {errc::unreachable, "the line echoes, or leads to this member itself"});
     if (verdict.is_own) return leave_out(s);
     if (leads_elsewhere(s, hello)) return;
+    const auto level = level_of_peer(hello);
+    if (!level) return refuse(s, level.error());
+    s.greeting.reads = *level;
     if (removals_.keeps_out(hello.name, hello.id, hello.rights)) {
-        bool knows_removals = !hello.formats.empty();
-        if (!knows_removals) return refuse(s, removal_of_member(hello.name));
         greet(s);
         s.greeting.held = hello;
         return removals_.notify(s);
@@ -210,7 +210,7 @@ void handshake::on_hello(session& s, const hello_message& hello) {
         return refuse(s, {errc::unreachable,
                           "'" + options_.name +
                               "' is no member of its cluster any more: join at another member"});
-    old_members_.learn(s, hello);
+    format_exchange_.learn(s, hello);
     if (duplicates_.found(hello, sessions_.all(), step_.now)) return refuse_duplicate_ids(s, hello);
     if (!leave_join_address(s, hello) || !settle_other_links(s, hello)) return;
     greet(s);
@@ -387,7 +387,6 @@ void handshake::open(session& s, const hello_message& hello) {
     if (!entry.listed) membership_.mark(stale::count);
     entry.last_error.reset();
     entry.blocked.reset();
-    entry.too_old = false;
     entry.lag.lacks_since.reset();
     version_vector has = vector_of(hello.applied);
     if (!entry.counted_as.empty())
@@ -400,7 +399,7 @@ void handshake::open(session& s, const hello_message& hello) {
     s.greeting.gives_whole =
         !options_.is_common() && options_.is_partial() && initial_sync_.awaits();
     s.lag.probe_stale = true;
-    bool may_offer = s.is_full() && (s.has(feature_offers) || !s.has(feature_ends_offers));
+    bool may_offer = s.is_full() && s.has(feature_offers);
     if (may_offer && options_.is_common() && !options_.is_partial())
         initial_sync_.meet_area_giver();
     s.beats.keep_alive_ms = keep_alive_ms(hello);
@@ -417,17 +416,10 @@ void handshake::open(session& s, const hello_message& hello) {
     if (hello.observer) s.greeting.states.observer = true;
     if (s.is_partial()) s.greeting.states.partial = true;
     peer_rules_.hear(s, hello.rules_version, hello.rules_revision);
-    bool shapes = options_.rate_bytes_per_s > 0 || !options_.first.empty();
-    if (shapes && options_.is_common() && (hello.features & feature_pieces) == 0) {
-        step_.report_rate_limited(
-            severity::warning, "link.no_pieces", hello.name,
-            "its release is older, so --rate and --first do not apply to this link: upgrade it");
-    }
     s.state.below_floor = interests_.below_floor(s);
     if (s.known.covers(history_.floor())) entry.fetching.reset(); // it needs no state
     s.sending.cursor = history_.tail().end();                     // its Interest will rewind it
-    if (!old_members_.reads_our_data(s)) old_members_.shut_out(s);
-    if (!s.too_old) step_.report(severity::info, "session.open", hello.name + " (" + s.url + ")");
+    step_.report(severity::info, "session.open", hello.name + " (" + s.url + ")");
     // The clock in a Hello is only a hint; the stamps of the peer's changes decide.
     clocks_.observe(hello.clock);
     acks_.send_soon();

@@ -8,10 +8,10 @@
 #include "replica/links/addresses.hpp"
 #include "replica/links/duplicate_id_detection.hpp"
 #include "replica/links/forks.hpp"
+#include "replica/links/format_exchange.hpp"
 #include "replica/links/hello_verdict.hpp"
 #include "replica/links/interests.hpp"
 #include "replica/links/membership.hpp"
-#include "replica/links/old_members.hpp"
 #include "replica/links/peer_rules.hpp"
 #include "replica/links/peers.hpp"
 #include "replica/links/removals.hpp"
@@ -41,7 +41,7 @@ public:
               durability& durability, const history& history, initial_sync& initial_sync,
               membership& membership, peers& peers, sessions& sessions, interests& interests,
               addresses& addresses, session_teardown& session_teardown, acks& acks, forks& forks,
-              old_members& old_members, const rights_claims& claims, removals& removals);
+              format_exchange& format_exchange, const rights_claims& claims, removals& removals);
 
     void on_link_up(const link_up& up);
     void on_dial_failed(const dial_failed& failed);
@@ -101,7 +101,7 @@ private:
     peer_rules peer_rules_;
     acks& acks_;
     forks& forks_;
-    old_members& old_members_;
+    format_exchange& format_exchange_;
     const rights_claims& claims_;
     removals& removals_;
     bool had_quiet_link_ = false;

@@ -41,9 +41,10 @@ version_vector vector_for_answer(const session& s, const version_vector& applied
 
 heartbeats::heartbeats(const replica_options& options, const step_context& step, clocks& clocks,
                        const member_formats& formats, const history& history, sessions& sessions,
-                       addresses& addresses, digests& digests, old_members& old_members)
+                       addresses& addresses, digests& digests, format_exchange& format_exchange)
     : options_(options), step_(step), clocks_(clocks), formats_(formats), history_(history),
-      sessions_(sessions), addresses_(addresses), digests_(digests), old_members_(old_members) {}
+      sessions_(sessions), addresses_(addresses), digests_(digests),
+      format_exchange_(format_exchange) {}
 
 // The number of links that decides this link's pace. The link of a partial member is often slow or expensive,
 // so it is paced as if there were very many.
@@ -130,7 +131,7 @@ void heartbeats::on_heartbeat(session& s, const heartbeat_message& beat) {
         s.beats.stated = s.beats.answered;
     }
     clocks_.observe(beat.clocks.newest);
-    old_members_.hear(beat.formats);
+    format_exchange_.hear(beat.formats);
     if (options_.is_common() && options_.is_device())
         clocks_.hear_time(s.name, beat.clocks.wall_ms, std::max(s.opened, s.beats.answered));
     if (options_.is_common() && (beat.ping != 0 || s.is_quiet())) clocks_.hear(s.name, beat.clocks);

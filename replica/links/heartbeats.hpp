@@ -2,7 +2,7 @@
 #include "replica/history/history.hpp"
 #include "replica/links/addresses.hpp"
 #include "replica/links/digests.hpp"
-#include "replica/links/old_members.hpp"
+#include "replica/links/format_exchange.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/clocks.hpp"
 #include "replica/step/formats.hpp"
@@ -16,7 +16,7 @@ class heartbeats {
 public:
     heartbeats(const replica_options& options, const step_context& step, clocks& clocks,
                const member_formats& formats, const history& history, sessions& sessions,
-               addresses& addresses, digests& digests, old_members& old_members);
+               addresses& addresses, digests& digests, format_exchange& format_exchange);
 
     // A ping, or with `pong` the answer to one.
     void send(session& s, std::uint64_t pong);
@@ -36,7 +36,7 @@ private:
     sessions& sessions_;
     addresses& addresses_;
     digests& digests_;
-    old_members& old_members_;
+    format_exchange& format_exchange_;
 };
 
 } // namespace weft

@@ -1,6 +1,7 @@
 #include "replica/links/hello_verdict.hpp"
 
 #include "base/plain_text.hpp"
+#include "replica/step/formats.hpp"
 #include "replica/storage/mark_store.hpp"
 
 #include <algorithm>
@@ -70,6 +71,18 @@ hello_verdict judge_hello(const hello_message& hello, const session& s,
                                                    "'; give each member its own");
     }
     return {};
+}
+
+result<std::uint32_t> level_of_peer(const hello_message& hello) {
+    const auto own = std::ranges::find(hello.formats, hello.name, &member_format::member);
+    if (own != hello.formats.end() && own->level >= peer_level_min &&
+        own->level != member_formats::uncounted)
+        return own->level;
+    return fail(errc::incompatible,
+                "'" + hello.name +
+                    "' runs a release of weft before 0.6.0, which is too old to link. Upgrade weft "
+                    "there, and start it on the same directory: it keeps its data, and then sends "
+                    "its changes");
 }
 
 two_links judge_links(const hello_message& hello, const session& newer, const session& older,

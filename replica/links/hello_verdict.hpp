@@ -31,6 +31,10 @@ struct hello_verdict {
 [[nodiscard]] hello_verdict judge_hello(const hello_message& hello, const session& s,
                                         const greeted_replica& here);
 
+// The format level that the sender of a Hello states for itself. incompatible, with the remedy, if it states
+// none, or one below peer_level_min. The Hello of a detour has no levels.
+[[nodiscard]] result<std::uint32_t> level_of_peer(const hello_message& hello);
+
 // How a link on which a Hello came stands to an older link that is open.
 enum class two_links : std::uint8_t {
     // They lead to two live replicas with one name, which would replace each other for ever.

@@ -71,7 +71,7 @@ version_vector holders::seen_by_all() const {
         if (p.listed && !p.plan.should_link && !p.session) continue;
         if (p.configured) {
             out.meet(durability_.of_members().seen_by(p.counted_as));
-        } else if (!p.name.empty() && !p.too_old && !membership_.listed().is_gone(p.name)) {
+        } else if (!p.name.empty() && !membership_.listed().is_gone(p.name)) {
             out.meet(p.durable);
         }
     }
@@ -82,7 +82,7 @@ std::string holders::behind(const version_vector& floor) const {
     std::string out;
     for (const peer_entry& p : peers_) {
         if (p.url.empty() || p.durable.covers(floor) || membership_.listed().is_gone(p.name) ||
-            (p.listed && !p.plan.should_link && !p.session) || (p.too_old && !p.configured))
+            (p.listed && !p.plan.should_link && !p.session))
             continue;
         if (!absent_ || !absent_->contains(p.name)) add_quoted(out, p.shown_name());
     }

@@ -33,8 +33,7 @@ bool member_reach::follow(findings found, instant now) {
         }
     }
     alive_ = std::move(found.alive);
-    older_ = std::move(found.working.older);
-    is_complete_ = found.is_complete && older_.empty();
+    is_complete_ = found.is_complete;
     const auto before = std::exchange(distant_, {});
     for (const auto& [name, one] : members_) {
         if (relayed(name) != nullptr || is_away(name, now)) distant_[name] = one.is_reached;

@@ -55,11 +55,9 @@ public:
     // The members that some reached member has a link with, and the first on the way to each.
     [[nodiscard]] const std::map<std::string, std::string>& alive() const { return alive_; }
     [[nodiscard]] bool is_complete() const { return is_complete_; }
-    // Reached members whose release does not say with whom they are linked.
-    [[nodiscard]] const std::set<std::string>& older() const { return older_; }
 
-    // The members that no way through full members leads to, and since when; link_survey::missing. Empty
-    // while one of them may be hidden behind an older member. `neighbours` sets them.
+    // The members that no way through full members leads to, and since when; link_survey::missing.
+    // `neighbours` sets them.
     using missing_members = std::map<std::string, instant, std::less<>>;
     [[nodiscard]] const missing_members& missing() const { return missing_; }
     // False if they are the same as before.
@@ -74,7 +72,6 @@ public:
 private:
     std::map<std::string, known_member, std::less<>> members_;
     std::map<std::string, std::string> alive_;
-    std::set<std::string> older_;
     std::map<std::string, bool> distant_;
     missing_members missing_;
     bool is_complete_ = false;

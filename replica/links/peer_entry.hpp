@@ -140,7 +140,6 @@ struct peer_entry {
     bool is_cofounder = false; // it was linked with this process when neither had a list of members
     bool met = false;          // it said Hello once, perhaps to an earlier process
     bool stopped = false;      // it said so before its last link ended
-    bool too_old = false;      // its release cannot read what is here
     std::optional<session_id> session; // the open one
     instant heard;                     // last, on a link that has ended
     std::optional<error> last_error;

@@ -40,8 +40,7 @@ void peer_rules::hear(session& s, std::uint64_t version, std::uint64_t revision)
     s.greeting.rules_revision = revision;
     if (std::exchange(s.greeting.rules_version, version) != version) membership_.note_news();
     // Stored rules reach the other side by themselves.
-    const bool will_follow =
-        s.has(feature_stored_rules) && (revision > 0 || options_.conflict_rules.revision() > 0);
+    const bool will_follow = revision > 0 || options_.conflict_rules.revision() > 0;
     if (!options_.is_common() || version == own() || will_follow) return;
     step_.report_rate_limited(severity::warning, "conflict.other_rules", s.name,
                               "it settles conflicts by other rules than this replica: both may "

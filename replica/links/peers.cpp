@@ -372,12 +372,6 @@ std::vector<std::string> peers::other_members() const {
     return {out.begin(), out.end()};
 }
 
-std::string peers::unmet() const {
-    auto found = std::find_if(
-        begin(), end(), [](const peer_entry& p) { return p.configured && !p.listed && !p.met; });
-    return found == end() ? std::string() : found->url;
-}
-
 bool peers::is_of_other_member(const peer_entry& p, const std::string& name) const {
     return !p.name.empty() && p.name != name &&
            (membership_.listed().find(p.name) != nullptr || membership_.listed().is_gone(p.name));

@@ -92,8 +92,6 @@ public:
     }
     // By name.
     [[nodiscard]] std::vector<std::string> other_members() const;
-    // The URL of a configured peer that never answered; empty if there is none.
-    [[nodiscard]] std::string unmet() const;
     // Whether the entry belongs to a member other than `name`, which is listed or was removed.
     [[nodiscard]] bool is_of_other_member(const peer_entry& p, const std::string& name) const;
     // Whether the options or add_peer named this private URL.

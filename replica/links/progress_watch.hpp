@@ -16,7 +16,7 @@
 namespace weft {
 
 // One of the two is enough. Without an entry no link is expected. Then the wait ends with `not_held` if the
-// member lacks the area, and with `incompatible` if an older release is in the way.
+// member lacks the area.
 struct awaited_peer {
     std::optional<peer_id> entry = {};
     std::string member = {};

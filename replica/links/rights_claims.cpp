@@ -207,15 +207,13 @@ std::vector<std::string> rights_claims::silent_members() {
     holder_poll& poll = *claim_->poll;
     std::vector<std::string> out = poll.unanswered(
         {silent.begin(), silent.end()}, [](const session& s) { return s.sending.wanted; });
-    // Older releases take no detours, and do not ask such a holder either.
     std::erase_if(out, [&](const std::string& name) {
         // Without a list nobody can be removed, so a member that has left must not block every claim.
         if (unlisted.contains(name) && claim_->relinked_at == instant::never() &&
             poll.is_refused_as(name, errc::unreachable))
             return true;
         return (only_listed.contains(name) || unlisted.contains(name)) &&
-               (poll.is_refused_as(name, errc::incompatible) ||
-                poll.is_refused_as(name, errc::not_held));
+               poll.is_refused_as(name, errc::not_held);
     });
     return out;
 }

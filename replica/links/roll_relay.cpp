@@ -16,8 +16,7 @@ void roll_relay::ask_members(instant since, const std::vector<std::string>& abse
 
 void roll_relay::ask(session& s, instant since, const std::vector<std::string>& absent) {
     session_roll& roll = s.fork.roll;
-    if (!s.open || !s.has(feature_forks) || roll.question != 0 ||
-        (absent.empty() && roll.answered_as_of >= since) ||
+    if (!s.open || roll.question != 0 || (absent.empty() && roll.answered_as_of >= since) ||
         (roll.asked && step_.now.ms_since(*roll.asked) < roll_call_pause_ms))
         return;
     roll.asked = step_.now;

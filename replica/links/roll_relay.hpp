@@ -10,7 +10,7 @@
 namespace weft {
 
 // Asks the holders of an area what they have, for a holder_roll_call here or at another member. No detour
-// of a roll call reaches a metered member, or one of an older release. So a neighbour answers for these.
+// of a roll call reaches a metered member. So a neighbour answers for that member.
 // Owns `session_fork::roll`.
 class roll_relay {
 public:

@@ -10,10 +10,10 @@ namespace weft {
 sender::sender(const replica_options& options, step_context& step, const member_formats& formats,
                own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
                membership& membership, sessions& sessions, const forks& forks,
-               old_members& old_members, heartbeats& heartbeats)
+               heartbeats& heartbeats)
     : options_(options), step_(step), formats_(formats), ids_(ids), durability_(durability),
       history_(history), snapshots_(snapshots), membership_(membership), sessions_(sessions),
-      forks_(forks), old_members_(old_members), heartbeats_(heartbeats) {}
+      forks_(forks), heartbeats_(heartbeats) {}
 
 void sender::on_interest(session& s, const interest_message& incoming) {
     s.take_interest(incoming);
@@ -60,7 +60,7 @@ log_index sender::first_lacked(const session& s) const {
 }
 
 void sender::pump(session& s) {
-    if (!s.open || !s.sending.wanted || s.sending.reading || s.too_old) return;
+    if (!s.open || !s.sending.wanted || s.sending.reading) return;
     if (s.stands_still() || s.fork.would_double || forks_.mends()) return;
     if (s.fork.holds && !forks_.is_withheld(s, ids_.id())) s.fork.holds = false;
     if (s.sending.passed_over && !forks_.is_withheld(s, *s.sending.passed_over)) {
@@ -165,10 +165,6 @@ bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batc
         return false;
     }
     if (s.device && run.index >= durability_.durable_end()) return false;
-    if (s.greeting.reads < format_level && !is_readable(run.bytes.view, s.greeting.reads)) {
-        old_members_.shut_out(s);
-        return false;
-    }
     batch.runs.push_back(run.bytes);
     batch_bytes += run.bytes.view.size();
     s.known.advance(run.origin, run.end - 1);
@@ -179,8 +175,8 @@ bool sender::add_if_wanted(session& s, const logged_run& run, runs_message& batc
 
 void sender::send_runs(session& s, runs_message& batch, std::uint64_t changes) {
     if (batch.runs.empty()) return;
-    // Tells first which formats members read. Otherwise a member whose changes come would seem to be of an
-    // old release.
+    // Tells first which formats members read. A peer of 0.6.0 takes a member without a statement
+    // for one of level 1, and then refuses to write most types.
     if (s.beats.sent_formats != formats_.revision() && !s.device) heartbeats_.send(s, 0);
     for (const shared_bytes& run : batch.runs) {
         sessions_.hand_to_link(s, run);

@@ -6,7 +6,6 @@
 #include "replica/links/forks.hpp"
 #include "replica/links/heartbeats.hpp"
 #include "replica/links/membership.hpp"
-#include "replica/links/old_members.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/event.hpp"
 #include "replica/step/formats.hpp"
@@ -24,8 +23,7 @@ class sender {
 public:
     sender(const replica_options& options, step_context& step, const member_formats& formats,
            own_ids& ids, durability& durability, history& history, const snapshots& snapshots,
-           membership& membership, sessions& sessions, const forks& forks, old_members& old_members,
-           heartbeats& heartbeats);
+           membership& membership, sessions& sessions, const forks& forks, heartbeats& heartbeats);
 
     // The peer says what it wants on this link.
     void on_interest(session& s, const interest_message& incoming);
@@ -55,7 +53,6 @@ private:
     membership& membership_;
     sessions& sessions_;
     const forks& forks_;
-    old_members& old_members_;
     heartbeats& heartbeats_;
 };
 

@@ -123,7 +123,7 @@ void session::check_invariants() const {
                      !their_durable.empty();
     WEFT_CHECK(open || !(has_moved || forked || fork.compares > 0 || fork.doubted));
     // What stops a session is told.
-    WEFT_CHECK(!(forked || too_old) || blocked);
+    WEFT_CHECK(!forked || blocked);
     WEFT_CHECK(fork.origins.empty() || forked);
     // Bytes on their way.
     WEFT_CHECK(flow.acked_bytes <= flow.sent_bytes && acks.reported_bytes <= flow.taken_bytes);

@@ -254,7 +254,6 @@ struct session {
     std::string name;
     replica_id their_id{};
     bool caught_up = false;       // each side has what the other had at its Hello
-    bool too_old = false;         // its release cannot read what our data holds: it gets none
     bool forked = false;          // it has another history of an origin
     std::optional<error> blocked; // one of its runs cannot be applied
     version_vector their_applied;
@@ -288,12 +287,9 @@ struct session {
     void expect_answer(instant from) {
         if (!expects_answer()) beats.expects_from = from;
     }
-    // What the peer's Hello says. A peer whose release knows no areas is neither full nor partial.
-    [[nodiscard]] bool knows_areas() const { return (greeting.features & feature_areas) != 0; }
-    [[nodiscard]] bool is_full() const {
-        return knows_areas() && (greeting.features & feature_full) != 0;
-    }
-    [[nodiscard]] bool is_partial() const { return knows_areas() && !is_full(); }
+    // What the peer's Hello says.
+    [[nodiscard]] bool is_full() const { return has(feature_full); }
+    [[nodiscard]] bool is_partial() const { return !is_full(); }
     // While the two may have different histories, no run and no state passes, and no Ack counts.
     [[nodiscard]] bool stands_still() const { return forked || fork.compares > 0 || fork.doubted; }
     // Whether the peer's counters name the same changes as ours. On a detour no run would show a fork, so the

@@ -120,9 +120,8 @@ void session_teardown::forget(session_id id, const error& why) {
     if (gone.open) {
         membership_.note_news();
         clocks_.forget(gone.name);
-        if (!gone.too_old)
-            step_.report(severity::info, "session.closed",
-                         gone.name + " (" + gone.url + "): " + why.detail);
+        step_.report(severity::info, "session.closed",
+                     gone.name + " (" + gone.url + "): " + why.detail);
         interests_.refresh();
         addresses_.lost_link(gone.url);
     }

@@ -8,11 +8,10 @@ namespace weft {
 
 state_giver::state_giver(const replica_options& options, step_context& step, own_ids& ids,
                          const durability& durability, const history& history, snapshots& snapshots,
-                         sessions& sessions, const forks& forks, old_members& old_members,
-                         differences_out& differences_out)
+                         sessions& sessions, const forks& forks, differences_out& differences_out)
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
-      snapshots_(snapshots), sessions_(sessions), forks_(forks), old_members_(old_members),
-      differences_out_(differences_out) {}
+      snapshots_(snapshots), sessions_(sessions), forks_(forks), differences_out_(differences_out) {
+}
 
 bool state_giver::left_behind(const session& s) const {
     return s.open && !options_.is_device() && !s.stands_still() && !s.state.difference.is_given &&
@@ -59,7 +58,7 @@ result<void> state_giver::on_difference(session& s, const difference_message& sa
         differences_out_.on_end(s, said);
     } else if (refuses_state(s)) {
         sessions_.send(s, difference_message{step::lost, said.number});
-    } else if (s.too_old || s.fork.gives_state) {
+    } else if (s.fork.gives_state) {
         sessions_.send(s, difference_message{step::too_large, said.number});
     } else {
         return differences_out_.on_ask(s, said);
@@ -69,7 +68,7 @@ result<void> state_giver::on_difference(session& s, const difference_message& sa
 
 void state_giver::serve_difference(session& s) {
     if (!s.open || s.fork.compares > 0 || !differences_out_.concerns(s)) return;
-    if (s.too_old || s.fork.gives_state || no_state_for(s)) {
+    if (s.fork.gives_state || no_state_for(s)) {
         differences_out_.cancel(s);
     } else {
         differences_out_.serve(s);
@@ -81,15 +80,12 @@ void state_giver::on_request(session& s, const state_request& asked) {
     differences_out_.cancel(s);
     if (refuses_state(s)) return;
     const std::vector<snapshot_info>& kept = snapshots_.kept().snapshots();
-    if (!old_members_.reads_our_data(s)) return old_members_.shut_out(s);
     if (!has_snapshot_for(s) || s.fork.compares > 0) {
         s.state.asked = asked;
-        if (!has_snapshot_for(s)) snapshots_.take_for_peer(false);
+        if (!has_snapshot_for(s)) snapshots_.take_for_peer();
         return;
     }
-    bool reads_old_only = s.greeting.reads < level_of(newest_image_format);
-    bool readable = !kept.empty() && (!reads_old_only || snapshots_.has_old_format(kept.back().at));
-    if (!readable) return snapshots_.take_for_peer(reads_old_only); // the peer asks again
+    if (kept.empty()) return snapshots_.take_for_peer(); // the peer asks again
     auto found = std::find_if(kept.begin(), kept.end(), [&](const snapshot_info& i) {
         return i.at == asked.snapshot.at && i.size_bytes == asked.snapshot.size;
     });

@@ -5,7 +5,6 @@
 #include "replica/history/snapshots.hpp"
 #include "replica/links/differences_out.hpp"
 #include "replica/links/forks.hpp"
-#include "replica/links/old_members.hpp"
 #include "replica/links/sessions.hpp"
 #include "replica/step/step_context.hpp"
 
@@ -18,8 +17,7 @@ class state_giver {
 public:
     state_giver(const replica_options& options, step_context& step, own_ids& ids,
                 const durability& durability, const history& history, snapshots& snapshots,
-                sessions& sessions, const forks& forks, old_members& old_members,
-                differences_out& differences_out);
+                sessions& sessions, const forks& forks, differences_out& differences_out);
 
     void on_request(session& s, const state_request& asked);
     // Reads the next piece of the snapshot that the peer asked for.
@@ -49,7 +47,6 @@ private:
     snapshots& snapshots_;
     sessions& sessions_;
     const forks& forks_;
-    old_members& old_members_;
     differences_out& differences_out_;
 };
 

@@ -375,11 +375,6 @@ bool engine_port::was_removed(const std::string& name) {
         [&](core& c) { return !c.links.membership.listed().removals_of(name).empty(); });
 }
 
-bool engine_port::all_read(std::uint32_t level) {
-    return driver_.with_core(
-        [&](core& c) { return c.basics.formats.unable_to_read(level).empty(); });
-}
-
 // ---- the other areas of this member
 
 bool engine_port::uses_areas() const { return ties_of(driver_).all->in_use(); }

@@ -286,8 +286,6 @@ public:
     [[nodiscard]] bool is_unlisted(const std::string& name);
     // Whether a member of that name was ever removed.
     [[nodiscard]] bool was_removed(const std::string& name);
-    // Whether all members read the formats of that level.
-    [[nodiscard]] bool all_read(std::uint32_t level);
 
     // ---- the other areas of this member
 

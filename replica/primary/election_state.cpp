@@ -20,9 +20,8 @@ std::vector<linked_member> election_state::linked(instant now) const {
     for (const peer_entry& p : peers_) {
         if (!p.session) continue;
         const session& s = sessions_.at(*p.session);
-        out.push_back({s.id, s.name, (s.greeting.features & feature_election) != 0,
-                       (s.greeting.features & feature_consent) != 0, s.caught_up,
-                       lags_.lag_ms(p, now), s.their_applied});
+        out.push_back({s.id, s.name, s.has(feature_election), s.caught_up, lags_.lag_ms(p, now),
+                       s.their_applied});
     }
     for (const auto& [id, s] : sessions_.detours()) {
         if (!s.carries_votes() || !s.open) continue;
@@ -30,8 +29,8 @@ std::vector<linked_member> election_state::linked(instant now) const {
             direct != out.end()) {
             direct->replaced = id;
         } else {
-            out.push_back({id, s.name, true, true, s.caught_up, lags_.lag_ms(s, now),
-                           s.their_applied, s.detour->via});
+            out.push_back({id, s.name, true, s.caught_up, lags_.lag_ms(s, now), s.their_applied,
+                           s.detour->via});
         }
     }
     return out;
@@ -69,10 +68,7 @@ result<void> election_state::put_request(const std::string& member,
     return changes_.make(wall_ms, [&] { return changes_.write_reserved(primary_key, write); });
 }
 
-result<void> election_state::check_may_bootstrap() const {
-    if (auto joined = registration_.check_joined(); !joined) return joined;
-    return registration_.check_catalogue_readable();
-}
+result<void> election_state::check_may_bootstrap() const { return registration_.check_joined(); }
 
 std::vector<std::string> election_state::electorate() const {
     std::set<std::string> out;

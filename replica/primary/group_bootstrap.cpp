@@ -131,10 +131,7 @@ void group_bootstrap::count_consents() {
     }
     std::vector<std::string> silent = lacking(cluster_.consents, self, cluster_.electorate);
     auto is_there = [this](const std::string& name) {
-        return cluster_.is_relayed(name) ||
-               std::ranges::any_of(cluster_.links, [&](const linked_member& one) {
-                   return one.name == name && one.consents;
-               });
+        return cluster_.is_relayed(name) || cluster_.link_with(name) != nullptr;
     };
     std::vector<std::string>& away = attempt_->away;
     away.clear();
@@ -162,13 +159,9 @@ void group_bootstrap::count_consents() {
 std::string group_bootstrap::describe_lacking(const std::vector<std::string>& silent) const {
     std::string names;
     for (const std::string& name : silent) {
-        const linked_member* link = cluster_.link_with(name);
         add_quoted(names, name);
-        if (link == nullptr) {
-            if (!cluster_.is_relayed(name)) names += " (not linked)";
-        } else if (!link->consents) {
-            names += " (of an older release)";
-        }
+        if (cluster_.link_with(name) == nullptr && !cluster_.is_relayed(name))
+            names += " (not linked)";
     }
     if (attempt_->own.again) {
         return "the election is not bootstrapped again: all members that are linked have to "
@@ -177,7 +170,7 @@ std::string group_bootstrap::describe_lacking(const std::vector<std::string>& si
     }
     return "there is no primary: more than half of " + std::to_string(cluster_.electorate.size()) +
            " members have to consent, and these did not: " + names +
-           ". Start, link or upgrade them, or remove who is gone for good ('weft member remove'). "
+           ". Start or link them, or remove who is gone for good ('weft member remove'). "
            "Only if most are lost for good, begin anew (--again)";
 }
 

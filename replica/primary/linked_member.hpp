@@ -12,8 +12,7 @@ namespace weft {
 struct linked_member {
     session_id session{};
     std::string name;
-    bool elects = false;    // its release knows of elections
-    bool consents = false;  // its release can consent to the bootstrap of a group of voters
+    bool elects = false;    // false on a device, which takes no part
     bool caught_up = false; // each side has all that the other had when they met
     std::int64_t lag_ms = 0;
     version_vector applied; // as it confirmed

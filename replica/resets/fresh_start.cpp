@@ -240,8 +240,7 @@ result<void> fresh_start::note() {
 }
 
 void fresh_start::hear(const fork_message& answer) {
-    bool is_unnumbered = answer.number == 0; // by an earlier release
-    if (question_ != 0 && (is_unnumbered || answer.number == question_)) answer_ = answer;
+    if (question_ != 0 && answer.number == question_) answer_ = answer;
 }
 
 result<void> fresh_start::ask(core& c) {

@@ -76,7 +76,6 @@ std::optional<heal_refusal> rehearse_healing(const core& device, const state_ima
     auto copy = std::make_unique<core>(std::move(options), 1);
     copy->basics.step.wall_ms = wall_ms;
     copy->start({.id = who.id}, {}, device.basics.step.now);
-    copy->data.changes.write_moments(true);
     (void)copy->data.history.start_afresh(state_image(given), who);
     const rejoin_replay::outcome done = copy->data.rejoin_replay.write_own(all, wall_ms);
     if (!all.refused.empty())

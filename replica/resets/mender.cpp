@@ -130,11 +130,7 @@ std::optional<fresh_start::order> mender::find_work(core& c) {
             not_before_ = engine_.now().after_ms(mender_retry_ms);
             continue;
         }
-        if ((s.greeting.features & feature_forks) != 0)
-            return fresh_start::order{id, {s.name}, reset_kind::own_fork};
-        dot first{c.data.ids.forked(), c.data.ids.doubted_from(c.data.ids.forked()).value_or(0)};
-        leave_to_operator(c, s, "its release cannot compare two histories: upgrade weft there",
-                          c.data.ids.may_have_left(first, s.name));
+        return fresh_start::order{id, {s.name}, reset_kind::own_fork};
     }
     return healing_.find_work(c, has_set_aside());
 }
@@ -199,10 +195,6 @@ result<fresh_start::order> mender::order_for(core& c, reset_options asked) const
         if (!s.open || (s.name != asked.from && !asked.from.empty())) continue;
         if (s.detour && each != c.links.detours.session_with({s.name, detour_purpose::call}))
             continue;
-        if ((s.greeting.features & feature_forks) == 0) {
-            return fail(errc::incompatible, "the release of '" + asked.from +
-                                                "' cannot compare two histories: upgrade it first");
-        }
         asked.from = s.name;
         return fresh_start::order{s.id, std::move(asked),
                                   is_device ? reset_kind::given_up : reset_kind::ordered};

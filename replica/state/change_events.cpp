@@ -201,7 +201,7 @@ bool subscriber::wants(const object_changes& some) const {
                        [this](const object_change& o) { return filter.matches(o.key); });
 }
 
-void subscriber::tell(const change_event& what) const {
+void subscriber::notify(const change_event& what) const {
     auto asked_for = [this](const object_change& o) { return filter.matches(o.key); };
     if (std::all_of(what.objects.begin(), what.objects.end(), asked_for)) return callback(what);
     std::vector<object_change> some;

@@ -158,11 +158,6 @@ public:
     // The conflict at a place of a state, whether this index knows it or not.
     [[nodiscard]] std::optional<open_conflict>
     conflict_at(const keyspace& state, std::span<const std::string_view> path, type_id type) const;
-    // The name that conflict_at had in 0.2.0.
-    [[nodiscard]] std::optional<open_conflict>
-    look(const keyspace& state, std::span<const std::string_view> path, type_id type) const {
-        return conflict_at(state, path, type);
-    }
     // The conflict as people are shown it, and as they settle it. For a clash each type has a digest of its
     // content, because that may change while the types stay. Costs a pass over these objects.
     [[nodiscard]] static open_conflict shown(const keyspace& state, open_conflict one);

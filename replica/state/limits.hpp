@@ -49,7 +49,7 @@ inline constexpr std::uint64_t attachment_disk_reserve_bytes = 256U << 20U;
 inline constexpr std::uint64_t attachment_inodes_reserve = 10'000;
 // Parts that are asked for on one link at a time.
 inline constexpr std::size_t parts_asked_wide_max = 128;
-// The same if the peer runs 0.4.0, and for the proof that a peer has its files.
+// The same, for the proof that a peer has its files.
 inline constexpr std::size_t parts_asked_max = 16;
 // A member takes about the bytes of so many full parts from all its devices at a time.
 inline constexpr std::size_t parts_from_devices_max = 64;

@@ -110,10 +110,7 @@ result<void> apply_run(state_image& to, const run_header& header, const shared_b
     return {};
 }
 
-bytes encode(const image_header& header, image_format format) {
-    bool whole = format == image_format::whole_vectors;
-    std::map<replica_id, version_vector> dependencies;
-    if (whole) dependencies = header.dependencies.all();
+bytes encode(const image_header& header) {
     byte_writer out;
     out.text(header.cluster);
     out.u64(static_cast<std::uint64_t>(header.at));
@@ -129,9 +126,8 @@ bytes encode(const image_header& header, image_format format) {
         out.text(o.who.member);
         out.text(o.who.region);
         out.u64(static_cast<std::uint64_t>(o.who.predecessor));
-        if (whole) encode_vector(out, dependencies[o.id]);
     }
-    if (!whole) encode(out, vector_chain(header.dependencies).links());
+    encode(out, vector_chain(header.dependencies).links());
     encode_vector(out, header.floor);
     return out.take();
 }

@@ -41,16 +41,13 @@ struct image_header {
 // How a header is written. 1 states the dependencies of each replica id whole, so it grows with the square of
 // the ids; 2 only their differences.
 enum class image_format : std::uint8_t { whole_vectors = 1, differences = 2 };
-// What is written when all members can read it.
+// What is written.
 inline constexpr image_format newest_image_format = image_format::differences;
-// The format level of members that read it: base/format_level.hpp.
-constexpr std::uint32_t level_of(image_format format) { return static_cast<std::uint32_t>(format); }
 
 // A state that stays as it was while the replica goes on.
 struct state_image {
     image_header header;
     keyspace objects;
-    image_format format = newest_image_format; // to be written in
 };
 
 // Selects keys. An empty function selects all.
@@ -71,7 +68,7 @@ void apply_change(state_image& to, replica_id origin, const change_view& change,
 [[nodiscard]] error too_many_origins();
 
 // The header as bytes, in that format.
-[[nodiscard]] bytes encode(const image_header& header, image_format format);
+[[nodiscard]] bytes encode(const image_header& header);
 // Reads what `encode` wrote in that format. Other bytes give an error.
 [[nodiscard]] result<image_header> decode_image_header(byte_view data, image_format format);
 

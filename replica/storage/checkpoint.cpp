@@ -26,7 +26,7 @@ bytes first_record_of(const checkpoint& content, const block_store::file_list& f
     out.text(as_text(content.removals));
     out.varint(files.size());
     for (const auto& one : files) out.u64(one->number());
-    out.raw(encode(content.image.header, newest_image_format));
+    out.raw(encode(content.image.header));
     return out.take();
 }
 

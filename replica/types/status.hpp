@@ -67,7 +67,7 @@ struct link_progress {
     // What the link delivered in the last seconds in which data waited for it; 0 if that is not known.
     double bytes_per_s = 0;
     std::optional<std::int64_t> remaining_ms; // at that rate; nothing if it is not known
-    bool pieces = false; // false with an older release: then no rate is measured
+    bool pieces = false; // whether the link cuts frames into pieces; else no rate is measured
 };
 
 // The bytes of all links with one member, in both directions, without the headers of TCP, IP and TLS. Days
@@ -232,17 +232,14 @@ struct cluster_status {
     std::uint64_t id = 0;
     plan_shape shape;
     std::vector<member_status> members; // by name; empty before anybody joined, or a plan was set
-    std::vector<std::string> older_members = {}; // as in replica_status
     // The links over which changes pass now, by the names of their ends in order. They need not be planned.
     std::vector<planned_link> open_links = {};
     // Whether `open_links` has the links between others. A partial or metered member usually lacks them.
     bool knows_links = false;
-    // Whether every member that is gone is `away`. False while a member of `unmapped` is reached, and on a
-    // metered member that has not asked its neighbour lately (replica::ask_cluster).
+    // Whether every member that is gone is `away`. False on a metered member that has not asked its neighbour
+    // lately (replica::ask_cluster).
     bool knows_reach = false;
-    // Reached members whose release does not say with whom they are linked.
-    std::vector<std::string> unmapped = {};
-    // The members of older releases, while `shape.root` is tree_root::waits.
+    // The members that last ran a release before 0.6.0, while `shape.root` is tree_root::waits.
     std::vector<std::string> root_waits_for = {};
 };
 
@@ -301,8 +298,6 @@ struct presence_status {
     std::uint64_t messages_published = 0;
     std::uint64_t messages_received = 0;
     std::uint64_t messages_dropped = 0; // before a slow link had them
-    // Members whose release knows neither presence nor messages: they get none, and pass none on.
-    std::vector<std::string> older_members;
 };
 
 // An index, as this member keeps it.
@@ -373,9 +368,6 @@ struct replica_status {
     std::uint64_t rules_version = 0; // 0: there are none
     std::uint64_t audit_bytes = 0;
     std::vector<peer_status> peers;
-    // Members whose release cannot read all that this release writes. New types of values cannot be used
-    // until these members are upgraded or removed. They need not be in the list of members.
-    std::vector<std::string> older_members;
     std::string area;  // that this status is of; empty for the common one
     area_totals areas; // in the status of the common area
     presence_status presence;
@@ -404,7 +396,6 @@ struct replica_status {
     // By name: the listed members that are relayed, and those that are away and not in `peers`. It lacks
     // those that are only relayed by the plan.
     std::vector<distant_member> distant = {};
-    std::vector<std::string> unmapped = {}; // as in cluster_status; empty if all members are linked
     // By name: the members that have other conflict rules, and so may read other values. It covers those that
     // are linked or relayed, and senders of bundles; in an area only linked ones. See also `devices`.
     std::vector<std::string> other_rules = {};

@@ -119,8 +119,6 @@ enum class subscription_id : std::uint64_t {};
 
 // What a subscription begins with: the next change, or the present state.
 enum class start_with : std::uint8_t { changes, state };
-// The name that start_with had in 0.2.0.
-using told_first = start_with;
 
 // What is subscribed: one key, or all keys with a prefix.
 struct subscription_filter {
@@ -142,9 +140,7 @@ struct subscriber {
     // Whether the filter matches any of them.
     [[nodiscard]] bool wants(const object_changes& some) const;
     // Calls back with the operations that the filter matches. Usually all match, and then no copy is made.
-    void notify(const change_event& what) const { tell(what); }
-    // The name that `notify` had in 0.2.0.
-    void tell(const change_event& what) const;
+    void notify(const change_event& what) const;
 };
 
 } // namespace weft

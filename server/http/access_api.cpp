@@ -32,7 +32,7 @@ result<grant> api::admit(std::string_view authorization) const {
 
 void api::tokens(const http_request& request, const reply_function& reply) {
     auto listing = [this] {
-        auto all = node_.tokens();
+        auto all = node_.access_tokens();
         if (!all) return refusal(all.error());
         json::array out;
         for (const auto& [hash, one] : *all) {

@@ -445,7 +445,7 @@ http_response api::object_at(const http_request& request) const {
                                {"value", json_of(*inner)}});
     std::optional<json::object> out;
     std::optional<http_response> refused;
-    auto read = to->at.look([&](const state_view& now, std::span<const std::string_view> path) {
+    auto read = to->at.inspect([&](const state_view& now, std::span<const std::string_view> path) {
         const keyspace& state = now.objects;
         if (to->is_value) {
             auto element = content_of_list(now, path).at(*to->position);

@@ -76,7 +76,7 @@ json::object json_of(const backup_request& asked) {
                      {"name", asked.options.name},
                      {"codec", to_string(asked.options.packed)},
                      {"store", json_of(asked.options.store)}};
-    if (asked.new_archive) out["new_archive"] = true; // which a node of release 0.1.0 does not know
+    if (asked.new_archive) out["new_archive"] = true;
     return out;
 }
 
@@ -122,7 +122,6 @@ json::object json_of(const revert_request& asked) {
                      {"archive", asked.archive},
                      {"store", json_of(asked.store)},
                      {"dry_run", asked.dry_run}};
-    // Which a node of release 0.1.0 does not know.
     if (!asked.change.empty()) out["change"] = asked.change;
     if (asked.deleted) out["deleted"] = true;
     if (!asked.since.empty()) out["since"] = asked.since;

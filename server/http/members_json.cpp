@@ -63,7 +63,7 @@ json::object json_of(const plan_shape& shape) {
                      {"fan_out", shape.fan_out},          {"redundancy", shape.redundancy},
                      {"inside", to_string(shape.inside)}, {"between", to_string(shape.between)},
                      {"links", std::move(links)}};
-    if (shape.search) out["search"] = true; // nodes of 0.5.0 refuse the field
+    if (shape.search) out["search"] = true;
     return out;
 }
 
@@ -95,19 +95,18 @@ json::object json_of(const cluster_status& now) {
         if (!m.other_urls.empty())
             members.back().as_object()["other_urls"] = json::value_from(m.other_urls);
     }
-    json::array older(now.older_members.begin(), now.older_members.end());
     json::array open;
     for (const planned_link& one : now.open_links)
         open.push_back(json::array{one.dialer, one.acceptor});
     json::object out{{"cluster_id", to_string(replica_id{now.id})},
                      {"plan", json_of(now.shape)},
                      {"members", std::move(members)},
-                     {"older_members", std::move(older)},
+                     {"older_members", json::array()},
                      {"open_links", std::move(open)},
                      {"knows_links", now.knows_links},
                      {"knows_reach", now.knows_reach},
-                     {"unmapped", json::array(now.unmapped.begin(), now.unmapped.end())}};
-    if (now.shape.search) { // the commands of 0.5.0 refuse a plan with that field
+                     {"unmapped", json::array()}};
+    if (now.shape.search) { // the answer has it beside the plan
         out["plan"].as_object().erase("search");
         out["search"] = true;
     }
@@ -136,26 +135,17 @@ result<cluster_status> read_cluster(const json::value& answer) {
             m.other_urls = json::value_to<std::vector<std::string>>(*more);
         m.region = json::value_to<std::string>(one.at("region"));
         m.cost = one.at("cost").to_number<std::uint32_t>();
-        if (const json::value* votes =
-                one.as_object().if_contains("votes")) { // a newer node says it
-            m.votes = votes->as_bool();
-            m.observer = one.at("observer").as_bool();
-            m.priority = one.at("priority").to_number<std::uint32_t>();
-            m.http = json::value_to<std::string>(one.at("http"));
-        }
-        if (const json::value* metered = one.as_object().if_contains("metered"))
-            m.metered = metered->as_bool();
-        if (const json::value* partial =
-                one.as_object().if_contains("partial")) { // 0.1.0 does not say it
-            m.partial = partial->as_bool();
-            m.depends_on = json::value_to<std::string>(one.at("depends_on"));
-        }
-        if (const json::value* via = one.as_object().if_contains("via")) { // 0.5.0 does not say it
-            m.via = json::value_to<std::string>(*via);
-            m.stopped = one.at("stopped").as_bool();
-            for (lag_level level : {lag_level::warning, lag_level::critical}) {
-                if (json::value_to<std::string>(one.at("lag")) == to_string(level)) m.lag = level;
-            }
+        m.votes = one.at("votes").as_bool();
+        m.observer = one.at("observer").as_bool();
+        m.priority = one.at("priority").to_number<std::uint32_t>();
+        m.http = json::value_to<std::string>(one.at("http"));
+        m.metered = one.at("metered").as_bool();
+        m.partial = one.at("partial").as_bool();
+        m.depends_on = json::value_to<std::string>(one.at("depends_on"));
+        m.via = json::value_to<std::string>(one.at("via"));
+        m.stopped = one.at("stopped").as_bool();
+        for (lag_level level : {lag_level::warning, lag_level::critical}) {
+            if (json::value_to<std::string>(one.at("lag")) == to_string(level)) m.lag = level;
         }
         for (member_state state : states) {
             if (json::value_to<std::string>(one.at("state")) == to_string(state)) m.state = state;
@@ -170,10 +160,6 @@ result<cluster_status> read_cluster(const json::value& answer) {
         m.relays = one.at("role") == "relay";
         out.members.push_back(std::move(m));
     }
-    if (const json::value* older = answer.as_object().if_contains("older_members")) {
-        for (const json::value& name : older->as_array())
-            out.older_members.push_back(json::value_to<std::string>(name));
-    }
     out.shape.search = answer.as_object().contains("search");
     if (const json::value* waits = answer.as_object().if_contains("root_waits_for")) {
         out.root_waits_for = json::value_to<std::vector<std::string>>(*waits);
@@ -181,12 +167,10 @@ result<cluster_status> read_cluster(const json::value& answer) {
     } else if (out.shape.has_root()) {
         out.shape.root = tree_root::ignored;
     }
-    if (const json::value* open = answer.as_object().if_contains("open_links")) {
-        if (auto read = links(out.open_links)(*open); !read) return fail(read.error());
-        out.knows_links = answer.at("knows_links").as_bool();
-        out.knows_reach = answer.at("knows_reach").as_bool();
-        out.unmapped = json::value_to<std::vector<std::string>>(answer.at("unmapped"));
-    }
+    if (auto read = links(out.open_links)(answer.at("open_links")); !read)
+        return fail(read.error());
+    out.knows_links = answer.at("knows_links").as_bool();
+    out.knows_reach = answer.at("knows_reach").as_bool();
     return out;
 }
 

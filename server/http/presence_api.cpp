@@ -112,12 +112,11 @@ result<scoped_subscription> watch_messages(replica& area, const http_request& re
 }
 
 json::object json_of(const presence_status& status) {
-    return {
-        {"members", status.members},
-        {"messages_published", status.messages_published},
-        {"messages_received", status.messages_received},
-        {"messages_dropped", status.messages_dropped},
-        {"older_members", json::array(status.older_members.begin(), status.older_members.end())}};
+    return {{"members", status.members},
+            {"messages_published", status.messages_published},
+            {"messages_received", status.messages_received},
+            {"messages_dropped", status.messages_dropped},
+            {"older_members", json::array()}};
 }
 
 } // namespace weft

@@ -24,8 +24,7 @@ function sortLinks(members, planned, cluster) {
     const key = ends => JSON.stringify([...ends].sort());
     const open = cluster?.open_links ?? [];
     const works = new Set(open.map(key));
-    const reports = one => one.self || (cluster.knows_links && (one.via || one.link?.state === "active") &&
-        !cluster.unmapped.includes(one.name));
+    const reports = one => one.self || (cluster.knows_links && (one.via || one.link?.state === "active") );
     const isDrawn = ends => ends.every(end => byName.has(end)) &&
         !(ends.some(end => byName.get(end).self) && ends.some(end => byName.get(end).link));
     const others = planned.filter(ends => isDrawn(ends) && !works.has(key(ends)));

@@ -156,8 +156,7 @@ void redis_database::put_expiring(std::string_view key, value content, std::int6
 
 bool redis_database::is_only_writer() const {
     auto now = area_->status();
-    return now && now->older_members.empty() &&
-           std::ranges::all_of(now->vector.entries(), [&](const auto& one) {
+    return now && std::ranges::all_of(now->vector.entries(), [&](const auto& one) {
                return one.replica == now->id || one.replica == now->predecessor;
            });
 }

@@ -90,7 +90,7 @@ public:
     void tidy(std::string_view key);
     void expire_at(std::string_view key, std::int64_t moment_ms); // never_ms: it stays
 
-    // Whether this member has made all changes of the area, and no member of an earlier release is known.
+    // Whether this member has made all changes of the area.
     [[nodiscard]] bool is_only_writer() const;
     [[nodiscard]] transaction& change();
     // Throws refused_write.

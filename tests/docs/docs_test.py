@@ -119,7 +119,6 @@ class Limits(unittest.TestCase):
                                               "inline constexpr std::size_t body_bytes_max = 2U << 20U; // a request\n"
                                               "// Of a function.\nconstexpr int twice(int n) { return 2 * n; }\n"
                                               "inline constexpr std::size_t keys_max = 7;\n"
-                                              "// The name that body_bytes_max had in 0.2.0.\n"
                                               "inline constexpr std::size_t old_bytes = body_bytes_max;\n")
         self.assertEqual(self.limits(root, "--check").returncode, 1)
         self.assertEqual(self.limits(root).returncode, 0)

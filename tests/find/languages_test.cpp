@@ -39,9 +39,9 @@ struct atlas {
         for (int number = 0; const char* name : names)
             a->collection<town>("t:").put("t:" + std::to_string(number++), {name}).value();
     }
-    [[nodiscard]] std::string pages(const ordering<town>& by, std::string cursor = {}) const {
+    [[nodiscard]] std::string pages(const ordering<town>& by) const {
         std::string out;
-        for (result_page<town> page{{std::move(cursor), true}, {}}; page.has_more;) {
+        for (result_page<town> page{{"", true}, {}}; page.has_more;) {
             page = a->collection<town>("t:").page(by, first(1), start_after(page.cursor)).value();
             for (const auto& [key, one] : page.rows) out += one.name + ' ';
         }
@@ -91,12 +91,14 @@ BOOST_AUTO_TEST_CASE(a_locale_gives_its_order_or_is_refused) {
         BOOST_TEST((german.error().code == errc::invalid_argument));
 }
 
-BOOST_AUTO_TEST_CASE(a_list_that_began_in_0_5_goes_on_in_its_order) {
+BOOST_AUTO_TEST_CASE(a_cursor_of_another_folding_is_refused) {
     add({"L'Aquila", "Lyon", "L’Aquila", "Metz"});
     const auto by = order_by(&town::name).folded();
     BOOST_TEST(pages(by) == "L'Aquila L’Aquila Lyon Metz ");
     // What 0.5.0 gives for its first page.
-    BOOST_TEST(pages(by, "0b036c27617175696c61000003743a304835a852") == "Lyon L’Aquila Metz ");
+    const auto refused = a->collection<town>("t:").page(
+        by, first(1), start_after("0b036c27617175696c61000003743a304835a852"));
+    BOOST_TEST((refused.error().code == errc::invalid_argument));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

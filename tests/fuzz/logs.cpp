@@ -115,7 +115,11 @@ void snapshot(byte_view data) {
         auto format =
             part == std::byte{1} ? image_format::whole_vectors : image_format::differences;
         auto header = decode_image_header(data, format);
-        if (header) WEFT_CHECK(equal(encode(*header, format), data));
+        if (!header) return;
+        const bytes again = encode(*header);
+        WEFT_CHECK(format == newest_image_format
+                       ? equal(again, data)
+                       : decode_image_header(again, newest_image_format) == *header);
         return;
     } else {
         (void)read_image_chunk(data, load(state));

@@ -4,6 +4,7 @@
 #include "replica/state/change_codec.hpp"
 #include "replica/state/digest_ranges.hpp"
 #include "tests/fuzz/targets.hpp"
+#include "tests/hello.hpp"
 #include "tests/sim/cluster.hpp"
 #include "transport/message.hpp"
 
@@ -36,12 +37,9 @@ const bytes& good_state() {
 }
 
 hello_message greeting(replica_id id, std::uint64_t nonce) {
-    hello_message out;
-    out.cluster = "weft";
-    out.id = id;
-    out.name = "x";
+    hello_message out = tests::hello_of("x", id);
     out.process_nonce = nonce;
-    out.features = feature_checks | feature_presence;
+    out.features |= feature_checks | feature_presence;
     return out;
 }
 

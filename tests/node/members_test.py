@@ -2,48 +2,16 @@
 """Who counts as a member, and a node that starts empty: real processes, as in node_test.py.
 
 usage: tests/node/members_test.py PATH_TO_WEFT [unittest arguments]"""
-import http.server
 import json
 import os
 import re
 import signal
 import socket
-import threading
 
-from program import DATA, DONE, Case, Node, eventually, main, run
+from program import DATA, Case, Node, eventually, main
 
 
 class Shown(Case):
-    def test_each_member_that_holds_new_types_back_has_a_line(self):
-        a = Node(self, "a")
-
-        class Older(http.server.BaseHTTPRequestHandler):
-            protocol_version = "HTTP/1.1"
-
-            def do_GET(self):
-                status, answer = a.http("GET", self.path)
-                if self.path == "/v1/members":
-                    answer["older_members"] = ["lima", "rome"]
-                body = json.dumps(answer).encode()
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, *_):
-                pass
-        stand_in = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Older)
-        stand_in.daemon_threads = True
-        threading.Thread(target=stand_in.serve_forever, daemon=True).start()
-        self.addCleanup(stand_in.server_close)
-        self.addCleanup(stand_in.shutdown)
-        shown = run("members", "--url", f"http://127.0.0.1:{stand_in.server_port}")
-        self.assertEqual(shown.returncode, DONE, shown.err)
-        before, *lines = shown.out.splitlines()[-3:]
-        self.assertEqual(before, "", shown.out)
-        self.assertRegex(lines[0], "^WARNING: .*'lima'")
-        self.assertRegex(lines[1], "^WARNING: .*'rome'")
-
     def test_an_address_that_the_machine_does_not_have_is_no_healthy_one(self):
         a = Node(self, "a", "--insecure-listen", listen="tcp://198.51.100.7:0")  # RFC 5737: nobody's
         self.assertRegex(a.do("status"), re.escape(a.url) + " .this machine does not have that address now")

@@ -22,6 +22,28 @@ struct joining_laptop : sim::story {
 
 BOOST_FIXTURE_TEST_SUITE(waits, joining_laptop)
 
+BOOST_AUTO_TEST_CASE(a_wait_by_name_lasts_until_an_address_has_said_its_name) {
+    sim::host& shop = add("shop", {"office"});
+    for (sim::host* one : {&shop, &laptop}) {
+        start(*one);
+        (*one)->when_peer("office", peer_wait::until_it_gave_all, 300, keep_answer());
+        const error why = awaited().error();
+        BOOST_TEST((why.code == errc::timed_out));
+        BOOST_TEST(why.detail.find("known: sim:office") != std::string::npos, why.detail);
+
+        (*one)->when_peer("office", peer_wait::until_it_gave_all, 30'000, keep_answer());
+        run_ms(1'000);
+        BOOST_TEST(!answer.has_value());
+        start(office);
+        must(awaited());
+        run_ms(10'000);
+        (*one)->when_peer("nobody", peer_wait::until_it_gave_all, 30'000, keep_answer());
+        BOOST_TEST((awaited().error().code == errc::not_found));
+        must(one->stop());
+        must(office.stop());
+    }
+}
+
 BOOST_AUTO_TEST_CASE(the_first_state_is_awaited_until_it_is_here) {
     start(laptop);
     laptop->when_synced("", 300, keep_answer());

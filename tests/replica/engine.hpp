@@ -2,6 +2,7 @@
 #include "replica/api/transaction.hpp"
 #include "replica/core.hpp"
 #include "replica/state/change_codec.hpp"
+#include "tests/hello.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -12,22 +13,6 @@ namespace weft::tests {
 
 inline constexpr std::uint64_t wall_ms = 1'800'000'000'000;
 inline constexpr session_id wire{1};
-
-inline hello_message hello_of(const std::string& name, replica_id id) {
-    hello_message hello;
-    hello.cluster = "weft";
-    hello.id = id;
-    hello.name = name;
-    hello.process_nonce = 77;
-    return hello;
-}
-
-// The Hello of a member that says what it reads. Only among such members is a list of members written.
-inline hello_message recent_hello_of(const std::string& name, replica_id id) {
-    hello_message hello = hello_of(name, id);
-    hello.formats = {{name, format_level, 1}};
-    return hello;
-}
 
 struct engine {
     std::unique_ptr<core> owned; // null if the test has the core

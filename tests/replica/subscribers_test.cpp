@@ -31,7 +31,7 @@ change_event change_of(std::vector<std::string> keys) {
 std::vector<std::string> hear(step_context& step, std::vector<std::string>& heard) {
     heard.clear();
     for (effect& e : step.end()) {
-        if (auto* told = std::get_if<notify>(&e)) told->callback->tell(told->what);
+        if (auto* told = std::get_if<notify>(&e)) told->callback->notify(told->what);
     }
     return heard;
 }
@@ -316,7 +316,7 @@ BOOST_AUTO_TEST_CASE(subscribers_share_what_they_are_told) {
     a.happens(woken{});
     BOOST_TEST(a.decisions.unlogged_bytes() == 0U);
     for (effect& e : a.asked) {
-        if (auto* one = std::get_if<notify>(&e)) one->callback->tell(one->what);
+        if (auto* one = std::get_if<notify>(&e)) one->callback->notify(one->what);
     }
     BOOST_REQUIRE(told.size() == 3U);
     BOOST_TEST((told[0].shares(told[1]) && told[0].shares(told[2])));

@@ -105,14 +105,14 @@ BOOST_FIXTURE_TEST_CASE(a_restore_keeps_revoked_tokens_revoked, archiving_office
     for (const char* name : {"stolen", "kept"}) {
         access_token token;
         token.name = name;
-        must_be(hub->allow_token(std::string(64, name[0] == 's' ? 'a' : 'b'), token));
+        must_be(hub->allow_access_token(std::string(64, name[0] == 's' ? 'a' : 'b'), token));
     }
     std::string then = now();
     must_be(backup(hub, {.name = "monday"}));
-    must_be(hub->revoke_token("stolen"));
+    must_be(hub->revoke_access_token("stolen"));
     run_ms(3'000);
     for (const std::string& when : {then, std::string("monday")}) {
-        auto tokens = must_be(restored({.when = {when}})->tokens());
+        auto tokens = must_be(restored({.when = {when}})->access_tokens());
         BOOST_TEST((tokens.size() == 1 && tokens.begin()->second.name == "kept"));
     }
 }

@@ -453,13 +453,8 @@ void area_world::expect_refusal(std::size_t index, const std::vector<area_write>
         expected = expected || (h.is == tenure::releasing && why.code == errc::not_held) ||
                    (!h.here && why.code == errc::not_here_yet) ||
                    (part.area == 0 && why.code == errc::outdated && awaits_state) ||
-                   (part.area == 0 && why.code == errc::unreachable && !drawn_.plan) ||
                    (spends && why.code == errc::bound_exceeded);
     }
-    // The archive has no format levels, so a restored member takes its peers for older until one links.
-    auto is_linked = [](const peer_status& one) { return one.state == peer_state::active; };
-    expected = expected || (m.wiped && why.code == errc::incompatible && status &&
-                            std::ranges::none_of(status->peers, is_linked));
     if (!expected) problem(place(index, parts[0].area) + " takes no write: " + to_string(why));
 }
 

@@ -7,7 +7,7 @@
 #include <array>
 #include <deque>
 
-// A primary is enabled at several members at once, while some are away, cut off or of an older release. Every
+// A primary is enabled at several members at once, while some are away or cut off. Every
 // command gets an answer, and no two members are the primary at one time.
 namespace weft::sim {
 namespace {
@@ -17,18 +17,6 @@ constexpr auto worlds = [] {
     for (std::size_t i = 0; i < out.size(); ++i) out[i] = i + 1;
     return out;
 }();
-
-// A member that once heard of another one, whose release reads only the oldest formats.
-void remember_older(host& at, const std::string& older) {
-    sim_timeline all;
-    sim_time time(all, 0, 0);
-    sim_loop run(all, time);
-    sim_disk files(at.directory(), run, time, [] { return 0; });
-    auto who = load_identity(files);
-    BOOST_REQUIRE((who && *who));
-    (*who)->formats.push_back({older, 1, 1});
-    BOOST_REQUIRE(store_identity(files, **who));
-}
 
 struct initiators : electing {
     using electing::electing;
@@ -94,14 +82,6 @@ BOOST_DATA_TEST_CASE(never_two_primaries_wherever_they_are_enabled,
         }
     }
     s.run_ms(s.random.between(0, 20'000));
-    bool older = s.random.chance(0.15);
-    if (older) {
-        host& one = s.at(names.back());
-        BOOST_REQUIRE(one.stop());
-        remember_older(one, "old");
-        s.start(one);
-        s.run_ms(5'000); // the others learn it
-    }
     for (const std::string& name : names) { // some are away, or start again just now
         if (!s.random.chance(0.2)) continue;
         s.at(name).kill(s.random.chance(0.5));
@@ -132,10 +112,7 @@ BOOST_DATA_TEST_CASE(never_two_primaries_wherever_they_are_enabled,
         if (!s.at(name).up()) s.start(s.at(name));
     }
     s.watch_ms(20'000);
-    if (older) {
-        BOOST_TEST(s.successes() == 0U);
-        BOOST_TEST(s.primaries().empty());
-    } else if (s.primaries().empty()) { // now that all are there, it works
+    if (s.primaries().empty()) { // now that all are there, it works
         auto& last = s.ask(s.at(names.front()));
         s.watch_ms(26'000);
         BOOST_REQUIRE(last.answer.has_value());

@@ -52,9 +52,9 @@ BOOST_AUTO_TEST_CASE(when_the_primary_dies_the_next_one_follows_at_once) {
     // Who is no voter any more, or was away, knows it too.
     s.start(s.at("a"));
     s.wait_until([&] { return s.at("a")->primary().name == next.name(); }, 10'000);
-    BOOST_TEST(!s.at("a")->check_token(token).has_value());
-    BOOST_TEST((s.at("a")->check_token(token).error().code == errc::stale_token));
-    BOOST_TEST(s.at("a")->check_token(now.token).has_value());
+    BOOST_TEST(!s.at("a")->check_fencing_token(token).has_value());
+    BOOST_TEST((s.at("a")->check_fencing_token(token).error().code == errc::stale_token));
+    BOOST_TEST(s.at("a")->check_fencing_token(now.token).has_value());
     s.expect_equal();
 }
 
@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_was_frozen_is_refused_by_who_remembers_token
     s.run_ms(100);
     BOOST_TEST(!s.write_register(old, "a"));
     BOOST_TEST(!s.at("a")->primary().here);
-    BOOST_TEST(!s.at("a")->check_token(old).has_value());
+    BOOST_TEST(!s.at("a")->check_fencing_token(old).has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_clock_that_jumps_keeps_nobody_from_following) { // Redis 14161

@@ -3,6 +3,7 @@
 #include "simulator/disk.hpp"
 #include "simulator/host.hpp"
 #include "simulator/time.hpp"
+#include "tests/hello.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -95,11 +96,8 @@ BOOST_AUTO_TEST_CASE(over_the_budget_the_longest_queue_goes_and_its_peer_is_told
     };
     for (std::uint64_t n = 1; n <= 3; ++n) {
         peers.push_back(&links.connect());
-        hello_message hello;
-        hello.protocol_min = hello.protocol_max = 1;
+        hello_message hello = tests::hello_of("p" + std::to_string(n), replica_id{n});
         hello.cluster = options.cluster;
-        hello.id = replica_id{n};
-        hello.name = "p" + std::to_string(n);
         hello.process_nonce = n;
         says(*peers.back(), hello);
     }

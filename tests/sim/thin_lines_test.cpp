@@ -1,4 +1,5 @@
 #include "tests/sanitized.hpp"
+#include "tests/sim/editing_proxy.hpp"
 #include "tests/sim/story.hpp"
 #include "transport/message.hpp"
 #include "transport/pieces/piece_frame.hpp"
@@ -65,42 +66,6 @@ struct thin_line : story {
     host& gateway = add("gateway", {"office"});
     std::map<std::string, std::size_t> sent_by;
     std::size_t piece_frames = 0;
-};
-
-// Stands at sim:proxy before the office, and lets `edit` change each frame of the newest link.
-class editing_proxy {
-public:
-    editing_proxy(story& in, std::function<void(bytes&)> edit)
-        : time_(in.timeline(), 0, 0), run_(in.timeline(), time_),
-          net_(in.network().make_transport("proxy", run_)), edit_(std::move(edit)) {
-        auto on_link = [this](std::unique_ptr<link> fresh) {
-            far_.reset();
-            near_ = std::move(fresh);
-            net_->dial("sim:office", 5'000, [this](result<std::unique_ptr<link>> made) {
-                far_ = std::move(made.value());
-                pass(*near_, *far_);
-                pass(*far_, *near_);
-            });
-        };
-        listener_ = net_->listen("sim:proxy", on_link).value();
-    }
-
-private:
-    void pass(link& from, link& to) {
-        auto on_frame = [this, &to](bytes body) {
-            edit_(body);
-            to.send(std::move(body));
-        };
-        from.start({on_frame, {}, [&to](const error&) { to.close(); }});
-    }
-
-    sim_time time_;
-    sim_loop run_;
-    std::unique_ptr<transport> net_;
-    std::function<void(bytes&)> edit_;
-    std::unique_ptr<listener> listener_;
-    std::unique_ptr<link> near_;
-    std::unique_ptr<link> far_;
 };
 
 } // namespace
@@ -314,33 +279,10 @@ BOOST_AUTO_TEST_CASE(the_window_follows_a_line_that_changes) {
     BOOST_TEST(s.ms_until(s.office, "", "slow") <= 2'000);
 }
 
-BOOST_AUTO_TEST_CASE(a_member_that_does_not_announce_pieces_gets_none) {
-    thin_line s(1'000, 5);
-    editing_proxy older(s, [](bytes& body) {
-        auto what = decode_message(shared_bytes(body));
-        auto* hello = what ? std::get_if<hello_message>(&*what) : nullptr;
-        if (hello == nullptr) return;
-        hello->features &= ~feature_pieces;
-        body = encode_message(*hello);
-    });
-    s.gateway.options().peers = {"sim:proxy"};
-    s.gateway.options().rate_bytes_per_s = 20'000;
-    s.link({"", "site"});
-    for (std::string area : {"", "site"}) {
-        s.put(s.gateway, area, "up", 500'000);
-        s.put(s.office, area, "down", 500'000);
-        s.ms_until(s.office, area, "up");
-        s.ms_until(s.gateway, area, "down");
-    }
-    BOOST_TEST(s.piece_frames == 0U);
-    BOOST_TEST(!s.gateway->status()->links.at(0).pieces);
-    BOOST_TEST(reported(s.gateway, "link.no_pieces"));
-}
-
 BOOST_AUTO_TEST_CASE(a_damaged_piece_closes_its_link_and_changes_no_state) {
     thin_line s(100, 5);
     bool damaged = false;
-    editing_proxy faulty(s, [&](bytes& body) {
+    editing_proxy faulty(s, "sim:office", [&](bytes& body) {
         if (is_piece_frame(body) && body.size() > 1'000 && !std::exchange(damaged, true))
             body.back() ^= std::byte{1};
     });

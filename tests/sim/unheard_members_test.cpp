@@ -29,6 +29,45 @@ BOOST_FIXTURE_TEST_CASE(a_write_beside_an_unmet_peer_carries_its_expiry, archivi
     }
 }
 
+namespace {
+
+void write_newer_types(host& at) {
+    for (const char* area : {"", "site"}) {
+        must_be(at->area(area).text("note").append("text"));
+        must_be(at->area(area).list<std::string>("steps").push_back("first"));
+        must_be(at->area(area).untyped("steps").expire_at(static_cast<std::int64_t>(at->wall_ms()) +
+                                                          600'000));
+    }
+}
+
+} // namespace
+
+BOOST_FIXTURE_TEST_CASE(a_member_whose_only_peer_never_answered_writes_all_types,
+                        archiving_office) {
+    host& shop = open("shop", {"spare"});
+    write_newer_types(shop);
+    host& spare = open("spare", {});
+    for (const char* area : {"", "site"}) {
+        wait_until([&] { return spare->area(area).text("note").str() == "text"; });
+        BOOST_TEST(must_be(spare->area(area).list<std::string>("steps").size()) == 1U);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_restored_member_writes_all_types_before_it_links, archiving_office) {
+    host& other = join("b", "hub");
+    add_in(other, "");
+    add_in(other, "site");
+    run_ms(10'000);
+    for (host* one : {&hub, &other}) must_be(one->stop());
+    hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    must_be(restore_to(hub.directory(), {.replace = "hub"}));
+    start(hub);
+    write_newer_types(hub);
+    start(other);
+    for (const char* area : {"", "site"})
+        wait_until([&] { return other->area(area).text("note").str() == "text"; });
+}
+
 BOOST_FIXTURE_TEST_CASE(a_restored_member_names_whom_a_majority_lacks, archiving_office) {
     const std::array others{&join("b", "hub"), &join("c", "hub")};
     add_in(hub, "site");

@@ -509,26 +509,6 @@ BOOST_AUTO_TEST_CASE(a_directory_that_was_put_back_loses_no_change) {
     s.expect_same_digest(s.hub);
 }
 
-BOOST_AUTO_TEST_CASE(nobody_may_write_while_a_member_knows_no_devices) {
-    writer_story s;
-    auto state_level = [&](std::uint32_t level, std::uint64_t version) {
-        for (host* one : {&s.hub, &s.other}) {
-            (*one)->engine().with_core([&](core& c) {
-                (void)c.basics.formats.learn(std::vector<member_format>{{"old", level, version}});
-            });
-        }
-        s.run_ms(1'500);
-    };
-    state_level(moments_level, 1);
-    BOOST_TEST(s.hub->add_device("second", {{.write = {"a"}}}).error().detail.find("'old'") !=
-               std::string::npos);
-    BOOST_TEST(s.hub->add_device("reader", {{.read = {"a"}}}).has_value());
-    s.add_in(s.tab, "a");
-    s.expect_wait(errc::incompatible, "Upgrade it");
-    state_level(devices_level, 2);
-    s.expect_confirmed(1);
-}
-
 // ---- made-up runs
 
 BOOST_AUTO_TEST_CASE(a_reset_of_increments_to_come_is_not_admitted) {

@@ -104,21 +104,20 @@ BOOST_AUTO_TEST_CASE(the_record_of_an_earlier_process_is_not_followed) {
     BOOST_TEST(reached() == "bb ");
 }
 
-BOOST_AUTO_TEST_CASE(blocked_links_edges_older_members_and_lag) {
+BOOST_AUTO_TEST_CASE(blocked_links_edges_and_lag) {
     std::vector<stated_link> own = relay_links("bce");
     own[0].lag = 1;
     own[2].is_edge = true;
     map.own().state(own);
     hear('b', {relay_link('a'), {"d", 'd'}, {"f", 'f', link_state::blocked}});
-    hear('c',
-         {relay_link('a'), {"d", 'd'}, {.peer = "o", .nonce = 'o', .lag = 2, .is_older = true}});
+    hear('c', {relay_link('a'), {"d", 'd'}, {.peer = "o", .nonce = 'o', .lag = 2}});
     hear('e', {relay_link('a'), {"g", 'g'}, {"s", 's', link_state::stopped}});
     BOOST_TEST(reached() == "bb cc dc ee ge oc ");
     BOOST_TEST(reached(way_over::any_links) == "bb cc dc ee fb ge oc ");
     BOOST_TEST(reached(way_over::no_edges) == "bb cc dc ee fb oc ");
     const map_reach found = map.reach(way_over::working_links);
     BOOST_TEST((found.members.at("o").lag == 2 && found.members.at("o").hops == 2));
-    BOOST_TEST((found.older == std::set<std::string>{"o"} && found.stopped.count("s") == 1));
+    BOOST_TEST(found.stopped.count("s") == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(one_neighbour_serves_a_reader) {

@@ -32,7 +32,7 @@
 #include "replica/links/lags.cpp"
 #include "replica/links/member_reach.cpp"
 #include "replica/links/membership.cpp"
-#include "replica/links/old_members.cpp"
+#include "replica/links/format_exchange.cpp"
 #include "replica/links/own_address.cpp"
 #include "replica/links/peers.cpp"
 #include "replica/links/presence_channel.cpp"

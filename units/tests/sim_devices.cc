@@ -7,4 +7,5 @@
 #include "tests/sim/device_recovery_test.cpp"
 #include "tests/sim/devices_test.cpp"
 #include "tests/sim/lying_devices_test.cpp"
+#include "tests/sim/old_peers_test.cpp"
 #include "tests/sim/writing_devices_test.cpp"

@@ -1,12 +1,11 @@
 // A program outside weft: two replicas in DIRECTORY, one of which listens, end equal.
 // usage: app DIRECTORY
 #include "base/result.hpp" // its own
-#include "crdt/set.hpp"    // weft's, as older programs write it
+#include "crdt/set.hpp"    // weft's, as the manual of 0.6.0 includes it
 
 #include <cstdio>
-#include <weft/crdt/set.hpp>            // the same file again
-#include <weft/recovery/backup.hpp>     // where 0.1.0 had it
-#include <weft/recovery/posix_disk.hpp> // the same
+#include <weft/crdt/set.hpp> // the same file again
+#include <weft/recovery/archive/backup.hpp>
 #include <weft/weft.hpp>
 
 static result compare(const std::string& directory) {

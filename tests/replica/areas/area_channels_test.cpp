@@ -207,15 +207,16 @@ BOOST_AUTO_TEST_CASE(long_names_of_areas_give_cluster_names_that_differ) {
     BOOST_TEST((one.size() <= limits::name_bytes_max && is_utf8(one)));
 }
 
-BOOST_AUTO_TEST_CASE(a_peer_that_does_not_answer_has_compared_once_it_is_silent) {
+BOOST_AUTO_TEST_CASE(a_peer_has_compared_once_it_answers_the_question_behind_the_offers) {
     comparison_state compared;
-    compared.go_by_silence(500);
-    const instant start;
-    BOOST_CHECK(!compared.ask_about_offers(start));
-    compared.on_channel_opened(start.after_ms(400));
-    BOOST_CHECK(!compared.is_done(start.after_ms(899)));
-    compared.on_channel_opened(start.after_ms(900));
-    BOOST_CHECK(compared.is_done(start.after_ms(900)));
+    const area_comparison of_offers = compared.ask_about_offers();
+    const area_comparison later = compared.ask();
+    BOOST_TEST(!compared.is_done());
+    compared.on_answer(of_offers.number);
+    BOOST_TEST(compared.is_done());
+    BOOST_TEST(!compared.is_done(later.number));
+    compared.on_answer(later.number);
+    BOOST_TEST(compared.is_done(later.number));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(an_area_keeps_little_of_its_log_in_memory) {
 
 BOOST_AUTO_TEST_CASE(nobody_reads_half_of_a_change_in_several_areas) {
     auto gw = gateway("gw", {"a", "b"});
-    BOOST_REQUIRE(gw->wait_until_synced("a") && gw->wait_until_here("b"));
+    BOOST_REQUIRE(gw->wait_until_synced("a") && gw->wait_until_synced("b"));
     auto sum_at = [](replica& of) {
         std::int64_t sum = 0;
         auto looked = of.transact({"a", "b"}, [&](transaction& t) {

@@ -18,10 +18,9 @@ struct leaf_of_b : engine {
         lists_member("c");
         lists(writes_of(plan_shape{.kind = plan_kind::star, .hub = "b"}));
     }
-    void meets_b(std::uint64_t features) {
+    void meets_b() {
         hello_message hello = hello_of("b", replica_id{20});
-        hello.formats = {{"b", format_level, 1}};
-        hello.features = feature_areas | feature_full | features;
+        hello.features |= feature_link_map;
         opens(wire, hello);
     }
     void hears(const map_frame& frame) {
@@ -65,24 +64,15 @@ struct leaf_of_b : engine {
 
 BOOST_FIXTURE_TEST_SUITE(map_exchange_test, leaf_of_b)
 
-BOOST_AUTO_TEST_CASE(an_older_member_gets_no_frame_and_hides_who_is_behind_it) {
-    meets_b(0);
-    BOOST_TEST(frames_within(20'000).empty());
-    BOOST_TEST((state_of_c() == member_state::relayed));
-    BOOST_TEST(!decisions.cluster(now).knows_reach);
-    const replica_status status = decisions.status(now);
-    BOOST_TEST((status.unmapped == std::vector<std::string>{"b"} && status.distant.empty()));
-}
-
 BOOST_AUTO_TEST_CASE(a_member_that_the_only_neighbour_does_not_state_is_away) {
-    meets_b(feature_link_map);
+    meets_b();
     hears({.wants_records = true, .lists_all = true});
     (void)frames_within(limits::away_ms + limits::map_batch_ms);
     BOOST_TEST((state_of_c() == member_state::away));
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_record_is_asked_for_and_nobody_is_called_away_meanwhile) {
-    meets_b(feature_link_map);
+    meets_b();
     lists_member("d");
     hears({.wants_records = true,
            .own = {{0, 1, {link_with_a(), {.peer = "c", .nonce = nonce_of_c, .relays = true}}}}});
@@ -96,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_missing_record_is_asked_for_and_nobody_is_called_away_mea
 }
 
 BOOST_AUTO_TEST_CASE(an_update_that_does_not_fit_is_asked_for_whole) {
-    meets_b(feature_link_map);
+    meets_b();
     (void)frames_within(1'000);
     hears({.wants_records = true, .passed = {{"c", nonce_of_c, {4, 5, {}}}}});
     const std::vector<link_map_message> frames = sent<link_map_message>();
@@ -106,13 +96,13 @@ BOOST_AUTO_TEST_CASE(an_update_that_does_not_fit_is_asked_for_whole) {
 }
 
 BOOST_AUTO_TEST_CASE(a_process_that_was_rolled_back_continues_above_what_others_hold) {
-    meets_b(feature_link_map);
+    meets_b();
     hears({.wants_records = true, .lists_all = true, .held = {{link_with_a().nonce, 40}}});
     BOOST_TEST(decisions.common->map_exchange.map().own().number() > 40U);
 }
 
 BOOST_AUTO_TEST_CASE(a_malformed_frame_ends_the_link) {
-    meets_b(feature_link_map);
+    meets_b();
     hears({.own = {{0, 1, {{"z", 1}, {"y", 2}}}}});
     BOOST_TEST(count<close_link>() == 1U);
 }
@@ -127,21 +117,16 @@ BOOST_AUTO_TEST_CASE(unwanted_links_and_missing_members_survive_the_encoding) {
     BOOST_TEST((decode_map_frame(encode_map_frame(frame)).value() == frame));
 }
 
-BOOST_AUTO_TEST_CASE(nobody_is_searched_for_behind_an_older_member) {
-    meets_b(0);
-    BOOST_TEST(dials_of_c_within(100'000, {errc::unreachable, "no answer"}) == 0U);
-}
-
 BOOST_AUTO_TEST_CASE(a_proxy_that_refuses_the_login_holds_back_the_whole_search) {
     for (const char* name : {"c2", "c3", "c4"}) lists_member(name);
-    meets_b(feature_link_map);
+    meets_b();
     hears({.wants_records = true, .lists_all = true});
     BOOST_TEST(dials_of_c_within(20'000, {errc::unreachable, "no answer"}) >= 12U);
     BOOST_TEST(dials_of_c_within(600'000, {errc::unauthenticated, "407"}) == 3U);
 }
 
 BOOST_AUTO_TEST_CASE(a_root_waits_for_an_older_member) {
-    meets_b(0);
+    meets_b();
     auto hears_level_of_c = [this](std::uint32_t level, std::uint64_t version) {
         heartbeat_message beat;
         beat.formats = {{"c", level, version}};

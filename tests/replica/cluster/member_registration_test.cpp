@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_CASE(a_replica_enters_itself_once_somebody_joins_it) {
     const catalogue& list = a.decisions.links.membership.listed();
     a.happens(woken{});
     BOOST_TEST(!list.exists);
-    hello_message hello = recent_hello_of("b", replica_id{20});
+    hello_message hello = hello_of("b", replica_id{20});
     hello.joins = true;
     a.opens(wire, hello);
     a.happens(woken{});
@@ -26,7 +26,7 @@ BOOST_AUTO_TEST_CASE(a_replica_enters_itself_once_somebody_joins_it) {
 
 BOOST_AUTO_TEST_CASE(an_entry_is_written_again_only_when_it_changes) {
     engine a;
-    a.opens(wire, recent_hello_of("b", replica_id{20}));
+    a.opens(wire, hello_of("b", replica_id{20}));
     a.lists_member("b");
     for (std::size_t appends : {1U, 0U}) {
         a.decisions.common->member_registration.is_served_at("http://a.test:7400");
@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_wrote_before_its_start_writes_by_itself_only
     again.start({replica_id{10}}, {}, a.now);
     BOOST_TEST((again.common->member_registration.writes_from() == instant::never()),
                "it has no link");
-    hello_message hello = recent_hello_of("b", replica_id{20});
+    hello_message hello = hello_of("b", replica_id{20});
     hello.applied = {{replica_id{10}, 1, hash_of(run.view)}};
     a.opens(wire, hello, peer_id{0});
     instant from = again.common->member_registration.writes_from();
@@ -64,7 +64,7 @@ BOOST_AUTO_TEST_CASE(who_joins_writes_no_list_before_it_has_reached_its_cluster)
     BOOST_REQUIRE(!done);
     BOOST_TEST((done.error().code == errc::outdated));
     BOOST_TEST(!a.decisions.links.membership.listed().exists);
-    a.opens(wire, recent_hello_of("b", replica_id{20}), peer_id{0});
+    a.opens(wire, hello_of("b", replica_id{20}), peer_id{0});
     BOOST_TEST(a.decisions.common->member_registration.check_joined().has_value());
 }
 

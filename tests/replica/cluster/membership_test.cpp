@@ -39,7 +39,7 @@ BOOST_AUTO_TEST_CASE(the_list_is_read_again_when_it_changes) {
 
 BOOST_AUTO_TEST_CASE(who_joins_does_not_know_the_members_before_the_list_is_here) {
     engine joining({.name = "a", .join = {"test:b"}});
-    joining.opens(wire, recent_hello_of("b", replica_id{20}), peer_id{0});
+    joining.opens(wire, hello_of("b", replica_id{20}), peer_id{0});
     BOOST_TEST(joining.decisions.links.membership.follows_list());
     BOOST_TEST(!joining.decisions.links.membership.knows_members());
     engine alone;

@@ -49,7 +49,7 @@ BOOST_AUTO_TEST_CASE(who_loses_the_hub_of_a_star_dials_the_next_best) {
     BOOST_TEST(urls_dialed(z) == std::vector<std::string>{"test:b"});
     BOOST_TEST(!z.decisions.links.peers.named("c").has_value());
     BOOST_TEST((z.decisions.common->neighbours.relays() == std::set<std::string>{"b"}));
-    z.opens(wire, recent_hello_of("b", replica_id{20}), z.decisions.links.peers.named("b"));
+    z.opens(wire, hello_of("b", replica_id{20}), z.decisions.links.peers.named("b"));
     z.happens(link_down{wire, {errc::link_lost, ""}});
     BOOST_TEST(urls_dialed(z) == std::vector<std::string>{"test:c"});
 }
@@ -59,7 +59,7 @@ BOOST_AUTO_TEST_CASE(a_needless_link_stays_a_while_and_is_closed_by_the_side_tha
         engine a;
         a.has_url();
         a.lists_member("c");
-        a.opens(wire, recent_hello_of("c", replica_id{30}),
+        a.opens(wire, hello_of("c", replica_id{30}),
                 dialed ? a.decisions.links.peers.named("c") : std::nullopt);
         lists_star(a);
         int seconds = 0;
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(a_paused_peer_loses_its_link_and_is_not_dialed_until_it_is_
 
 BOOST_AUTO_TEST_CASE(a_resumed_member_without_a_url_is_dialed_at_the_address_to_join_by) {
     engine a({.name = "a", .join = {"test:b"}});
-    a.opens(wire, recent_hello_of("b", replica_id{20}), peer_id{0});
+    a.opens(wire, hello_of("b", replica_id{20}), peer_id{0});
     a.lists(writes_of("b", member_settings{}, true));
     peer_id b = a.decisions.links.peers.named("b").value();
     a.happens(peer_command{b, true});

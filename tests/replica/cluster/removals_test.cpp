@@ -9,13 +9,13 @@ namespace {
 // An engine that has removed its peer 'b', replica 20, with its newest change.
 struct removing_engine : engine {
     removing_engine() {
-        opens(wire, recent_hello_of("b", replica_id{20}));
+        opens(wire, hello_of("b", replica_id{20}));
         lists_member("b");
         lists(removal_of("b", {{replica_id{20}, 1}}));
     }
     void is_called_by_removed() {
         happens(link_up{wire, {}, "test:b"});
-        happens(received{wire, recent_hello_of("b", replica_id{20}), 100});
+        happens(received{wire, hello_of("b", replica_id{20}), 100});
     }
     [[nodiscard]] bool keeps_out(replica_id id) const {
         return decisions.links.removals.keeps_out("b", id, {});
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(two_members_that_removed_each_other_both_stay) {
 
 BOOST_AUTO_TEST_CASE(a_replica_learns_its_own_removal_from_a_peer) {
     engine a;
-    a.opens(wire, recent_hello_of("b", replica_id{20}));
+    a.opens(wire, hello_of("b", replica_id{20}));
     removal of_a{"a", {replica_id{20}, 2}, {{replica_id{10}, 1}}};
     a.happens(received{wire, removals_message{{of_a}}, 100});
     BOOST_TEST(a.decisions.links.membership.is_removed());

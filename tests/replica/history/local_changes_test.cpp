@@ -102,14 +102,4 @@ BOOST_AUTO_TEST_CASE(no_change_begins_inside_another_or_while_the_disk_is_full) 
     BOOST_TEST(a.decisions.begin_change(wall_ms).has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_newer_format_waits_until_every_configured_peer_has_answered) {
-    engine a({.name = "a", .peers = {"test:b"}});
-    auto readable = [&] { return a.decisions.data.changes.check_readable(format_level, "it"); };
-    auto before = readable();
-    BOOST_REQUIRE(!before);
-    BOOST_TEST(before.error().detail.find("test:b") != std::string::npos);
-    a.opens(wire, recent_hello_of("b", replica_id{20}), peer_id{0});
-    BOOST_TEST(readable().has_value());
-}
-
 BOOST_AUTO_TEST_SUITE_END()

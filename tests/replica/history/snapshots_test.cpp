@@ -1,40 +1,10 @@
 #include "tests/replica/engine.hpp"
 
-// When a snapshot is taken, and in which format.
+// When a snapshot is taken.
 using namespace weft;
 using namespace weft::tests;
 
 BOOST_AUTO_TEST_SUITE(snapshots_test)
-
-// A peer fetches the file as it is, also one that came when the snapshot was written already.
-BOOST_AUTO_TEST_CASE(a_snapshot_is_in_a_format_that_all_members_read) {
-    engine a;
-    auto written = [&] {
-        std::optional<image_format> out;
-        for (const effect& e : a.asked) {
-            if (const auto* one = std::get_if<write_snapshot>(&e)) out = one->image.format;
-        }
-        return out;
-    };
-    auto is_written = [&] {
-        a.happens(snapshot_written{{a.decisions.data.history.tail().end(), 100}, {}});
-    };
-    auto asks = [&] { a.happens(received{wire, state_request{{}, 0, 50}, 100}); };
-    (void)a.writes();
-    a.happens(woken{});
-    a.happens(log_synced{a.decisions.data.history.tail().end()});
-    a.decisions.data.snapshots.take([](const result<snapshot_info>&) {});
-    a.happens(woken{});
-    BOOST_TEST((written() == image_format::differences));
-    is_written();
-    a.meets("old", replica_id{20}); // it does not say what it reads
-    asks();
-    BOOST_TEST((written() == image_format::whole_vectors));
-    BOOST_TEST(a.count<read_state>() == 0U);
-    is_written();
-    asks();
-    BOOST_TEST(a.count<read_state>() == 1U);
-}
 
 BOOST_AUTO_TEST_CASE(a_snapshot_that_failed_is_tried_again_after_a_minute) {
     for (bool by_size : {true, false}) {

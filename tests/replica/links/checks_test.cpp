@@ -13,7 +13,7 @@ constexpr replica_id writer{30};
 
 hello_message checking_hello(const std::string& name, replica_id id) {
     hello_message out = hello_of(name, id);
-    out.features = feature_checks;
+    out.features |= feature_checks;
     return out;
 }
 
@@ -158,7 +158,7 @@ struct with_peer : engine {
     explicit with_peer(std::uint64_t features = feature_checks) {
         happens(link_up{wire, {}, "test:b"});
         hello_message hello = checking_hello("b", replica_id{20});
-        hello.features = features;
+        hello.features |= features;
         happens(received{wire, hello, 100});
         receives(run_of(writer));
     }

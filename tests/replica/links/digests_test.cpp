@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_CASE(states_that_differ_at_rest_are_reported_and_looked_into) {
     engine a;
     a.happens(link_up{wire, {}, "test:b"});
     hello_message hello = hello_of("b", replica_id{20});
-    hello.features = feature_checks;
+    hello.features |= feature_checks;
     a.happens(received{wire, hello, 100});
     a.receives(run_of(replica_id{30}));
     std::size_t begun = 0;

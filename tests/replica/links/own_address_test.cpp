@@ -17,7 +17,7 @@ own_address listens(std::vector<std::string> at, const std::string& advertised =
 
 hello_message asking(const std::string& name, replica_id id) {
     hello_message hello = hello_of(name, id);
-    hello.features = feature_address;
+    hello.features |= feature_address;
     return hello;
 }
 

@@ -66,7 +66,6 @@ BOOST_AUTO_TEST_CASE(a_peer_is_found_by_name_url_or_id_after_its_link_ended) {
         BOOST_TEST((all.find(as) == peer_id{1}), as);
     BOOST_TEST((all.replica_of("c") == replica_id{30}));
     BOOST_TEST(all.other_members() == std::vector<std::string>{"c"});
-    BOOST_TEST(all.unmet() == "test:b");
 }
 
 BOOST_AUTO_TEST_CASE(a_peer_that_came_by_itself_and_is_then_dialed_has_one_entry) {

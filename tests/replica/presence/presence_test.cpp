@@ -23,9 +23,9 @@ struct with_present_peers : engine {
         }));
     }
     void links(std::uint32_t peer, std::uint64_t features = feature_presence) {
-        hello_message hello = recent_hello_of("p" + std::to_string(peer), replica_id{100 + peer});
+        hello_message hello = hello_of("p" + std::to_string(peer), replica_id{100 + peer});
         hello.process_nonce = peer;
-        hello.features = features;
+        hello.features |= features;
         happens(link_up{session_id{peer}, {}, "test:" + hello.name});
         happens(received{session_id{peer}, hello, 100});
     }
@@ -97,14 +97,13 @@ BOOST_AUTO_TEST_CASE(nothing_is_sent_while_nobody_uses_it) {
     BOOST_TEST((decisions.links.presence_channel.due() == instant::never()));
 }
 
-BOOST_AUTO_TEST_CASE(an_older_peer_is_sent_nothing_and_is_named) {
+BOOST_AUTO_TEST_CASE(a_link_without_presence_is_sent_nothing) {
     links(1);
     links(2, feature_checks);
     puts(5);
     BOOST_TEST(records_to(1).steps.size() == 1U);
     BOOST_TEST(records_to(1).news.linked.empty(), "others must not count on us to reach it");
     BOOST_TEST(!frame_to(2));
-    BOOST_TEST(decisions.status(now).presence.older_members == std::vector<std::string>{"p2"});
     BOOST_TEST(count<append_log>() == 0U);
 }
 

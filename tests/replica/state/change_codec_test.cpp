@@ -1,6 +1,5 @@
 #include "base/limits.hpp"
 #include "replica/state/change_codec.hpp"
-#include "replica/step/formats.hpp"
 #include "tests/replica/operations.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -262,7 +261,7 @@ BOOST_AUTO_TEST_CASE(a_type_beyond_four_bits_is_escaped_unless_its_change_is_rol
     BOOST_TEST(!is_of_format_3(seal_fifth(encoder)));
 }
 
-BOOST_AUTO_TEST_CASE(a_moment_follows_its_operation_and_needs_format_level_5) {
+BOOST_AUTO_TEST_CASE(a_moment_follows_its_operation_and_is_announced_in_the_header) {
     for (std::int64_t moment : {std::int64_t{1}, never_ms - 1, never_ms, carried(1'234'567)}) {
         run_encoder encoder;
         add_change(encoder, type_kind::counter, action::increment);
@@ -271,7 +270,7 @@ BOOST_AUTO_TEST_CASE(a_moment_follows_its_operation_and_needs_format_level_5) {
         encoder.end_change();
         const bytes run = seal_fifth(encoder);
         BOOST_TEST(decode_run(run).value()->operations.at(0).moment == moment);
-        BOOST_TEST((is_readable(run, moments_level) && !is_readable(run, moments_level - 1)));
+        BOOST_TEST(read_run_header(run).value().has_moments);
         for (std::size_t size = 1; size < run.size(); ++size)
             BOOST_TEST(!decode_run(byte_view(run).first(size)));
     }

@@ -187,6 +187,29 @@ BOOST_AUTO_TEST_CASE(a_damaged_chunk_is_refused_or_another_state_but_never_more)
     }
 }
 
+// Format 1 is only read. This writes it as docs/internals/formats.md describes it.
+static bytes encode_in(const image_header& header, image_format format) {
+    if (format == newest_image_format) return encode(header);
+    std::map<replica_id, version_vector> dependencies = header.dependencies.all();
+    byte_writer out;
+    out.text(header.cluster);
+    for (std::uint64_t word : {static_cast<std::uint64_t>(header.at), header.newest.raw,
+                               header.objects, header.digest.words[0], header.digest.words[1]})
+        out.u64(word);
+    out.varint(header.origins.size());
+    for (const image_origin& one : header.origins) {
+        out.u64(static_cast<std::uint64_t>(one.id));
+        out.varint(one.counter);
+        out.u64(static_cast<std::uint64_t>(one.last));
+        out.text(one.who.member);
+        out.text(one.who.region);
+        out.u64(static_cast<std::uint64_t>(one.who.predecessor));
+        encode_vector(out, dependencies[one.id]);
+    }
+    encode_vector(out, header.floor);
+    return out.take();
+}
+
 BOOST_AUTO_TEST_CASE(a_header_comes_back) {
     image_header header;
     header.cluster = "paris";
@@ -198,7 +221,7 @@ BOOST_AUTO_TEST_CASE(a_header_comes_back) {
                       {replica_id{7}, 1, run_hash{5}, {"b", "", {}}}};
     header.dependencies.open(replica_id{3}) = {{replica_id{7}, 1}};
     for (auto format : {image_format::whole_vectors, image_format::differences}) {
-        bytes whole = encode(header, format);
+        bytes whole = encode_in(header, format);
         auto back = decode_image_header(whole, format);
         BOOST_REQUIRE(back.has_value());
         BOOST_TEST((*back == header));
@@ -210,7 +233,7 @@ BOOST_AUTO_TEST_CASE(a_header_comes_back) {
         BOOST_TEST(!decode_image_header(longer, format).has_value());
         image_header disordered = header;
         std::swap(disordered.origins[0], disordered.origins[1]);
-        BOOST_TEST(!decode_image_header(encode(disordered, format), format).has_value());
+        BOOST_TEST(!decode_image_header(encode_in(disordered, format), format).has_value());
     }
 }
 
@@ -232,10 +255,10 @@ BOOST_AUTO_TEST_CASE(a_header_grows_with_the_number_of_ids) {
             header.dependencies.open(id) = std::move(vector);
         }
         constexpr auto old = image_format::whole_vectors;
-        auto back = decode_image_header(encode(header, old), old);
+        auto back = decode_image_header(encode_in(header, old), old);
         BOOST_REQUIRE(back.has_value());
         BOOST_TEST((*back == header));
-        return encode(*back, newest_image_format).size();
+        return encode(*back).size();
     };
     BOOST_TEST(bytes_of(900) < 4 * bytes_of(300));
 }

@@ -468,13 +468,6 @@ AREA_PRESENCE_BUGS = [
      "    while (options_.is_common() &&", "    while ((PLANTED || options_.is_common()) &&"),
 ]
 
-# In worlds whose common area has only the oldest types, because newer ones show that no member is old.
-OUTAGE_BUGS = [
-    ("unknown_member_holds_no_area", "replica/areas/member_view.cpp",
-     "older = c.basics.formats.known_below(areas_level);",
-     "older = PLANTED ? c.basics.formats.unable_to_read(areas_level) : c.basics.formats.known_below(areas_level);"),
-]
-
 # In the rules by which a device heals. They are looked for in worlds with `--features all`.
 HEALING_BUGS = [
     ("heals_without_all_holders", "replica/resets/heal_check.cpp",
@@ -528,10 +521,10 @@ FEATURE_BUGS = [
      "        holder_report its = report_of(state, name);",
      "        if (PLANTED) continue;\n        holder_report its = report_of(state, name);"),
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
-     "    if (is_plain && writes_moments_ &&", "    if (!PLANTED && is_plain && writes_moments_ &&"),
+     "    if (is_plain && emptied_.empty() &&", "    if (!PLANTED && is_plain && emptied_.empty() &&"),
     ("write_carries_no_moment", "replica/history/local_expiry.cpp",
-     "    if (moment_ms != never_ms && carries_moments()) op.moment",
-     "    if (!PLANTED && moment_ms != never_ms && carries_moments()) op.moment"),
+     "    if (moment_ms != never_ms ) op.moment",
+     "    if (!PLANTED && moment_ms != never_ms ) op.moment"),
     ("fork_loses_its_changes", "replica/resets/mender.cpp",
      "done = c.data.rejoin_replay.write_own(all, wall_ms);",
      "done = PLANTED ? rejoin_replay::outcome{} : c.data.rejoin_replay.write_own(all, wall_ms);"),

@@ -20,7 +20,7 @@ import sys
 import time
 
 from bugs import (ARCHIVE_BUGS, AREA_BUGS, AREA_PRESENCE_BUGS, BUGS, ELECTION_BUGS, FEATURE_BUGS, HEALING_BUGS,
-                  MAP_BUGS, OUTAGE_BUGS, PAGING_BUGS, PLAN_BUGS, PRESENCE_BUGS, RELAY_BUGS, VALUE_BUGS)
+                  MAP_BUGS, PAGING_BUGS, PLAN_BUGS, PRESENCE_BUGS, RELAY_BUGS, VALUE_BUGS)
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PLACE = ROOT / "build" / "planted"
@@ -36,7 +36,7 @@ inline const int weft_planted = [] {
 
 
 ALL = BUGS + PLAN_BUGS + ARCHIVE_BUGS + ELECTION_BUGS + AREA_BUGS + VALUE_BUGS + PRESENCE_BUGS + AREA_PRESENCE_BUGS
-ALL += FEATURE_BUGS + HEALING_BUGS + MAP_BUGS + OUTAGE_BUGS + PAGING_BUGS + RELAY_BUGS
+ALL += FEATURE_BUGS + HEALING_BUGS + MAP_BUGS + PAGING_BUGS + RELAY_BUGS
 NAMES = list(dict.fromkeys(name for name, *_ in ALL))  # one bug may stand at several places
 # The option of the worlds in which a bug is looked for, if they need one.
 WORLDS = {name: "--plans" for name, *_ in PLAN_BUGS} | {name: "--areas" for name, *_ in AREA_BUGS}
@@ -46,7 +46,6 @@ WORLDS |= {name: "--presence --areas" for name, *_ in AREA_PRESENCE_BUGS}
 WORLDS |= {name: "--features all" for name, *_ in FEATURE_BUGS + HEALING_BUGS}
 WORLDS |= {name: "--reach" for name, *_ in MAP_BUGS}
 WORLDS |= {name: "--relays" for name, *_ in RELAY_BUGS}
-WORLDS |= {name: "--events none --features archive,devices,outage" for name, *_ in OUTAGE_BUGS}
 # Those that tests find, with seeds of their own: which program, and which of its tests.
 BY_TESTS = {name: ("test_sim", "simulated_archive,simulated_revert") for name, *_ in ARCHIVE_BUGS}
 BY_TESTS |= {name: ("test_replica_state", "paging/packing_cannot_be_observed") for name, *_ in PAGING_BUGS}
