@@ -106,7 +106,7 @@ struct elected_member {
     std::vector<result<void>> answers;
 };
 
-linked_member link_to_b() { return {session_of_b, "b", true, true, true, 0, {}}; }
+linked_member link_to_b() { return {session_of_b, "b", true, true, 0, {}}; }
 
 } // namespace
 

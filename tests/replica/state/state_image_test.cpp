@@ -1,4 +1,5 @@
 #include "replica/state/state_image.hpp"
+#include "replica/state/vector_codec.hpp"
 #include "tests/replica/engine.hpp"
 #include "tests/replica/operations.hpp"
 #include "tests/seeds.hpp"
