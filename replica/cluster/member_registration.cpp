@@ -13,6 +13,18 @@ namespace {
 // this replica's id is its own.
 constexpr std::int64_t alone_ms = 3 * std::int64_t{limits::backoff_ms_max};
 
+// A second list would change the cluster's id, and a second election would replace its primary.
+result<void> check_no_list_elsewhere(const membership& membership, const peers& all) {
+    const auto unmet = std::find_if(all.begin(), all.end(), [](const peer_entry& p) {
+        return p.configured && !p.listed && !p.met;
+    });
+    if (membership.listed().exists || unmet == all.end()) return {};
+    return fail(errc::unreachable,
+                "the peer " + unmet->url +
+                    " has never answered, and may have a list of members, a primary and stored "
+                    "rules. Start that peer, or start this replica without it (--peer)");
+}
+
 } // namespace
 
 member_registration::member_registration(const replica_options& options, random_generator& random,
@@ -78,6 +90,11 @@ bool member_registration::enlist() {
     if (step_.now < from) {
         membership_.mark(stale::own_entry);
         enlists_at_ = from;
+        return false;
+    }
+    if (auto first = check_no_list_elsewhere(membership_, peers_); !first) {
+        step_.report_rate_limited(severity::warning, "member.not_listed", options_.name,
+                                  first.error().detail);
         return false;
     }
     auto written = changes_.make(step_.wall_ms, [&] { return write_catalogue(writes); });
@@ -203,7 +220,7 @@ result<void> member_registration::check_joined() const {
     bool alone = std::none_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return e.second.caught_up; });
     if (membership_.listed().exists || options_.join.empty() || options_.new_cluster || !alone)
-        return {};
+        return check_no_list_elsewhere(membership_, peers_);
     return fail(errc::unreachable,
                 "this replica has not joined its cluster yet: no member answers at " +
                     options_.join.front() + ". 'weft status' says why");

@@ -68,4 +68,23 @@ BOOST_AUTO_TEST_CASE(who_joins_writes_no_list_before_it_has_reached_its_cluster)
     BOOST_TEST(a.decisions.common->member_registration.check_joined().has_value());
 }
 
+BOOST_AUTO_TEST_CASE(no_list_and_no_election_begins_while_a_configured_peer_has_never_answered) {
+    engine a({.name = "a", .peers = {"test:b"}, .new_cluster = true});
+    auto& common = *a.decisions.common;
+    const auto begin_list = [&] {
+        return a.transacts([&](transaction&) {
+            return common.member_registration.write_catalogue(writes_of(plan_shape{}));
+        });
+    };
+    const auto refused = begin_list();
+    BOOST_REQUIRE(!refused);
+    BOOST_TEST((refused.error().code == errc::unreachable));
+    BOOST_TEST(refused.error().detail.find("test:b has never answered") != std::string::npos);
+    BOOST_TEST(!common.election_state.check_may_bootstrap().has_value());
+
+    a.opens(wire, hello_of("b", replica_id{20}), peer_id{0});
+    BOOST_TEST(common.election_state.check_may_bootstrap().has_value());
+    BOOST_TEST(begin_list().has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
