@@ -19,11 +19,11 @@ std::uint64_t number_in(const json::object& from, std::string_view name) {
 }
 
 void print_deeds(const json::object& plan) {
-    const json::value* deeds = plan.if_contains("who");
-    if (deeds == nullptr || deeds->as_array().empty()) return;
+    const json::array& deeds = plan.at("who").as_array();
+    if (deeds.empty()) return;
     std::vector<std::vector<std::string>> table{
         {"WHO", "DID", "FROM", "UNTIL", "FIRST CHANGE", "KEYS", "CHANGES"}};
-    for (const json::value& one : deeds->as_array()) {
+    for (const json::value& one : deeds) {
         table.push_back({plain(one.at("member")), plain(one.at("did")),
                          plain_or_dash(one.at("begun")), plain_or_dash(one.at("ended")),
                          plain(one.at("first_change")), plain(one.at("keys")),
@@ -42,12 +42,11 @@ void print_keys(const json::object& plan, std::size_t most) {
         if (table.size() > most) break;
         const json::object& one = each.as_object();
         std::string who = plain_list(one.at("changed_by"));
-        const json::value* way = one.if_contains("way");
-        std::string would = way == nullptr      ? "-"
-                            : *way == "returns" ? "come back"
-                            : *way == "goes"    ? "be deleted"
-                            : *way == "expired" ? "stay expired"
-                                                : "change";
+        const json::value& way = one.at("way");
+        std::string would = way == "returns"   ? "come back"
+                            : way == "goes"    ? "be deleted"
+                            : way == "expired" ? "stay expired"
+                                               : "change";
         table.push_back({plain(one.at("key")), would, who.empty() ? "-" : who,
                          plain_or_dash(one.at("change")), plain_or_dash(one.at("changed"))});
     }
@@ -96,9 +95,8 @@ void print_attachments(const json::object& done) {
 
 void warn_of_doubts(const json::object& done) {
     std::vector<std::string> unread;
-    if (const json::value* names = done.if_contains("unread_writers")) {
-        for (const json::value& one : names->as_array()) unread.push_back(plain(one));
-    }
+    for (const json::value& one : done.at("unread_writers").as_array())
+        unread.push_back(plain(one));
     if (!unread.empty()) {
         print_error("weft: warning: changes of " + first_names(unread) +
                     " are missing from the log or archive, as after a state transfer, so they "
@@ -128,8 +126,7 @@ void print_end(const json::object& done, const revert_request& asked) {
     std::string to = !done.at("moment").is_null() ? " as of " + plain(done.at("moment"))
                      : asked.change.empty()       ? " as of that moment"
                                                   : " as they would without that change";
-    if (const json::value* others = done.if_contains("other_areas");
-        others != nullptr && *others != 0) {
+    if (done.at("other_areas") != 0) {
         print_error("weft: warning: that change wrote in " +
                     counted(number_in(done, "other_areas"), "more area") +
                     ", where it stays; 'weft revert --area AREA' undoes it there");
@@ -206,7 +203,7 @@ int run(const revert_command& args) {
         }
         wanted.dry_run = false;
         moment = would.at("moment");
-        if (would.contains("since") && wanted.change.empty()) {
+        if (wanted.change.empty()) {
             // An age means another moment by now, and what came since was not in the summary.
             wanted.to = {plain(would.at("to")), {}};
             wanted.since = plain(would.at("since"));

@@ -74,8 +74,7 @@ private:
     }
 
     result<void> check_request() {
-        const json::value* areas = real_.status.if_contains("areas");
-        if (areas != nullptr && areas->at("partial").as_bool())
+        if (real_.status.at("areas").at("partial").as_bool())
             return fail(errc::invalid_argument,
                         "a partial member lacks data: run the drill at a full member");
         bool loses_region = args_.lose != "all" && args_.lose != "none";
@@ -371,9 +370,8 @@ private:
             return fail(errc::timed_out, is_led() ? "the surviving members did not converge"
                                                   : "no surviving member is the primary");
         rto_ms_ = time_.now().ms_since(lost_at_);
-        const json::value* areas = real_.status.if_contains("areas");
         if (objects_ == 0 &&
-            (real_.status.at("objects") != 0 || (areas != nullptr && areas->at("objects") != 0)))
+            (real_.status.at("objects") != 0 || real_.status.at("areas").at("objects") != 0))
             return fail(errc::not_found, "the copy has none of the real cluster's objects");
         return {};
     }

@@ -52,7 +52,7 @@ void read_nonces(byte_reader& in, std::vector<std::uint64_t>& into) {
     for (std::size_t left = in.count(8); left > 0; --left) into.push_back(in.u64());
 }
 
-// Releases up to 0.2.0 send none, and pass over them.
+// The list may be left out.
 std::vector<earlier_write> read_earlier_writes(byte_reader& in) {
     std::vector<earlier_write> out;
     std::size_t count = in.at_end() ? 0 : in.count(10);
