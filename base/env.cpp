@@ -12,13 +12,6 @@ result<void> file::append_all(std::span<const byte_view> parts) {
     return append(whole);
 }
 
-void file::sync_and_note(std::function<void()> synced, std::function<void(result<void>)> done) {
-    sync_later([synced = std::move(synced), done = std::move(done)](const result<void>& outcome) {
-        if (outcome) synced();
-        done(outcome);
-    });
-}
-
 result<std::unique_ptr<disk>> disk::folder(std::string_view name, bool makes) {
     return fail(makes ? errc::invalid_argument : errc::not_found,
                 place() + ": this disk cannot have the folder '" + std::string(name) +

@@ -17,8 +17,6 @@
 // simulated ones in tests/sim.
 namespace weft {
 
-class idle_thread; // base/idle_thread.hpp
-
 // A reading of the monotonic clock. Meaningful only within one process.
 struct instant {
     std::int64_t ns = 0;
@@ -105,10 +103,10 @@ public:
     // The same without waiting; `done` is called once, on the loop. At most one runs at a time per
     // file; the file stays open until `done` was called.
     virtual void sync_later(std::function<void(result<void>)> done) = 0;
-    // Like `sync_later`. After a successful sync `synced` is called before `done`, on any thread. A real disk
-    // calls it at once, on the thread that synced.
-    virtual void sync_and_note(std::function<void()> synced,
-                               std::function<void(result<void>)> done);
+    // Like `sync`, for a thread that waits for a write. While it runs, other threads may write or destroy the
+    // file. The default gives an empty function. The loop then syncs with `sync_later`.
+    using shared_sync = std::function<result<void>()>;
+    [[nodiscard]] virtual shared_sync syncer() { return {}; }
     // Like `read`, for bytes that no longer change. Many threads may call it at once, also after the file,
     // its disk and the loop are destroyed.
     using shared_reader = std::function<result<bytes>(std::uint64_t offset, std::size_t size)>;
@@ -167,10 +165,6 @@ public:
     [[nodiscard]] virtual std::string place() const = 0; // the directory's path, for messages
     // The public name of the key that encrypts the files; empty if they are not encrypted.
     [[nodiscard]] virtual std::string key_name() const { return {}; }
-    // Offers the disk a thread that waits for a sync anyway; the disk may run one sync on it. With `next`
-    // that is the next sync that is asked for. Without, it is one that was asked for and has not begun. From
-    // any thread.
-    virtual void lend(const std::shared_ptr<idle_thread>& /*waiting*/, bool /*next*/) {}
     // A folder in this directory, as a disk that another thread may use. It must not outlive this one. With
     // `makes` a missing folder is made, durably; without, it is not_found. The default has no folders, and
     // so no attachments.

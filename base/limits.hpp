@@ -211,7 +211,7 @@ inline constexpr std::size_t strategy_reason_bytes_max = 1'024; // its reason fo
 inline constexpr std::size_t rules_max = 1'000;                 // conflict rules of one replica
 inline constexpr std::size_t who_bytes_max = 256; // the name of the person who settled a conflict
 
-// A clock that nobody confirms must have run evenly for this long before it ends objects. 
+// A clock that nobody confirms must have run evenly for this long before it ends objects.
 inline constexpr std::int64_t expired_kept_ms = 3'600'000;
 // The default for how long expired objects stay hidden while a holder of their area is away.
 inline constexpr std::uint64_t expired_wait_ms_max = 30 * std::uint64_t{86'400'000};
@@ -326,7 +326,7 @@ inline constexpr std::uint64_t disk_tight_bytes = 256U << 20U;
 // Subscriptions and callers.
 inline constexpr std::size_t waiters_max = 1'000'000;
 // A thread that waits for the disk may do the sync itself, if it would wait at least this long anyway.
-inline constexpr std::int64_t lent_wait_ms_min = 10'000;
+inline constexpr std::int64_t caller_sync_wait_ms_min = 10'000;
 // When this much is not in the log yet, a transaction waits for the log.
 inline constexpr std::size_t unlogged_bytes_max = 10U << 20U;
 // A transaction on the loop cannot wait for it, and is refused from here on.

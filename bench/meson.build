@@ -26,9 +26,10 @@ endforeach
 executable('bench_redis', 'peers/redis.cpp', 'peers/redis_server.cpp', link_whole: bench_support,
   dependencies: [weft, benchmark_dep], include_directories: root, build_by_default: false)
 executable('counted_work', 'support/counted_work.cpp', dependencies: [weft_server, mimalloc], build_by_default: false)
-# Records beside SQLite, with the allocator of most applications: ./dev bench records, or large_store
+# Records beside SQLite, with the allocator of most applications: ./dev bench records, durable or large_store
 if sqlite.found()
-  foreach name, source : {'records': 'support/records.cpp', 'large_store': 'support/large_store.cpp'}
+  foreach name, source : {'records': 'support/records.cpp', 'large_store': 'support/large_store.cpp',
+      'durable': 'support/durable.cpp'}
     executable('bench_' + name, source, dependencies: [weft, sqlite], include_directories: root,
       build_by_default: false)
   endforeach

@@ -64,9 +64,9 @@ def of_weft(place: str) -> Rates:
         while not done.is_set():
             pass
 
-    with weft.open(place, ack="disk") as r:
-        yield "durable writes", rate(put, SYNCED)
     with weft.open(place) as r:
+        yield "durable writes", rate(put, SYNCED)
+    with weft.open(place, ack="memory") as r:
         rate(put, ITEMS)
         r.wait()
         yield "reads by key", rate(lambda key: r[key], KEYS)

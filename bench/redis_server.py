@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
-"""The Redis server beside Redis, both under redis-benchmark. Redis syncs its log each second, weft each 20 ms.
+"""The Redis server beside Redis, both under redis-benchmark. In the part `durable` both answer after a
+sync of the disk. In the others Redis syncs its log each second, and weft each 20 ms.
 
-usage: bench/redis_server.py [--rounds N] [--weft PROGRAM] [part...]      parts: pipelined single second memory"""
+usage: bench/redis_server.py [--rounds N] [--weft PROGRAM] [part...]      parts: pipelined single second memory
+                                                                                  durable"""
 import argparse
 import contextlib
 import csv
@@ -56,7 +58,7 @@ def wait_until(holds: Callable[[], bool]) -> None:
 
 
 @contextlib.contextmanager
-def servers(weft: str | None, count: int) -> Iterator[list[Server]]:
+def servers(weft: str | None, count: int, is_durable: bool = False) -> Iterator[list[Server]]:
     """Members of weft, or a Redis with its replicas."""
     with contextlib.ExitStack() as ends:
         made: list[Server] = []
@@ -65,11 +67,11 @@ def servers(weft: str | None, count: int) -> Iterator[list[Server]]:
             port, place = free_port(), ends.enter_context(tempfile.TemporaryDirectory())
             if weft:
                 words = [weft, "serve", "--dir", place, "--name", f"m{number}", "--redis", f"127.0.0.1:{port}",
-                         "--sync", "interval", "--join" if made else "--listen", link]
+                         "--sync", "commit" if is_durable else "interval", "--join" if made else "--listen", link]
             else:
                 words = ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--dir", place, "--save", "",
-                         "--appendonly", "yes", "--appendfsync", "everysec", "--auto-aof-rewrite-percentage", "0",
-                         "--repl-diskless-sync-delay", "0"]
+                         "--appendonly", "yes", "--appendfsync", "always" if is_durable else "everysec",
+                         "--auto-aof-rewrite-percentage", "0", "--repl-diskless-sync-delay", "0"]
                 words += ["--replicaof", "127.0.0.1", str(made[0].port)] if made else []
             log = ends.enter_context(tempfile.TemporaryFile("a+"))
             process = ends.enter_context(subprocess.Popen(words, stdout=log, stderr=log))
@@ -97,6 +99,12 @@ def single(weft: str | None) -> Figures:
     return out
 
 
+def durable(weft: str | None) -> Figures:
+    with servers(weft, 1, is_durable=True) as (one,):
+        return {"durable SET, pipeline of 16 (1/s)": one.load(COMMANDS["SET"], 600_000, 16)[0],
+                "durable SET, no pipeline (1/s)": one.load(COMMANDS["SET"], 100_000, 1)[0]}
+
+
 def second(weft: str | None) -> Figures:
     requests = 1_000_000
     with servers(weft, 2) as (first, other):
@@ -118,7 +126,7 @@ def memory(weft: str | None) -> Figures:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (pipelined, single, second, memory)}
+    parts = {part.__name__: part for part in (pipelined, single, durable, second, memory)}
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--weft", default="build/release/node/weft")

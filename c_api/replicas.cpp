@@ -31,7 +31,9 @@ configuration read_options(const char* options, bool of_servers,
     out.options.cluster.clear();
     out.options.resolvers = std::move(resolvers);
     out.log.least = severity::warning;
+    out.ack.emplace();
     must(parse_config(text, "options", out));
+    if (!out.ack->empty()) out.options.ack = ack_of(out.ack->c_str());
     for (const std::string& name : must(changed_options("", text))) {
         if (for_servers.contains(name) != of_servers && name != "insecure_listen")
             misuse("'" + name + "' is an option of " + (of_servers ? "weft_open" : "weft_serve"));

@@ -96,9 +96,10 @@ void add_primary_options(CLI::App& serve, serve_command& into) {
             "the area of the Redis server's database 0; redis:0 by default, '' is the common one")
         ->type_name("AREA");
     serve
-        .add_option("--redis-ack", into.redis.ack,
-                    "how durable a write is when the Redis server answers OK: memory (the "
-                    "default), disk, replicated=K or majority")
+        .add_option(
+            "--redis-ack", into.redis.ack,
+            "how durable a write is when the Redis server answers OK: memory, disk, replicated=K "
+            "or majority. The default is disk, or memory with --sync interval or none")
         ->type_name("LEVEL");
     serve
         .add_option("--editors", into.editors.listen,

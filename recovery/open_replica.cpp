@@ -134,7 +134,8 @@ result<void> check_options(const replica_options& options) {
                           " bytes is too small",
                       limits::audit_bytes_min);
     }
-    if (options.ack.what == ack_level::kind::replicated && options.ack.members == 0)
+    if (options.ack && options.ack->what == ack_level::kind::replicated &&
+        options.ack->members == 0)
         return refuse("`ack` asks for the disks of 0 members", 1);
     if (options.ack_timeout_ms < 1) return refuse("`ack_timeout_ms` is too short", 1);
     if (auto good = check_hold(options); !good) return good;
@@ -571,7 +572,9 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
     if (!options.listen_devices.empty() && home.device_transports == nullptr)
         return fail(errc::invalid_argument,
                     "`listen_devices` needs replica_home::device_transports");
-    if (requested.ack.what != ack_level::kind::memory && !home.writers_can_wait)
+    if (!options.ack)
+        options.ack = home.writers_can_wait ? default_ack(options.sync) : ack_level::memory();
+    if (options.ack->what != ack_level::kind::memory && !home.writers_can_wait)
         return fail(
             errc::invalid_argument,
             "`ack` needs replica_home::writers_can_wait, because a write on the loop's "

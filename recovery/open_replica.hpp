@@ -23,6 +23,7 @@ struct replica_home {
     // turns that off.
     bool guards_memory = true;
     // The application never writes on the loop's thread, where nothing can wait. The option `ack` needs that.
+    // Without it, a write returns once it is in memory.
     bool writers_can_wait = false;
     // For replica_options::listen_devices: transports that hide the links of devices and prove the member to
     // them, and the pin by which invitations name the member's key. Null if no devices are served.

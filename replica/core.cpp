@@ -111,10 +111,7 @@ void core::dispatch(const What& what) {
     if constexpr (same_as<What, staging_failed>) data.transfer.on_staging_failed(what);
     if constexpr (same_as<What, state_joined>) links.exchange.blame(data.transfer.on_joined(what));
     // clang-format on
-    if constexpr (same_as<What, log_synced>) {
-        data.durability.synced(what.durable_end);
-        links.acks.on_synced();
-    }
+    if constexpr (same_as<What, log_synced>) on_synced(what.durable_end);
     if constexpr (same_as<What, snapshot_written>) {
         if (!data.transfer.fails_with(what)) data.snapshots.on_written(what, fetchers());
     }
@@ -360,9 +357,9 @@ void core::wait(const committed& change, ack_level level, instant until,
     data.durability.wait(change, level, links.membership.knows_members(), until, std::move(done));
 }
 
-std::optional<durability::sync_needed> core::needed_for(const committed& change) const {
-    bool sealed = applied().covers({change.first.replica, change.end - 1});
-    return data.durability.needed_for(sealed, data.history.tail().end());
+void core::on_synced(log_index durable_end) {
+    data.durability.synced(durable_end);
+    links.acks.on_synced();
 }
 
 void core::adopt_rules(rules fresh, std::uint64_t wall_ms) {

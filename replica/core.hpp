@@ -73,7 +73,8 @@ public:
     [[nodiscard]] result<void> check(ack_level level) const;
     void wait(const committed& change, ack_level level, instant until,
               acknowledgements::callback done);
-    [[nodiscard]] std::optional<durability::sync_needed> needed_for(const committed& change) const;
+    // A sync of the log has ended: that of the loop, or that of a caller.
+    void on_synced(log_index durable_end);
 
     // From now on these rules decide all conflicts of this area, also the old ones. No change may be open.
     void adopt_rules(rules fresh, std::uint64_t wall_ms);

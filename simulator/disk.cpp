@@ -347,6 +347,16 @@ public:
         disk_.answer_later(finish, std::move(done));
     }
 
+    // The simulation goes on while the caller blocks, as the loop of a real replica does.
+    shared_sync syncer() override {
+        return [this, &run = disk_.run_] {
+            auto outcome = std::make_shared<std::optional<result<void>>>();
+            sync_later([outcome](result<void> synced) { *outcome = std::move(synced); });
+            run.run_for_caller([&] { return outcome->has_value() || outcome.use_count() == 1; });
+            return outcome->value_or(weft::fail(errc::closed, "the disk is gone"));
+        };
+    }
+
 private:
     static bytes part_of(byte_view all, std::uint64_t offset, std::size_t size) {
         if (offset >= all.size()) return {};

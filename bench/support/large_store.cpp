@@ -46,6 +46,7 @@ struct workload {
 
     [[nodiscard]] replica_options with_cache(replica_options options) const {
         options.cache_bytes = cache_bytes;
+        options.ack = ack_level::memory(); // the benchmark waits for the disk where it says so
         return options;
     }
     [[nodiscard]] std::string key(std::size_t number) const {

@@ -20,7 +20,6 @@ using namespace weft;
 using namespace weft::bench;
 
 constexpr std::size_t rounds = 3;
-constexpr std::size_t durable_updates = 2'000; // in each round
 
 std::int64_t resident_bytes() {
     std::int64_t size = 0;
@@ -56,7 +55,9 @@ std::int64_t compare(const char* name, std::size_t count, const work& ours, cons
 
 void measure(const std::string& folder, std::size_t all) {
     auto member =
-        open_replica(folder + "/weft", {.name = "a", .cache_bytes = unlimited_cache}).value();
+        open_replica(folder + "/weft",
+                     {.name = "a", .ack = ack_level::memory(), .cache_bytes = unlimited_cache})
+            .value();
     auto orders = member->documents<order>("order:");
     sqlite_orders other(folder + "/sqlite");
     other.pragma("cache_size=-200000"); // it holds all
@@ -79,14 +80,6 @@ void measure(const std::string& folder, std::size_t all) {
         [&](std::size_t at) { WEFT_CHECK(orders.get(any(at)).value().value().lines.size() == 5); },
         [&](std::size_t at) { WEFT_CHECK(other.get(any(at)).lines.size() == 5); });
     compare("update one field", each, update, update_other);
-    other.pragma("synchronous=full");
-    compare(
-        "update one field, and wait for the disk", durable_updates,
-        [&](std::size_t at) {
-            update(at);
-            member->last_commit().value().wait(ack_level::disk()).value();
-        },
-        update_other);
     other.pragma("wal_checkpoint(truncate)");
     fmt::print("| bytes of an order | {} in memory | {} in its file | |\n\n",
                grown / static_cast<std::int64_t>(all),
@@ -99,10 +92,11 @@ void replicate(const std::string& folder, std::size_t all) {
                   folder + "/to",
                   {.name = "to", .listen = {"tcp://127.0.0.1:0"}, .cache_bytes = unlimited_cache})
                   .value();
-    auto from =
-        open_replica(folder + "/from",
-                     {.name = "from", .peers = to->listening(), .cache_bytes = unlimited_cache})
-            .value();
+    auto from = open_replica(folder + "/from", {.name = "from",
+                                                .peers = to->listening(),
+                                                .ack = ack_level::memory(),
+                                                .cache_bytes = unlimited_cache})
+                    .value();
     from->wait_for_peer(to->listening().at(0), peer_wait::until_it_gave_all).value();
     auto orders = from->documents<order>("order:");
     auto print_median = [&](const char* name, const work& one) {

@@ -26,7 +26,8 @@ scratch::scratch() {
 
 durable_replica open(const scratch& place, const std::string& name, replica_options options) {
     options.name = name;
-    options.is_dedicated = true; // large_store.cpp measures packed keys
+    if (!options.ack) options.ack = ack_level::memory(); // a benchmark waits where it says so
+    options.is_dedicated = true;                         // large_store.cpp measures packed keys
     auto opened =
         open_replica((place.path / name).string(), std::move(options), [](const log_event&) {});
     if (!opened) {

@@ -10,7 +10,6 @@ inline weft::replica_options tablet_options(const std::string& invitation,
     weft::replica_options options;
     options.invitation = invitation;
     options.dir_key = key;
-    options.ack = weft::ack_level::disk(); // a saved form survives an empty battery
     return options;
 }
 

@@ -7,7 +7,6 @@ namespace inspections {
 inline weft::replica_options office_options(const std::string& address) {
     weft::replica_options options{.name = "office"};
     options.listen_devices = {address};
-    options.ack = weft::ack_level::disk();
     return options;
 }
 

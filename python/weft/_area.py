@@ -290,13 +290,19 @@ class Area(Keys, Map):
 
         With `write=False`, the caller writes the result, such as into a dataclass under that key."""
         fields = () if field is None else (field,) if isinstance(field, str) else tuple(field)
+        store = self._store
+        store.was_written = True
         if isinstance(file, (bytes, bytearray, memoryview)):
-            return Attachment(self.ask("PUT", "attachments", key, body=bytes(file), field=fields or None,
-                                       type=media_type, reference=write, document=in_document)["reference"])
-        self._store.was_written = True
-        flags = (0 if write else NO_REFERENCE) | (IN_DOCUMENT if in_document else 0)
-        return Attachment(interruptible(partial(_native.attach, self._store.handle, (key, *fields), os.fspath(file),
-                                                media_type, flags)))
+            made = self.ask("PUT", "attachments", key, body=bytes(file), field=fields or None, type=media_type,
+                            reference=write, document=in_document)["reference"]
+        else:
+            flags = (0 if write else NO_REFERENCE) | (IN_DOCUMENT if in_document else 0)
+            made = interruptible(partial(_native.attach, store.handle, (key, *fields), os.fspath(file), media_type,
+                                         flags))
+        if store.ack not in ("memory", "disk"):  # both calls have waited for this disk
+            store.write()
+            self._ask_about(made, kept=store.ack, wait_ms=milliseconds(store.timeout))
+        return Attachment(made)
 
     def _ask_about(self, attachment: str, **parameters: Any) -> Any:
         try:

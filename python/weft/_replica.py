@@ -160,16 +160,18 @@ class Replica(Area):
         return f"<Replica in {self._directory!r}>"
 
 
-def open(directory: str | os.PathLike[str], *, ack: str = "memory", timeout: float | None = 30,
+def open(directory: str | os.PathLike[str], *, ack: str | None = None, timeout: float | None = 30,
          lock_wait: float | None = 0, resolvers: Iterable[Resolver[Any]] = (), **options: Any) -> Replica:
     """Opens or makes the replica in a directory.
 
     Each write waits for `ack`, for at most `timeout` seconds: "memory", "disk", "replicated=K" or "majority".
+    The default is "disk", or "memory" if the option `sync` puts syncs off.
     While another process has the directory, this waits for up to `lock_wait` seconds, and then raises Locked.
     `resolvers` are the functions that conflict rules may name (docs/resolvers.md).
     `options` are those of a node's configuration file (docs/commands.md), such as `name`, `listen`, `join` and
     `secret`, which names a file. `dir_key` encrypts the directory: it names a key file, or is the key as bytes."""
-    checked_ack(ack)
+    ack = checked_ack(("disk" if options.get("sync") in (None, "commit") else "memory") if ack is None else ack)
+    options["ack"] = "memory"  # this package waits by itself, so that Ctrl-C ends a wait
     functions = for_native(resolvers)
     level = _events.begin(os.fsdecode(directory), options.get("log_level") is not None)
     if options.get("log_level") is None and options.get("log_format") != "json":

@@ -179,6 +179,7 @@ private:
 } // namespace
 
 result<void> wal::begin_anew(const segment_header& only) {
+    const std::lock_guard hold(mutex_);
     WEFT_CHECK(is_idle());
     segment added;
     added.name = segment_name(only.first);

@@ -188,10 +188,7 @@ public:
     void sync_later(std::function<void(result<void>)> done) override {
         stored_->sync_later(std::move(done));
     }
-    void sync_and_note(std::function<void()> synced,
-                       std::function<void(result<void>)> done) override {
-        stored_->sync_and_note(std::move(synced), std::move(done));
-    }
+    shared_sync syncer() override { return stored_->syncer(); }
 
 private:
     [[nodiscard]] cipher_block random_block() const {

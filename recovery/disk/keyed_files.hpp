@@ -33,9 +33,6 @@ public:
     }
     disk_space space() override { return stored_.space(); }
     std::string place() const override { return stored_.place(); }
-    void lend(const std::shared_ptr<idle_thread>& waiting, bool next) override {
-        stored_.lend(waiting, next);
-    }
 
 private:
     [[nodiscard]] std::string stored_name(std::string_view name) const;

@@ -2,7 +2,6 @@
 
 #include "base/descriptors.hpp"
 #include "base/first_directory.hpp"
-#include "base/idle_thread.hpp"
 #include "base/path_text.hpp"
 #include "base/system/files.hpp"
 #include "base/system/paths.hpp"
@@ -13,6 +12,7 @@
 #include <deque>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 namespace weft {
 namespace {
@@ -43,14 +43,9 @@ private:
 };
 
 // The one thread of a disk. It owns what it works on, so files may go while a sync is in progress.
-//
-// A thread that waits for a sync may be lent to the worker. It then does that sync itself, and goes on at
-// once. Otherwise two more threads would have to wake up first.
 class sync_worker {
 public:
-    explicit sync_worker(loop& event_loop) : answers_(std::make_shared<answers>()) {
-        answers_->event_loop = &event_loop;
-    }
+    explicit sync_worker(loop& event_loop) : loop_(event_loop) {}
     ~sync_worker() { end(); }
     // Finishes and answers all queued syncs. After that the loop may be destroyed, even if open files keep
     // this object alive.
@@ -61,8 +56,6 @@ public:
         }
         changed_.notify_one();
         if (thread_.joinable()) thread_.join();
-        std::lock_guard hold(answers_->mutex);
-        answers_->event_loop = nullptr;
     }
     sync_worker(const sync_worker&) = delete;
     sync_worker& operator=(const sync_worker&) = delete;
@@ -70,35 +63,19 @@ public:
     struct job {
         std::shared_ptr<sync_target> open;
         std::function<void(result<void>)> done; // on the loop
-        std::function<void()> synced = {};      // before that, on the thread that synced
     };
 
     void sync(job what) {
         {
             std::lock_guard hold(mutex_);
+            if (stopping_) return; // nobody could be answered
             jobs_.push_back(std::move(what));
-            if (lent_) give_first(*std::exchange(lent_, nullptr));
-            if (jobs_.empty()) return;
             if (!thread_.joinable()) thread_ = std::thread([this] { work(); });
         }
         changed_.notify_one(); // without the mutex, or the thread would wake only to wait for it
     }
-    void lend(const std::shared_ptr<idle_thread>& waiting, bool next) {
-        std::lock_guard hold(mutex_);
-        if (next) {
-            lent_ = waiting;
-        } else if (!jobs_.empty()) {
-            give_first(*waiting);
-        }
-    }
 
 private:
-    // Where answers are posted. It is shared, because a lent thread may outlive this object.
-    struct answers {
-        std::mutex mutex;
-        loop* event_loop = nullptr; // null once it is gone
-    };
-
     void work() {
         std::unique_lock hold(mutex_);
         for (;;) {
@@ -107,36 +84,16 @@ private:
             job next = std::move(jobs_.front());
             jobs_.pop_front();
             hold.unlock();
-            perform(next, *answers_);
+            const result<void> outcome = std::exchange(next.open, nullptr)->sync();
+            loop_.post([done = std::move(next.done), outcome] { done(outcome); });
             hold.lock();
         }
     }
-    // Syncs, releases the descriptor and posts the answer. It must not throw: without an answer the replica
-    // would wait for ever.
-    static void perform(job& what, answers& to) noexcept {
-        result<void> outcome = what.open->sync();
-        if (outcome && what.synced) what.synced();
-        what.open.reset();
-        std::lock_guard hold(to.mutex);
-        if (to.event_loop == nullptr) return;
-        to.event_loop->post([done = std::move(what.done), outcome] { done(outcome); });
-    }
-    // Hands the first job to the lent thread. The job stays queued if that thread no longer waits.
-    void give_first(idle_thread& waiting) {
-        auto first = std::make_shared<job>(std::move(jobs_.front()));
-        std::function<void()> work = [first, to = answers_] { perform(*first, *to); };
-        if (waiting.give(work)) {
-            jobs_.pop_front();
-        } else {
-            jobs_.front() = std::move(*first);
-        }
-    }
 
-    std::shared_ptr<answers> answers_;
+    loop& loop_;
     std::mutex mutex_;
     std::condition_variable changed_;
     std::deque<job> jobs_;
-    std::shared_ptr<idle_thread> lent_; // for the next job
     bool stopping_ = false;
     std::thread thread_;
 };
@@ -188,9 +145,8 @@ public:
     void sync_later(std::function<void(result<void>)> done) override {
         worker_->sync({syncs_, std::move(done)});
     }
-    void sync_and_note(std::function<void()> synced,
-                       std::function<void(result<void>)> done) override {
-        worker_->sync({syncs_, std::move(done), std::move(synced)});
+    shared_sync syncer() override {
+        return [syncs = syncs_] { return syncs->sync(); };
     }
 
 private:
@@ -287,9 +243,6 @@ public:
     disk_space space() override { return directory_.space(); }
 
     std::string place() const override { return started_in_.resolve_if_left(path_); }
-    void lend(const std::shared_ptr<idle_thread>& waiting, bool next) override {
-        worker_->lend(waiting, next);
-    }
 
     result<std::unique_ptr<disk>> folder(std::string_view name, bool makes) override {
         if (auto good = check_name(name); !good) return fail(good.error());

@@ -156,9 +156,6 @@ public:
     }
     disk_space space() override { return link_->open ? link_->real.space() : disk_space{}; }
     std::string place() const override { return link_->place + " (area '" + name_ + "')"; }
-    void lend(const std::shared_ptr<idle_thread>& waiting, bool next) override {
-        if (link_->open) link_->real.lend(waiting, next);
-    }
 
 private:
     [[nodiscard]] std::string path(std::string_view name) const {

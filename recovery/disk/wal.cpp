@@ -26,6 +26,7 @@ result<std::unique_ptr<wal>> open_wal(disk& files, loop& event_loop, event_sink&
 // ---- starting ----
 
 result<void> wal::start() {
+    const std::lock_guard hold(mutex_);
     WEFT_CHECK(!started_);
     if (auto cut = cut_tail(); !cut) return cut;
     if (segments_.empty()) {
@@ -112,6 +113,7 @@ result<void> wal::cut_tail() {
 // ---- writing ----
 
 result<void> wal::append(std::span<const shared_bytes> runs) {
+    const std::lock_guard hold(mutex_);
     WEFT_CHECK(started_);
     if (closed_) return fail(errc::closed, path("log") + ": closed");
     if (broken_) return fail(*broken_);
@@ -158,6 +160,7 @@ result<void> wal::append(std::span<const shared_bytes> runs) {
 }
 
 void wal::end_segment_at(log_index at, bool is_forced) {
+    const std::lock_guard hold(mutex_);
     segment_ends_at_ = end() < at ? std::optional(std::pair(at, is_forced)) : std::nullopt;
     if (end() != at || !started_ || closed_ || broken_) return;
     const segment& last = segments_.back();
@@ -235,6 +238,7 @@ result<void> wal::give_back_space() {
 // ---- durability ----
 
 void wal::sync_later(std::function<void(result<log_index>)> done) {
+    const std::lock_guard hold(mutex_);
     WEFT_CHECK(started_ && !waiter_);
     waiter_ = std::move(done);
     if (!sync_.running) start_sync();
@@ -249,7 +253,7 @@ void wal::start_sync() {
     sync_.directory = directory_changes_;
     if (broken_ || closed_ || sync_.position == durable_position_) {
         loop_.post([this, alive = std::weak_ptr(alive_)] {
-            if (!alive.expired()) finish_sync(broken_ ? fail(*broken_) : result<void>{});
+            if (!alive.expired()) finish_sync({});
         });
         return;
     }
@@ -259,40 +263,64 @@ void wal::start_sync() {
 void wal::sync_next(std::size_t ordinal) {
     auto then = [this, ordinal, alive = std::weak_ptr(alive_)](const result<void>& synced) {
         if (alive.expired()) return;
-        if (!synced || ordinal > sync_.last) return finish_sync(synced);
+        const bool is_last =
+            ordinal > sync_.last || (ordinal == sync_.last && sync_.directory <= directory_synced_);
+        if (!synced || is_last) return finish_sync(synced);
+        const std::lock_guard hold(mutex_);
         sync_next(ordinal + 1);
     };
-    if (ordinal <= sync_.last) {
-        bool all = ordinal == sync_.last && sync_.directory <= directory_synced_;
-        auto note = [all, end = sync_.end, to = synced_end_] {
-            if (all) *to = log_index{end};
-        };
-        return segments_[ordinal].handle->sync_and_note(note, then);
-    }
-    if (sync_.directory <= directory_synced_) return then({});
+    if (ordinal <= sync_.last) return segments_[ordinal].handle->sync_later(then);
     files_.sync_directory_later(then);
 }
 
-void wal::finish_sync(result<void> outcome) {
-    sync_.running = false;
-    if (!outcome) {
-        // Even for a full disk: what the system could not write may be gone from memory too.
-        if (!broken_) {
-            broken_ = error{errc::io_failed,
-                            outcome.error().detail + "; nothing is acknowledged any more"};
-        }
+void wal::note_sync(const result<void>& outcome, std::uint64_t end, std::uint64_t position) {
+    if (broken_) return;
+    if (outcome) {
+        durable_end_ = std::max(durable_end_, end);
+        durable_position_ = std::max(durable_position_, position);
     } else {
+        // Even for a full disk: what the system could not write may be gone from memory too.
+        broken_ =
+            error{errc::io_failed, outcome.error().detail + "; nothing is acknowledged any more"};
+    }
+}
+
+void wal::finish_sync(const result<void>& outcome) {
+    std::unique_lock hold(mutex_);
+    sync_.running = false;
+    note_sync(outcome, sync_.end, sync_.position);
+    if (!broken_) {
         directory_synced_ = std::max(directory_synced_, sync_.directory);
-        durable_end_ = std::max(durable_end_, sync_.end);
-        durable_position_ = std::max(durable_position_, sync_.position);
         for (; unsynced_ < sync_.last; ++unsynced_) segments_[unsynced_].handle.reset();
     }
     drop_next();
     if (!waiter_) return;
     if (!sync_.for_waiter && !broken_) return start_sync(); // it came in after this one had begun
-    auto waiter = std::move(waiter_);
-    waiter_ = nullptr;
-    waiter(broken_ ? result<log_index>(fail(*broken_)) : result<log_index>(durable_end()));
+    const auto answer = broken_ ? result<log_index>(fail(*broken_)) : durable_end();
+    const auto waiter = std::exchange(waiter_, nullptr);
+    hold.unlock();
+    waiter(answer);
+}
+
+// The caller holds the core's lock, so it must not wait here while the loop reads the log.
+std::optional<run_log::begun_sync> wal::append_and_begin_sync(std::span<const shared_bytes> runs,
+                                                              log_index end) {
+    const std::unique_lock hold(mutex_, std::try_to_lock);
+    if (!hold || !started_ || log_index{end_ + runs.size()} != end) return std::nullopt;
+    const segment& last = segments_.back();
+    const bool may_roll = segment_ends_at_ || last.size >= options_.segment_bytes_target;
+    const bool is_rest_durable =
+        unsynced_ + 1 == segments_.size() && directory_synced_ == directory_changes_;
+    if (may_roll || !is_rest_durable) return std::nullopt;
+    auto finish = last.handle->syncer();
+    if (!finish || !append(runs)) return std::nullopt;
+    return begun_sync{std::move(finish), end, position()};
+}
+
+log_index wal::end_sync(const begun_sync& which, const result<void>& outcome) {
+    const std::lock_guard hold(mutex_);
+    note_sync(outcome, static_cast<std::uint64_t>(which.end), which.position);
+    return durable_end();
 }
 
 result<void> wal::sync_all() {
@@ -313,6 +341,7 @@ result<void> wal::sync_all() {
 }
 
 result<void> wal::close_clean() {
+    const std::lock_guard hold(mutex_);
     WEFT_CHECK(started_);
     if (closed_) return {};
     if (broken_) return fail(*broken_);
@@ -327,11 +356,13 @@ result<void> wal::close_clean() {
 // ---- dropping ----
 
 version_vector wal::floor() const {
+    const std::lock_guard hold(mutex_);
     return segments_.empty() ? version_vector{} : segments_.front().before;
 }
 
 wal::droppable wal::find_cut(log_index before, const version_vector& seen, std::uint64_t bytes_max,
                              bool is_exact) const {
+    const std::lock_guard hold(mutex_);
     droppable out;
     out.oldest = out.first = out.needed = first();
     out.floor = floor();
@@ -363,6 +394,7 @@ wal::droppable wal::find_cut(log_index before, const version_vector& seen, std::
 }
 
 void wal::drop_later(log_index before) {
+    const std::lock_guard hold(mutex_);
     drop_before_ = std::max(drop_before_, static_cast<std::uint64_t>(before));
     drop_next();
 }
@@ -373,8 +405,9 @@ void wal::drop_next() {
     if (segments_.size() < 2 || segments_[1].first > drop_before_) return;
     if (unsynced_ == 0) { // the segment has ended during a sync, and no further write may come
         return loop_.post([this, alive = std::weak_ptr(alive_)] {
-            if (!alive.expired() && !sync_.running && !broken_ && !closed_ && unsynced_ == 0)
-                start_sync();
+            if (alive.expired()) return;
+            const std::lock_guard hold(mutex_);
+            if (!sync_.running && !broken_ && !closed_ && unsynced_ == 0) start_sync();
         });
     }
     if (auto removed = files_.remove(segments_.front().name); !removed) {
@@ -394,6 +427,7 @@ void wal::drop_next() {
     dropping_ = true;
     files_.sync_directory_later([this, alive = std::weak_ptr(alive_)](const result<void>& synced) {
         if (alive.expired()) return;
+        const std::lock_guard hold(mutex_);
         dropping_ = false;
         if (!synced) {
             broken_ = error{errc::io_failed, synced.error().detail};
@@ -406,6 +440,7 @@ void wal::drop_next() {
 // ---- positions ----
 
 log_index wal::seek(const version_vector& have) const {
+    const std::lock_guard hold(mutex_);
     auto covered = [&](const auto& each) { return have.at(each.first) >= each.second.counter; };
     if (std::all_of(last_.begin(), last_.end(), covered)) return end();
     for (std::size_t i = segments_.size(); i-- > 0;) {
@@ -414,15 +449,33 @@ log_index wal::seek(const version_vector& have) const {
     return first();
 }
 
+log_index wal::end() const {
+    const std::lock_guard hold(mutex_);
+    return log_index{end_};
+}
+
+log_index wal::durable_end() const {
+    const std::lock_guard hold(mutex_);
+    return log_index{durable_end_};
+}
+
+std::uint64_t wal::durable_position() const {
+    const std::lock_guard hold(mutex_);
+    return durable_position_;
+}
+
 log_index wal::first() const {
+    const std::lock_guard hold(mutex_);
     return log_index{segments_.empty() ? end_ : segments_.front().first};
 }
 
 std::uint64_t wal::size_bytes() const {
+    const std::lock_guard hold(mutex_);
     return segments_.empty() ? 0 : position() - segments_.front().start;
 }
 
 std::uint64_t wal::bytes_from(log_index first) const {
+    const std::lock_guard hold(mutex_);
     auto index = static_cast<std::uint64_t>(first);
     if (index >= end_) return 0;
     if (index < segments_.front().first) return size_bytes();

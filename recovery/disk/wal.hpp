@@ -5,11 +5,11 @@
 #include "replica/storage/log.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -78,6 +78,8 @@ using run_sink = std::function<result<void>(log_index, const shared_bytes& run)>
 //              again once there is space; after io_failed it refuses everything: stop the process
 //   sync       group commit, one at a time, oldest segment first. A full segment is synced in the
 //              background whatever the policy, so nothing waits for a disk when a segment rolls
+//   threads    a waiting caller may append and sync beside the loop, within the last segment. A mutex guards
+//              what that reads and changes. It is not held while the loop's waiter is called
 //   cost       20 bytes a run; in memory 16 bytes per 64 KiB of log and a version vector a segment
 class wal final : public run_log {
 public:
@@ -87,7 +89,7 @@ public:
 
     [[nodiscard]] const log_report& report() const { return report_; }
     // Log position up to which it is durable.
-    [[nodiscard]] std::uint64_t durable_position() const { return durable_position_; }
+    [[nodiscard]] std::uint64_t durable_position() const;
 
     // Cuts a torn tail, and makes the rest durable. Bytes that no mark proves durable are written again.
     // Needs no free space. Blocks for a sync.
@@ -110,6 +112,9 @@ public:
 
     result<void> append(std::span<const shared_bytes> runs) override;
     void sync_later(std::function<void(result<log_index>)> done) override;
+    std::optional<begun_sync> append_and_begin_sync(std::span<const shared_bytes> runs,
+                                                    log_index end) override;
+    log_index end_sync(const begun_sync& which, const result<void>& outcome) override;
     result<std::vector<shared_bytes>> read(log_index first, std::size_t bytes_max) override;
     log_index seek(const version_vector& have) const override;
     log_index first() const override;
@@ -117,9 +122,8 @@ public:
     droppable find_cut(log_index before, const version_vector& seen, std::uint64_t bytes_max,
                        bool is_exact) const override;
     void drop_later(log_index before) override; // before the start: at the first sync after it
-    log_index end() const override { return log_index{end_}; }
-    log_index durable_end() const override { return log_index{durable_end_}; }
-    shared_end synced_end() const override { return synced_end_; }
+    log_index end() const override;
+    log_index durable_end() const override;
     std::uint64_t size_bytes() const override;
     [[nodiscard]] std::uint64_t bytes_from(log_index first) const override;
     result<void> close_clean() override;
@@ -186,7 +190,8 @@ private:
 
     void start_sync();
     void sync_next(std::size_t ordinal);
-    void finish_sync(result<void> outcome);
+    void finish_sync(const result<void>& outcome);
+    void note_sync(const result<void>& outcome, std::uint64_t end, std::uint64_t position);
     void drop_next();
 
     std::size_t segment_of(std::uint64_t index) const;
@@ -200,6 +205,7 @@ private:
     loop& loop_;
     event_sink& events_;
     wal_options options_;
+    mutable std::recursive_mutex mutex_;
     reserved_space space_; // of the last segment
     log_report report_;
     std::vector<std::string> names_; // of the segments found, until `start`
@@ -226,8 +232,6 @@ private:
         std::uint64_t directory = 0;
     } sync_;
     std::function<void(result<log_index>)> waiter_;
-    std::shared_ptr<std::atomic<log_index>> synced_end_ =
-        std::make_shared<std::atomic<log_index>>();
     struct {
         std::uint64_t end = 0;     // the start has not read the runs before this one
         std::uint64_t checked = 0; // the next run for `check_some`

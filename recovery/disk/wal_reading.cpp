@@ -30,6 +30,7 @@ void wal::note_run(const run_header& header, std::uint64_t offset, byte_view run
 }
 
 result<std::vector<shared_bytes>> wal::read(log_index first, std::size_t bytes_max) {
+    const std::lock_guard hold(mutex_);
     auto index = static_cast<std::uint64_t>(first);
     std::vector<shared_bytes> out;
     if (index >= end_) return out;
@@ -108,11 +109,13 @@ result<void> wal::read_segment(std::size_t ordinal, std::uint64_t& index, std::s
 }
 
 bool wal::has_unchecked() const {
+    const std::lock_guard hold(mutex_);
     return std::max(first(), log_index{skipped_.checked}) < log_index{skipped_.end} &&
            !found_damage();
 }
 
 result<void> wal::check_some(std::size_t size) {
+    const std::lock_guard hold(mutex_);
     if (!has_unchecked()) return {};
     std::uint64_t index = std::max(skipped_.checked, segments_.front().first);
     std::size_t total = 0;

@@ -2,6 +2,8 @@
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/api/attachment_commits.hpp"
+#include "replica/api/caller_acknowledges.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/weak_replica.hpp"
 #include "replica/areas/driver_ties.hpp"
@@ -199,6 +201,7 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
 
     // Writes entry and reference; with `only_tries` nothing stays.
     result<commit> write(const attachment_entry& of, bool only_tries) const {
+        const caller_acknowledges later;
         return area->transact([&](transaction& t) -> result<void> {
             auto done = write_entry(*area, writes_of_attaching(of, area->name(), where.key));
             if (done && how.condition) done = how.condition(reference_at(*area, t, where));
@@ -288,7 +291,8 @@ struct attachment_upload::state : std::enable_shared_from_this<state> {
         auto made = sealed ? write(entry, false) : fail(sealed.error());
         pin.reset();
         if (!made) return fail(made.error());
-        return attached{{entry.sha256, entry.size, how.media_type}, *made};
+        const attachment what{entry.sha256, entry.size, how.media_type};
+        return attached{what, attachment_commits::covering(*area, what, std::move(*made))};
     }
 
     const std::shared_ptr<replica> area;
@@ -374,8 +378,11 @@ void attachment_upload::finish(std::function<void(result<attached>)> done) {
 }
 
 result<attached> attachment_upload::finish() {
-    return state_->commit_sealed(
+    auto out = state_->commit_sealed(
         wait_on<void>(*state_->area, [&](auto answer) { state_->seal(std::move(answer)); }));
+    const auto reached =
+        out ? attachment_commits::acknowledged(*state_->area, out->made) : fail(out.error());
+    return reached ? out : fail(reached.error());
 }
 
 // ---- readers
@@ -469,12 +476,19 @@ result<commit> attach_again(const replica& area, const attachment_place& where,
     auto kept = kept_area(area);
     if (!kept) return fail(kept.error());
     if (auto valid = attachment::parse(what.text()); !valid) return fail(valid.error());
-    return (*kept)->transact([&](transaction& t) -> result<void> {
+    const auto write = [&](transaction& t) -> result<void> {
         auto entry = listed_entry(**kept, what);
         if (!entry) return fail(entry.error());
         auto done = write_entry(**kept, writes_of_attaching(*entry, "", where.key));
         return done ? write_reference(t, where, what) : done;
-    });
+    };
+    auto made = [&] {
+        const caller_acknowledges later;
+        return (*kept)->transact(write);
+    }();
+    if (!made) return made;
+    return attachment_commits::acknowledged(
+        **kept, attachment_commits::covering(**kept, what, std::move(*made)));
 }
 
 // ---- what is where

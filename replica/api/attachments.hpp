@@ -35,7 +35,7 @@ struct attachment_place {
 // An attachment, and the change that has written it.
 struct attached {
     attachment what;
-    commit made; // its acknowledgements cover the reference; wait_until_kept waits for the bytes
+    commit made; // its acknowledgements also cover the bytes, as when_kept does for their level
 };
 
 // How an upload ends.
@@ -69,7 +69,8 @@ public:
     // Adds bytes, which are copied. After an error every later call fails.
     void append(byte_view data, std::function<void(result<void>)> done);
     [[nodiscard]] result<void> append(byte_view data);
-    // The bytes are on this disk before the change is made.
+    // The bytes are on this disk before the change is made. The blocking form then waits for
+    // replica_options::ack. The other form leaves that to attached::made.
     void finish(std::function<void(result<attached>)> done);
     [[nodiscard]] result<attached> finish();
 
@@ -148,6 +149,10 @@ struct collect_report {
 // Waits until so many full members other than this replica have noted that the bytes are on their disks.
 // timed_out: the attachment stays, and goes on travelling.
 void when_kept(const replica& area, const attachment& what, std::uint32_t members,
+               std::int64_t timeout_ms, std::function<void(result<void>)> done);
+// The same for a level of K disks. It waits for K - 1 other full members, or for all of them if there are
+// fewer. `timeout_ms` counts from the last time that a peer got bytes of the attachment.
+void when_kept(const replica& area, const attachment& what, ack_level level,
                std::int64_t timeout_ms, std::function<void(result<void>)> done);
 // Blocks; otherwise like when_kept.
 [[nodiscard]] result<void> wait_until_kept(const replica& area, const attachment& what,

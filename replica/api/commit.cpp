@@ -1,8 +1,8 @@
 // The waits of a commit.
-#include "base/idle_thread.hpp"
 #include "base/limits.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/runtime/caller_sync.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
 
@@ -17,24 +17,19 @@ error why_closed(const std::shared_ptr<driver>& engine) {
     return engine ? engine->why_closed() : error{errc::closed, "the replica is closed"};
 }
 
-// Tells `done` when the change is acknowledged. `also` is called with the core, under the same lock.
-template <class Also>
-void ask(driver& engine, const core::committed& change, ack_level level, std::int64_t timeout_ms,
-         std::function<void(result<void>)> done, Also also) {
-    auto waits = engine.with_open_core([&](core& c) -> result<void> {
-        // The driver's clock exists as long as the replica is open.
-        instant deadline = engine.now().after_ms(timeout_ms);
-        c.wait(change, level, deadline, std::move(done));
-        also(c);
-        return {};
-    });
-    if (!waits) done(waits);
-}
-
 } // namespace
 
 void commit::when(ack_level level, std::int64_t timeout_ms,
                   std::function<void(result<void>)> done) const {
+    if (beyond_ && level.what > ack_level::kind::disk) {
+        done = [beyond = beyond_, level, timeout_ms, done = std::move(done),
+                is_blocking = caller_waits()](const result<void>& reached) {
+            if (!reached) return done(reached);
+            const bool outer = std::exchange(caller_waits(), is_blocking);
+            (*beyond)(level, timeout_ms, done);
+            caller_waits() = outer;
+        };
+    }
     if (!others_) return when_part(level, timeout_ms, std::move(done));
     struct gathered {
         std::mutex mutex;
@@ -63,8 +58,13 @@ void commit::when_part(ack_level level, std::int64_t timeout_ms,
                          "too many callbacks are queued, so this call does not wait; the "
                          "change is made, but its durability is unknown"));
     }
-    ask(*engine, {first_, end_, stamp_}, level, timeout_ms, engine->outward(std::move(done)),
-        [](const core&) {});
+    done = engine->outward(std::move(done));
+    const auto waits = engine->with_open_core([&](core& c) -> result<void> {
+        // The driver's clock exists as long as the replica is open.
+        c.wait({first_, end_, stamp_}, level, engine->now().after_ms(timeout_ms), std::move(done));
+        return {};
+    });
+    if (!waits) done(waits);
 }
 
 result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
@@ -73,29 +73,15 @@ result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
     if (!engine || engine->closed()) return fail(why_closed(engine));
     const result<loop*> to_run = engine->may_wait();
     if (!to_run) return fail(to_run.error());
+    const bool may_sync = engine->is_common() && end_ > first_.counter && !others_ &&
+                          timeout_ms >= limits::caller_sync_wait_ms_min;
+    if (*to_run == nullptr) engine.reset();
+    if (may_sync && sync_as_caller(driver_, {first_.replica, end_ - 1}) &&
+        level.what == ack_level::kind::disk)
+        return {};
     // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): `when` takes the callback over
     auto start = [&](auto answer) { when(level, timeout_ms, std::move(answer)); };
-    if (*to_run != nullptr) return blocking_call<void>(*engine, start);
-    if (others_) {
-        engine.reset();
-        return waited_for<result<void>>(start);
-    }
-    core::committed change{first_, end_, stamp_};
-    bool lent = level.what == ack_level::kind::disk && timeout_ms >= limits::lent_wait_ms_min;
-    auto caller = std::make_shared<idle_thread>();
-    std::optional<durability::sync_needed> needed;
-    run_log::shared_end synced;
-    return waited_for<result<void>>(
-        [&](auto answer) {
-            auto asked = std::exchange(engine, nullptr);
-            ask(*asked, change, level, timeout_ms, std::move(answer), [&](const core& c) {
-                if (!lent) return;
-                needed = c.needed_for(change);
-                synced = asked->log().synced_end();
-                if (needed && synced) asked->files().lend(caller, needed->next);
-            });
-        },
-        caller, [&] { return synced->load() >= needed->end; });
+    return engine ? blocking_call<void>(*engine, start) : waited_for<result<void>>(start);
 }
 
 } // namespace weft

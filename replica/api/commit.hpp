@@ -45,6 +45,7 @@ public:
 
 private:
     friend class replica;
+    friend class attachment_commits;
     void when_part(ack_level level, std::int64_t timeout_ms,
                    std::function<void(result<void>)> done) const;
 
@@ -55,6 +56,10 @@ private:
     std::shared_ptr<const void> keeps_; // keeps the change's area in memory
     // The other parts of a change in several areas.
     std::shared_ptr<const std::vector<commit>> others_;
+    // Of a change that attaches a file: waits until other members have the file's bytes, too.
+    using further_wait =
+        std::function<void(ack_level, std::int64_t, std::function<void(result<void>)>)>;
+    std::shared_ptr<const further_wait> beyond_;
 };
 
 } // namespace weft

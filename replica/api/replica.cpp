@@ -2,6 +2,7 @@
 
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
+#include "replica/api/caller_acknowledges.hpp"
 #include "replica/api/link_progress.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/relayed_members.hpp"
@@ -104,7 +105,8 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
                                         bool waited_for) {
     if (auto may = may_write(); !may) return fail(may.error());
 
-    const bool is_acknowledged = driver_->options().ack.what != ack_level::kind::memory;
+    const bool is_acknowledged = driver_->options().ack->what != ack_level::kind::memory &&
+                                 !caller_acknowledges::is_active();
     left_inside left;
     std::int64_t wait_ms = 0;
     auto outcome = driver_->with_core_behind([&](core& c) -> result<commit> {
@@ -140,20 +142,26 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
     if (wait_ms > 0) [[unlikely]] {
         wait_for_initial_sync(*driver_, wait_ms);
         outcome = transact_erased(change, waited_for);
-    } else if (is_acknowledged) [[unlikely]] {
+    } else if (is_acknowledged) {
         outcome = acknowledged(std::move(outcome));
     }
     return outcome;
 }
 
+bool& caller_acknowledges::flag() {
+    thread_local bool is_set = false;
+    return is_set;
+}
+
 // On the loop only weft itself writes, and its services take the level from each request.
 result<commit> replica::acknowledged(result<commit> made) const {
     const replica_options& options = driver_->options();
-    if (!made || options.ack.what == ack_level::kind::memory) return made;
+    if (!made || options.ack->what == ack_level::kind::memory || caller_acknowledges::is_active())
+        return made;
     auto is_on_loop = driver_->with_open_core(
         [this](core&) -> result<bool> { return driver_->run().in_loop_thread(); });
     if (is_on_loop && *is_on_loop && !driver_->run().can_run_for_caller()) return made;
-    auto reached = made->wait(options.ack, options.ack_timeout_ms);
+    auto reached = made->wait(*options.ack, options.ack_timeout_ms);
     return reached ? made : fail(reached.error());
 }
 
@@ -537,10 +545,7 @@ result<replica_id> replica::id_of(std::string_view member) const {
 }
 
 result<replica_status> replica::status() const {
-    auto status_of = [&](core& c) {
-        if (auto synced = driver_->log().synced_end()) c.data.durability.advance(*synced);
-        return c.status(driver_->now());
-    };
+    auto status_of = [&](core& c) { return c.status(driver_->now()); };
     if (driver_->inside()) {
         core& open = driver_->unlocked_core();
         (void)open.state(); // with all that the transaction wrote

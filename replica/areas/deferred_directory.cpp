@@ -93,9 +93,6 @@ public:
     }
     disk_space space() override { return real_.space(); }
     std::string place() const override { return real_.place(); }
-    void lend(const std::shared_ptr<idle_thread>& waiting, bool next) override {
-        real_.lend(waiting, next);
-    }
 
 private:
     std::shared_ptr<deferred_files> of_;

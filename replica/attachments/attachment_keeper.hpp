@@ -93,6 +93,7 @@ public:
     void resume_erasing();
 
     [[nodiscard]] part_store& store() { return store_; }
+    [[nodiscard]] part_giver& giver() { return *giver_; }
     [[nodiscard]] draft_tag new_draft_tag() { return draft_tag{next_draft_++}; }
     // Reads one part of an attachment, as part_store::read does. One that is missing is fetched first, and
     // so is the next. not_here_yet if it has not come at `until`.

@@ -79,6 +79,11 @@ void part_giver::read_next(part_link_id id) {
                 : store_.read_more(next.part, wanted, then);
 }
 
+void part_giver::add_meter(const std::shared_ptr<meter>& one) {
+    std::erase_if(meters_, [](const auto& weak) { return weak.expired(); });
+    meters_.push_back(one);
+}
+
 void part_giver::on_read(part_link_id id, const request& asked, result<bytes> data) {
     auto found = takers_.find(id);
     if (found == takers_.end()) return;
@@ -98,6 +103,10 @@ void part_giver::on_read(part_link_id id, const request& asked, result<bytes> da
         if (first.offset == asked.part.size) peer.waiting.pop_front();
         ++peer.queued_slices;
         peer.given_bytes += data->size();
+        for (const auto& weak : meters_) {
+            if (const auto one = weak.lock(); one && one->parts.contains(asked.part.hash))
+                one->given_bytes += data->size();
+        }
         links_.at(id).send({part_frame::step::data, asked.part, asked.offset, std::move(*data)},
                            [of = found->second, has_work = has_work_] {
                                if (of->queued_slices-- == queued_slices_max) has_work();

@@ -8,6 +8,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace weft {
 
@@ -29,6 +30,13 @@ public:
     // What that peer has asked for and not got, and what it has got since the last call of the second.
     [[nodiscard]] std::uint64_t asked_bytes(part_link_id id) const;
     [[nodiscard]] std::uint64_t take_given_bytes(part_link_id id);
+
+    // Counts the bytes that peers get of some parts, for as long as the caller keeps it.
+    struct meter {
+        std::set<sha256_digest> parts;
+        std::uint64_t given_bytes = 0;
+    };
+    void add_meter(const std::shared_ptr<meter>& one);
 
 private:
     struct request {
@@ -54,6 +62,7 @@ private:
     const part_links& links_;
     std::function<void()> has_work_;
     std::map<part_link_id, std::shared_ptr<taker>> takers_;
+    std::vector<std::weak_ptr<meter>> meters_;
     std::uint64_t next_request_ = 0;
 };
 

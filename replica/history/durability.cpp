@@ -39,17 +39,13 @@ result<dot> durability::waited_for(dot last) const {
                                       "changes were written again: 'weft void' lists the others");
 }
 
-void durability::advance(log_index durable_end) {
+void durability::synced(log_index durable_end) {
+    syncing_ = false;
     while (durable_end_ < durable_end && !undurable_.empty()) {
         durable_.advance(undurable_.front().replica, undurable_.front().counter);
         undurable_.pop_front();
         durable_end_ = next(durable_end_);
     }
-}
-
-void durability::synced(log_index durable_end) {
-    syncing_ = false;
-    advance(durable_end);
     of_members_.seen_by(self_member, durable_);
 }
 
@@ -115,12 +111,9 @@ void durability::want_sync() {
     }
 }
 
-std::optional<durability::sync_needed> durability::needed_for(bool sealed,
-                                                              log_index log_end) const {
-    // Two waiters may both be this caller: its previous change may still be listed, because a caller can
-    // learn of a sync before the core does.
-    if (waiting_.size() > 2) return std::nullopt;
-    return sync_needed{sealed ? log_end : next(log_end), !sealed || !syncing_};
+bool durability::is_durable(dot last) const {
+    const auto valid = waited_for(last);
+    return valid && durable_.covers(*valid);
 }
 
 // ---- callers

@@ -36,9 +36,7 @@ public:
     void logged(dot last) { undurable_.push_back(last); }
     // A run before `end` spends rights: under every sync policy it is sent only once it is durable.
     void spent_before(log_index end) { spent_end_ = end; }
-    // The log is durable up to there. The next step does what follows from it.
-    void advance(log_index durable_end);
-    // The same, as the answer to the sync that `want_sync` asked for.
+    // A sync has ended, and the log is durable up to there.
     void synced(log_index durable_end);
     // A durable snapshot holds these operations.
     void written(const version_vector& operations);
@@ -85,13 +83,14 @@ public:
     void want_sync();
     // While own changes have to wait for a sync under way, they gather in the open run.
     [[nodiscard]] bool gathers() const { return options_.sync == sync_policy::commit && syncing_; }
-    // The sync that makes a change durable here. Nothing if several callers wait: then none of them does the
-    // sync, so none holds up the rest.
-    struct sync_needed {
-        log_index end{};   // the log has to be durable up to here
-        bool next = false; // that needs a sync that was not asked for yet
-    };
-    [[nodiscard]] std::optional<sync_needed> needed_for(bool sealed, log_index log_end) const;
+    // Whether a waiting caller may sync the log itself. If it does, `synced` follows `begin_sync`.
+    [[nodiscard]] bool may_sync_now() const {
+        return options_.sync == sync_policy::commit && !syncing_ && !is_stuck_ && !syncs_held_;
+    }
+    void begin_sync() { syncing_ = true; }
+    [[nodiscard]] bool is_syncing() const { return syncing_; }
+    // Whether the own change that ends with `last` is durable here, or what stands in for it.
+    [[nodiscard]] bool is_durable(dot last) const;
 
     // `knows_members` is membership::knows_members in the three calls below.
     // invalid_argument if no change can ever be acknowledged at that level.

@@ -291,7 +291,7 @@ void history::log_run(const run_header& header, const shared_bytes& in, run_hash
     applied_.advance(header.origin, header.end - 1);
     durability_.logged({header.origin, header.end - 1});
     logged_bytes_ += run.view.size();
-    step_.append(run);
+    step_.append(run, header.joint.has_value());
     tail_.push(as_logged(tail_.end(), header, std::move(run), hash));
 }
 

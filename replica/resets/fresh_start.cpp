@@ -477,8 +477,11 @@ result<void> fresh_start::commit() {
     if (!*at_end) return {};
     if (engine_.with_core([](core& c) { return c.data.durability.is_stuck(); }))
         return fail(errc::disk_full, "no space to start afresh; free some");
-    engine_.with_core([](core& c) { c.data.durability.hold_syncs(true); });
-    waits_ = !store_.may_commit() || !engine_.storage().has_written_all();
+    const bool is_syncing = engine_.with_core([](core& c) {
+        c.data.durability.hold_syncs(true);
+        return c.data.durability.is_syncing();
+    });
+    waits_ = is_syncing || !store_.may_commit() || !engine_.storage().has_written_all();
     if (waits_) return {};
     area_set& areas = *ties_of(engine_).all;
     bool has_parts = engine_.is_common() && areas.in_use();

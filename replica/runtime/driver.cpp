@@ -21,6 +21,12 @@ constexpr bool is_performed_by = requires(Performer& one, Effect& what) { one.pe
 template <class Effect, class... Kinds>
 constexpr bool is_effect_among = (std::is_same_v<Effect, Kinds> || ...);
 
+bool orders_runs(const effect& what) {
+    return std::holds_alternative<append_log>(what) ||
+           std::holds_alternative<persist_identity>(what) ||
+           std::holds_alternative<end_log_segment>(what);
+}
+
 } // namespace
 
 driver::driver(std::unique_ptr<core> decisions, driver_parts parts,
@@ -177,6 +183,7 @@ void driver::step(decltype(event::what)& what) {
         auto asked = core_->step(
             {began, parts_.environment.time.wall_ms(), std::move(what), parts_.log->end()},
             std::exchange(spare_, {}));
+        if (std::ranges::any_of(asked, orders_runs)) loop_writes_ = true;
         writers_.set_unlogged_bytes(core_->unlogged_bytes());
         unlogged_.take_over(core_->data.durability.claims());
         drain_bytes_ = core_->basics.subscribers.waits_for_drain();
@@ -197,6 +204,7 @@ void driver::step(decltype(event::what)& what) {
     if (drain_bytes_) calls().notify_when_drained(*drain_bytes_);
     if (performing_ || shutdown_.closed())
         return; // an event inside another leaves the rest to the outer one
+    loop_writes_ = !writes_.is_idle();
     if (paging_) paging_->after_step();
     if (options_.disk && !writes_.runs_wait()) options_.disk->poll(now(), unlogged_);
     pacer_.end_step();

@@ -46,8 +46,8 @@ class core;
 //   callers    of any thread run under the lock, and only wake the loop. A read of one object passes the
 //              read_gate instead of the lock. Texts, lists, and replicas with conflict rules are always read
 //              under the lock
-//   syncs      a thread that waits alone for the disk does the log's next sync itself. For all other syncs
-//              the real disk has one worker thread
+//   syncs      a thread that waits for the disk appends and syncs by itself where it can (caller_sync).
+//              For all other syncs the real disk has one worker thread
 //   fork       a child has none of these threads: there every call of a replica answers `closed`
 class driver : public std::enable_shared_from_this<driver> {
 public:
@@ -239,7 +239,10 @@ public:
     void wait_for_callbacks(instant last);
     [[nodiscard]] loop& run() { return parts_.environment.run; }
     [[nodiscard]] disk& files() { return parts_.environment.files; }
-    // On the loop, but for run_log::synced_end.
+    // Whether the loop has storage effects under way, which a caller's append must not overtake. Under
+    // the lock, a false answer holds until the lock is given back.
+    [[nodiscard]] bool loop_writes() const { return loop_writes_; }
+    // On the loop, except where run_log says otherwise.
     [[nodiscard]] run_log& log() { return *parts_.log; }
     [[nodiscard]] env& environment() { return parts_.environment; }
     // As they were at the start. The core has the conflict rules that are in force.
@@ -292,6 +295,7 @@ private:
     core_lock lock_;
     std::unique_ptr<driver_host> host_; // it outlives the jobs in `kept_`
     std::atomic<std::uint64_t> log_bytes_{0};
+    std::atomic<bool> loop_writes_{true};
     shutdown_state shutdown_;
     std::map<subscription_id, std::weak_ptr<call_gate>> gates_;
     write_order writes_;

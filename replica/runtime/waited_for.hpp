@@ -16,12 +16,10 @@ namespace weft {
 }
 
 // Calls `start` with a callback that the loop will call once, and waits for that answer. `caller` stands for
-// this thread, which may be given work while it waits. After such work, `known` says whether the wait has
-// succeeded by that. `why_unanswered` replaces the usual error for a callback that is never called.
+// this thread. `why_unanswered` replaces the usual error for a callback that is never called.
 template <class Outcome, class Start>
 Outcome waited_for(Start start,
                    const std::shared_ptr<idle_thread>& caller = std::make_shared<idle_thread>(),
-                   const std::function<bool()>& known = {},
                    const std::function<error()>& why_unanswered = {}) {
     auto outcome = std::make_shared<std::optional<Outcome>>();
     // The wait ends, too, if whoever should answer is destroyed.
@@ -32,9 +30,7 @@ Outcome waited_for(Start start,
         caller->end();
     });
     caller_waits() = false;
-    while (!caller->wait()) {
-        if (known()) return {};
-    }
+    caller->wait();
     if (*outcome) return std::move(**outcome);
     if (why_unanswered) return fail(why_unanswered());
     return fail(errc::closed, "the replica's loop ended before it answered");
@@ -55,7 +51,7 @@ result<Outcome> blocking_call(Engine& engine, Start start,
             caller_waits() = false; // the loop's tasks begin work of their own
             (*to_run)->run_for_caller([&] { return caller->has_ended(); });
         },
-        caller, {}, why_unanswered);
+        caller, why_unanswered);
 }
 
 } // namespace weft

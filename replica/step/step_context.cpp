@@ -17,7 +17,19 @@ void step_context::drop_appends() {
     unlogged_bytes_ = 0;
 }
 
-void step_context::append(shared_bytes run) {
+std::optional<std::vector<shared_bytes>> step_context::runs_for_caller() const {
+    if (wants_identity_ || has_joint_run_) return std::nullopt;
+    std::vector<shared_bytes> out;
+    for (const effect& e : effects_) {
+        if (std::holds_alternative<end_log_segment>(e)) return std::nullopt;
+        if (const auto* one = std::get_if<append_log>(&e))
+            out.insert(out.end(), one->runs.begin(), one->runs.end());
+    }
+    return out;
+}
+
+void step_context::append(shared_bytes run, bool is_joint) {
+    has_joint_run_ = has_joint_run_ || is_joint;
     unlogged_bytes_ += run.view.size();
     if (effects_.empty() || !std::holds_alternative<append_log>(effects_.back()))
         effects_.push_back(append_log{});
@@ -51,7 +63,7 @@ void step_context::report_rate_limited(severity level, std::string what, const s
 
 std::vector<effect> step_context::end(std::vector<effect> spare) {
     WEFT_CHECK(!wants_identity_);
-    again_ = false;
+    again_ = has_joint_run_ = false;
     unlogged_bytes_ = unnotified_bytes = 0;
     return std::exchange(effects_, std::move(spare));
 }

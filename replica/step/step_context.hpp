@@ -3,6 +3,7 @@
 #include "replica/step/effect.hpp"
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,9 +23,13 @@ public:
     std::size_t unnotified_bytes = 0; // of the events for subscribers among the effects
 
     void ask(effect what) { effects_.push_back(std::move(what)); }
-    // Asks for the log's next run. Runs that follow each other are one append.
-    void append(shared_bytes run);
-    // The log begins anew: runs that were not handed to it yet never are.
+    // Asks for the log's next run. Runs that follow each other are one append. `is_joint`: the run is a
+    // part of a change in several areas.
+    void append(shared_bytes run, bool is_joint);
+    // The runs that wait for the next step, if a caller may append them instead. Nothing if the loop has to
+    // order them with another effect.
+    [[nodiscard]] std::optional<std::vector<shared_bytes>> runs_for_caller() const;
+    // Those runs are never handed to the log: a caller has appended them, or the log begins anew.
     void drop_appends();
     // A call from outside of a step left work that shows nowhere else: another step is wanted.
     void again() { again_ = true; }
@@ -53,6 +58,7 @@ private:
     std::vector<effect> effects_;
     bool again_ = false;
     bool wants_identity_ = false;
+    bool has_joint_run_ = false;
     std::size_t unlogged_bytes_ = 0;             // of runs in effects_
     std::map<std::string, instant> reported_at_; // by report_rate_limited
 };

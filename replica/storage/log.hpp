@@ -5,17 +5,16 @@
 #include "clock/version_vector.hpp"
 #include "replica/storage/lazy_check.hpp"
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
 namespace weft {
 
 // The replica's runs, local and remote, in the order in which it applied them. recovery/disk/wal implements
-// it on a disk. Indexes count runs; ranges are half-open. Loop thread only, except for `synced_end`.
+// it on a disk. Indexes count runs; ranges are half-open. Loop thread only, except where a comment says so.
 class run_log : public lazy_check {
 public:
     // Appends encoded runs at `end()`. They survive the process, not yet a power cut.
@@ -24,6 +23,19 @@ public:
     // Makes everything appended so far durable; `done` gets the new durable_end, once, on the loop.
     // An error is final. One at a time.
     virtual void sync_later(std::function<void(result<log_index>)> done) = 0;
+
+    // For a thread that waits for the disk; these two calls are from any thread. Appends `runs`, so that the
+    // log ends at `end`. The thread then calls `finish`, which blocks and needs no log. Nothing if only the
+    // loop can do this now; then nothing was appended.
+    struct begun_sync {
+        std::function<result<void>()> finish;
+        log_index end{};
+        std::uint64_t position = 0;
+    };
+    [[nodiscard]] virtual std::optional<begun_sync>
+    append_and_begin_sync(std::span<const shared_bytes> runs, log_index end) = 0;
+    // Takes the result of `finish`, and gives durable_end. An error is final: the next sync_later gets it.
+    virtual log_index end_sync(const begun_sync& which, const result<void>& outcome) = 0;
 
     // Whole runs from `first` on: at least one if first < end(), then until `bytes_max` is reached.
     [[nodiscard]] virtual result<std::vector<shared_bytes>> read(log_index first,
@@ -59,10 +71,6 @@ public:
     virtual void drop_later(log_index before) = 0;
     [[nodiscard]] virtual log_index end() const = 0;
     [[nodiscard]] virtual log_index durable_end() const = 0;
-    // durable_end for any thread, readable also after the log is gone. It often shows a sync before the loop
-    // knows of it, but it does not show every sync. Null if the log does not offer it.
-    using shared_end = std::shared_ptr<const std::atomic<log_index>>;
-    [[nodiscard]] virtual shared_end synced_end() const { return {}; }
     [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
     // About how many bytes the runs from that index on take.
     [[nodiscard]] virtual std::uint64_t bytes_from(log_index) const { return size_bytes(); }

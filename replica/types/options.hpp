@@ -63,6 +63,11 @@ struct ack_level {
     static constexpr ack_level majority() { return {kind::majority, 0}; }
 };
 
+// The level of a write for which nobody has chosen one. It is `disk`, unless the sync policy puts syncs off.
+[[nodiscard]] constexpr ack_level default_ack(sync_policy sync) {
+    return sync == sync_policy::commit ? ack_level::disk() : ack_level::memory();
+}
+
 // How a replica is opened: see open_replica. Every field has a default.
 struct replica_options {
     // Of this member; 1 to 64 bytes. Empty: the directory's own, or else HOST-DIRECTORY.
@@ -157,8 +162,9 @@ struct replica_options {
     // An idle device on a free line also pings so often, but at least every 25 s.
     std::uint64_t keep_alive_ms = 50'000;
     // Every write and every transaction returns only when its change has this level, as after commit::wait.
-    // After `ack_timeout_ms` it returns timed_out, and the change stays.
-    ack_level ack = ack_level::memory();
+    // After `ack_timeout_ms` it returns timed_out, and the change stays. Unset, it is default_ack(sync), or
+    // `memory` where writers cannot wait (replica_home::writers_can_wait).
+    std::optional<ack_level> ack = {};
     std::int64_t ack_timeout_ms = 30'000;
     // The directory is opened in place of its own program, and without that program's options. The replica
     // dials nobody, and leaves its entry in the list of members as it is. It takes links that it is given.

@@ -341,6 +341,12 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"backup", reader.backups(o.backups)},
          {"audit_bytes_max", reader.bytes_of(o.audit_bytes_max, limits::audit_bytes_min)},
          {"audit_days", reader.whole(o.audit_age_ms_max, 86'400'000, days_max, 1)},
+         {"ack",
+          [&](const toml::node& there) -> result<void> {
+              if (into.ack) return reader.text(*into.ack)(there);
+              return fail(reader.at(there, "a node takes the level from each request: give --ack "
+                                           "to a command, or set redis_ack"));
+          }},
          {"sync",
           [&](const toml::node& there) -> result<void> {
               auto name = there.value_exact<std::string>();

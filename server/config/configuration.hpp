@@ -19,6 +19,8 @@ struct configuration {
     log_settings log = {};
     redis_settings redis = {};
     editor_settings editors = {};
+    // The option `ack`. It is refused while this is unset, because a node takes the level from each request.
+    std::optional<std::string> ack = {};
 };
 
 } // namespace weft

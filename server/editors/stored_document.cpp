@@ -1,6 +1,7 @@
 #include "server/editors/stored_document.hpp"
 
 #include "base/limits.hpp"
+#include "replica/api/caller_acknowledges.hpp"
 #include "replica/member/engine_port.hpp"
 #include "server/editors/limits.hpp"
 
@@ -224,6 +225,7 @@ result<void> stored_document::replace(const known_updates& old, byte_view update
     const std::string name = new_update_name();
     known_update fresh{update.size()};
     const yjs::deleted_content encoded_with = deletions();
+    const caller_acknowledges later;
     auto made = area_.transact([&](transaction& t) -> result<void> {
         std::vector<std::string> fields;
         std::size_t unchanged = 0;

@@ -6,6 +6,7 @@
 #include "json/places.hpp"
 #include "json/text.hpp"
 #include "json/values.hpp"
+#include "replica/api/caller_acknowledges.hpp"
 #include "replica/api/compact.hpp"
 #include "replica/api/verification.hpp"
 #include "replica/state/shown_objects.hpp"
@@ -179,6 +180,7 @@ result<api::awaited> api::awaited_by(const http_request& request) const {
 }
 
 void api::answer(const http_request& asked, const reply_function& reply) {
+    const caller_acknowledges by_request;
     auto here = at_primary(asked);
     if (!here) return reply(redirect_to_primary(asked, here.error()));
     const route* to = route_of(*here);

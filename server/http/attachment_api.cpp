@@ -260,12 +260,17 @@ void answer_download(const replica& area, const http_request& request,
     auto status = what ? permitted_attachment(area, request.by, what->sha256) : fail(what.error());
     if (!status) return reply(refusal(status.error()));
     if (request.query.contains("kept")) {
+        auto answer = [reply](json::value asked) {
+            return [reply, asked = std::move(asked)](const result<void>& kept) {
+                reply(kept ? ok(json::object{{"kept", asked}}) : refusal(kept.error()));
+            };
+        };
+        if (const auto level = parse_ack(request.parameter("kept")))
+            return when_kept(area, *what, *level, *wait_ms,
+                             answer(json::value(request.parameter("kept"))));
         auto members = number<std::uint32_t>(request, "kept", 0);
         if (!members) return reply(refusal(members.error()));
-        return when_kept(
-            area, *what, *members, *wait_ms, [reply, members = *members](const result<void>& kept) {
-                reply(kept ? ok(json::object{{"kept", members}}) : refusal(kept.error()));
-            });
+        return when_kept(area, *what, *members, *wait_ms, answer(*members));
     }
     if (*wants_info) {
         json::object out = json_of_attachment(*status);

@@ -8,6 +8,7 @@
 #include "json/extended.hpp"
 #include "json/text.hpp"
 #include "json/writer.hpp"
+#include "replica/api/caller_acknowledges.hpp"
 #include "server/import/record_key.hpp"
 #include "server/import/record_source.hpp"
 #include "server/import/type_changes.hpp"
@@ -191,6 +192,7 @@ bool by_line(const import_outcome::refused_line& a, const import_outcome::refuse
 } // namespace
 
 import_outcome import_lines(replica& into, const import_batch& batch) {
+    const caller_acknowledges by_request;
     import_outcome out;
     json::monotonic_resource memory;
     std::vector<record> records;

@@ -40,8 +40,8 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
     return one.area;
 }
 
-// `weft incr` must make registers here from the start, also before the area's state has come. The common area
-// may have older members, so there the first write of a client sets the mark. It also does if this fails.
+// `weft incr` must make registers here from the start, also before the area's state has come. In the common
+// area the first write of a client sets the mark. It also does if this fails.
 result<void> redis_hub::prepare_area() {
     if (node.status().value_or(replica_status()).areas.partial && !settings.area.empty()) {
         std::vector<area_status> held = node.areas().value_or(std::vector<area_status>());

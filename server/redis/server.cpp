@@ -371,7 +371,9 @@ void redis_server::state::run() {
 
 result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places where) {
     const redis_settings options = where.settings;
-    auto ack = parse_ack(options.ack);
+    const auto status = node.status();
+    if (!status) return fail(status.error());
+    auto ack = options.ack.empty() ? default_ack(status->sync) : parse_ack(options.ack);
     if (!ack) {
         return fail(errc::invalid_argument,
                     "--redis-ack must be memory, disk, replicated=K or majority, not '" +
@@ -379,6 +381,7 @@ result<std::unique_ptr<redis_server>> redis_server::open(replica& node, places w
     }
     if (auto good = options.area.empty() ? result<void>() : check_area_name(options.area); !good)
         return fail(good.error().code, "--redis-area: " + good.error().detail);
+    if (ack->what == ack_level::kind::memory) where.settings.ack = "memory"; // for the hub
     auto owned = std::make_unique<state>(node, std::move(where), *ack);
     for (int database = 1; database < redis_bounds::databases; ++database) {
         if (owned->hub.area_name(database) == options.area)

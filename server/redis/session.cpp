@@ -1,5 +1,6 @@
 #include "server/redis/session.hpp"
 
+#include "replica/api/caller_acknowledges.hpp"
 #include "server/redis/prefetch.hpp"
 
 #include <algorithm>
@@ -284,6 +285,7 @@ void redis_session::run_together(std::size_t count) {
 
 result<std::optional<commit>> redis_session::locked(database_set which, bool writes,
                                                     const locked_work& work) {
+    const caller_acknowledges by_request;
     std::array<std::shared_ptr<replica>, redis_bounds::databases> areas;
     replica* first = nullptr;
     std::vector<std::string> others;

@@ -1,5 +1,6 @@
 // The commands of redis_session that take more than one lock, or wait.
 #include "base/unreadable_block.hpp"
+#include "replica/api/caller_acknowledges.hpp"
 #include "server/redis/session.hpp"
 
 #include <thread>
@@ -29,6 +30,7 @@ void when_all_reach(const std::vector<commit>& changes, ack_level level, std::in
 // Removes only some keys in each change, so that other clients can go on.
 result<void> remove_all_keys(replica& area, const std::string& prefix,
                              const std::atomic<bool>& stops) {
+    const caller_acknowledges by_request;
     std::string after;
     for (bool more = true; more;) {
         if (stops) return fail(errc::closed, "the node stops");

@@ -7,7 +7,7 @@ namespace weft {
 struct redis_settings {
     std::string listen = {};      // HOST:PORT or unix:PATH; empty: there is no such server
     std::string area = "redis:0"; // of database 0
-    std::string ack = "memory";   // what OK means
+    std::string ack = {};         // what OK means; empty: default_ack of the sync policy
 };
 
 } // namespace weft

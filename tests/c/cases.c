@@ -367,6 +367,27 @@ static void fork_and_exit_leave_the_replica_alone(void) {
     exit(0);
 }
 
+static void a_commit_that_has_returned_outlives_its_process(void) {
+    int status = -1;
+    OK(weft_close(r));
+    if (fork() == 0) {
+        OK(weft_open("a", NULL, &r));
+        for (int order = 0; order < 20; ++order) {
+            OK(weft_increment(b, WEFT_NAMES("orders"), 1));
+            OK(weft_commit(r, b, NULL));
+        }
+        _exit(0);
+    }
+    CHECK(wait(&status) > 0 && status == 0);
+    FAILS(weft_open("a", "ack = 'soon'", &r), INVALID_ARGUMENT, "ack must be");
+    OK(weft_open("a", "ack = 'memory'", &r));
+    CHECK(get(r, WEFT_NAMES("orders"))->integer == 20);
+    OK(weft_close(r));
+    OK(weft_open("a", "ack = 'replicated=2'", &r));
+    OK(weft_increment(b, WEFT_NAMES("orders"), 1));
+    FAILS(weft_commit(r, b, NULL), INVALID_ARGUMENT, "replicated(2)");
+}
+
 static weft_shape* order_shape(void) {
     weft_shape* out;
     OK(weft_shape_new(
@@ -666,6 +687,7 @@ static const struct {
     CASE(handles_are_freed_in_any_order),
     CASE(a_close_ends_the_calls_of_other_threads),
     CASE(fork_and_exit_leave_the_replica_alone),
+    CASE(a_commit_that_has_returned_outlives_its_process),
 };
 
 int main(int argc, char** argv) {

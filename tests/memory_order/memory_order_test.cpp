@@ -3,7 +3,6 @@
 #include "tests/memory_order/modelled_std.hpp"
 // Behind the model:
 #include "base/counted_pointer.hpp"
-#include "base/idle_thread.cpp"                 // NOLINT(bugprone-suspicious-include)
 #include "base/short_bytes.cpp"                 // NOLINT(bugprone-suspicious-include)
 #include "replica/runtime/loop_first_mutex.cpp" // NOLINT(bugprone-suspicious-include)
 #include "replica/state/read_gate.hpp"
@@ -118,27 +117,6 @@ struct bytes_are_overwritten_only_by_their_last_owner
     }
 };
 
-struct an_idle_thread_does_the_work_that_it_took
-    : rl::test_suite<an_idle_thread_does_the_work_that_it_took, 3> {
-    idle_thread idle;
-    plain_number done;
-    bool taken = false;
-
-    void thread(unsigned number) {
-        if (number == 0) {
-            while (!idle.wait()) {
-            }
-        } else if (number == 1) {
-            done.add(10);
-            std::function<void()> work = [this] { done.add(1); };
-            taken = idle.give(work);
-        } else {
-            idle.end();
-        }
-    }
-    void after() { RL_ASSERT(done.read() == (taken ? 11 : 10)); }
-};
-
 template <class Test>
 bool holds(std::memory_order strongest, std::ostream& report) {
     std::strongest_order = strongest;
@@ -172,7 +150,6 @@ int main() {
     std::array good{CHECK(readers_see_whole_changes_that_have_ended, acq_rel),
                     CHECK(callers_and_the_loop_take_turns, relaxed),
                     CHECK(a_node_is_changed_only_by_its_last_owner, relaxed),
-                    CHECK(bytes_are_overwritten_only_by_their_last_owner, relaxed),
-                    CHECK(an_idle_thread_does_the_work_that_it_took, relaxed)};
+                    CHECK(bytes_are_overwritten_only_by_their_last_owner, relaxed)};
     return std::ranges::count(good, false) == 0 ? 0 : 1;
 }

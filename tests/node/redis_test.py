@@ -82,6 +82,17 @@ class OneMember(Case):
                          [1, "OK", 1])
         self.assertEqual(self.a.weft("get", "other", "--area", "redis:3").returncode, DATA)
 
+    def test_ok_means_that_the_write_is_on_the_disk(self):
+        self.assertEqual(set(self.a.client().all([["set", f"k{n}", n] for n in range(1000)])), {"OK"})
+        status = json.loads(self.a.do("status", "--json", *AREA))
+        self.assertEqual(status["durable_vector"], status["version_vector"])
+        self.assertLess(status["log_runs"], 50, "a pipeline shares its syncs")
+        client = self.a.client()
+        for _ in range(20):
+            client("incr", "n")
+        self.a.kill()
+        self.assertEqual(self.a.start().value("n", *AREA), 20)
+
     def test_another_area_and_another_acknowledgement(self):
         b = Door(self, "b", "--redis-area", "shop", "--redis-ack", "disk")
         self.assertEqual(b.client().all([["incr", "n"], ["get", "n"], ["incr", "n"]]), [1, b"1", 2])

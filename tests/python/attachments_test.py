@@ -39,6 +39,16 @@ def test_files_and_bytes_reach_another_member(office, size):
     pytest.raises(weft.NotFound, office.read_attachment, photo)
 
 
+@pytest.mark.parametrize("as_bytes", [False, True])
+def test_the_level_of_the_replica_covers_the_bytes(office, as_bytes):
+    file = pathlib.Path("walk.mp4")
+    file.write_bytes(random.Random(1).randbytes(9 << 20))
+    with weft.open("gate", name="gate", peer="inproc:office", ack="majority", stop_wait_s=0,
+                   timeout=PATIENCE_S) as gate:
+        video = gate.attach("report", "video", file.read_bytes() if as_bytes else file)
+        assert office.read_attachment(video, timeout=0) == file.read_bytes()
+
+
 def test_an_attachment_is_a_field_of_a_dataclass(office):
     visits = office.collection(Visit, "visit:")
     photo, more = (office.attach("visit:1", None, data, write=False) for data in (b"a", bytearray(b"b")))

@@ -30,6 +30,14 @@ def run(program):
         return r.read()
 
 
+def test_a_write_that_has_returned_outlives_its_process():
+    assert run("""
+        for n in range(20):
+            r[f"order:{n}"] = n
+        os._exit(0)
+    """) == {f"order:{n}": n for n in range(20)}
+
+
 def test_threads_meet_in_transactions():
     assert run("""
         sys.setswitchinterval(1e-5)

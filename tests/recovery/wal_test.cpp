@@ -1,4 +1,3 @@
-#include "base/idle_thread.hpp"
 #include "recovery/disk/posix_disk.hpp"
 #include "recovery/disk/wal.hpp"
 #include "tests/recovery/log_world.hpp"
@@ -102,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_sync_covers_what_was_appended_when_it_started) {
     BOOST_TEST(world.directory.operations() == 0U);
 }
 
-BOOST_AUTO_TEST_CASE(a_lent_thread_does_the_next_sync_and_knows_it_before_the_loop) {
+BOOST_AUTO_TEST_CASE(a_caller_appends_and_syncs_without_the_loop) {
     temporary_directory root;
     test_loop loop;
     event_list events;
@@ -112,31 +111,23 @@ BOOST_AUTO_TEST_CASE(a_lent_thread_does_the_next_sync_and_knows_it_before_the_lo
     auto log = open_wal(**on, loop, events, {"cluster"}, [](auto...) { return result<void>{}; });
     BOOST_REQUIRE(log.has_value());
     REQUIRE_GOOD((*log)->start());
-    int answers = 0;
-    auto write_and_sync = [&] {
-        std::vector<shared_bytes> batch{runs.make()};
-        REQUIRE_GOOD((*log)->append(batch));
-        (*log)->sync_later([&](const result<log_index>& done) { answers += done ? 1 : 0; });
-    };
-    auto lent = std::make_shared<idle_thread>();
-    (*on)->lend(lent, true);
-    write_and_sync();
-    BOOST_CHECK((*log)->synced_end()->load() == log_index{0});
-    BOOST_TEST(!lent->wait()); // until it has worked
-    BOOST_CHECK((*log)->synced_end()->load() == log_index{1});
+    const std::vector<shared_bytes> batch{runs.make()};
+    BOOST_CHECK(!(*log)->append_and_begin_sync(batch, log_index{2})); // a run before it is missing
+    BOOST_CHECK((*log)->end() == log_index{0});
+    const auto first = (*log)->append_and_begin_sync(batch, log_index{1});
+    BOOST_REQUIRE(first.has_value());
+    REQUIRE_GOOD((*log)->append(std::vector<shared_bytes>{runs.make()}));
     BOOST_CHECK((*log)->durable_end() == log_index{0});
-    loop.run();
-    BOOST_TEST(answers == 1);
-    BOOST_CHECK((*log)->durable_end() == log_index{1});
-    write_and_sync(); // by the disk's own thread, because none was lent again
-    loop.run_until([&] { return answers == 2; });
-    auto answered = std::make_shared<idle_thread>();
-    answered->end();
-    (*on)->lend(answered, true);
-    write_and_sync(); // and because this one waits no more
-    loop.run_until([&] { return answers == 3; });
-    BOOST_CHECK((*log)->durable_end() == log_index{3});
-    BOOST_CHECK((*log)->synced_end()->load() == log_index{3});
+    BOOST_CHECK((*log)->end_sync(*first, first->finish()) == log_index{1});
+
+    const auto second = (*log)->append_and_begin_sync({}, log_index{2});
+    BOOST_REQUIRE(second.has_value());
+    BOOST_CHECK((*log)->end_sync(*second, fail(errc::io_failed, "lost")) == log_index{1});
+    BOOST_CHECK(!(*log)->append_and_begin_sync({}, log_index{2}));
+    std::optional<result<log_index>> later;
+    (*log)->sync_later([&](const result<log_index>& done) { later = done; });
+    loop.run_until([&] { return later.has_value(); });
+    BOOST_TEST(later->error().detail.starts_with("lost"));
 }
 
 BOOST_AUTO_TEST_CASE(a_full_segment_becomes_durable_though_nobody_syncs) {

@@ -54,6 +54,40 @@ struct hub_story : story {
 
 BOOST_AUTO_TEST_SUITE(simulated_attachments)
 
+BOOST_AUTO_TEST_CASE(an_acknowledgement_covers_the_bytes_and_waits_while_they_move) {
+    hub_story s(100); // a file takes 30 s
+    auto expect_at_hub = [](const std::pair<result<void>, bool>& outcome) {
+        BOOST_TEST(outcome.first.has_value());
+        BOOST_TEST(outcome.second);
+    };
+    for (const char* area : {"", "site"}) {
+        auto acknowledged = [&](host& at, std::uint64_t seed, ack_level level,
+                                const std::function<void()>& meanwhile) {
+            const attached done =
+                try_attach(s, at, area, "video", noise_of(3'000'000, seed)).value();
+            const auto reached = outcome_in<void>(s, [&](const auto& answer) {
+                done.made.when(level, 15'000, answer);
+                meanwhile();
+            });
+            return std::pair(reached, status_at(s.hub, area, done.what).is_here);
+        };
+        expect_at_hub(acknowledged(s.left, 1, ack_level::replicated(2), [] {}));
+        expect_at_hub(acknowledged(s.left, 2, ack_level::majority(), [] {}));
+        // The other holders are partial, and so write no notes.
+        expect_at_hub(acknowledged(s.hub, 3, ack_level::majority(), [] {}));
+        s.run_ms(60'000);
+
+        const auto [cut_off, is_there] = acknowledged(s.left, 4, ack_level::majority(), [&] {
+            s.run_ms(5'000);
+            s.isolate(s.left);
+        });
+        BOOST_TEST((cut_off.error().code == errc::timed_out));
+        BOOST_TEST(!is_there);
+        s.heal();
+        s.run_ms(120'000);
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_file_passes_over_a_hub_and_is_stored_once_in_each_area) {
     hub_story s;
     for (const char* area : {"", "site"}) {

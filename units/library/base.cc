@@ -5,7 +5,6 @@
 #include "base/compress.cpp"
 #include "base/env.cpp"
 #include "base/frame.cpp"
-#include "base/idle_thread.cpp"
 #include "base/known_names.cpp"
 #include "base/one_line.cpp"
 #include "base/random.cpp"

@@ -4,6 +4,7 @@
 #include "replica/api/exposure.cpp"
 #include "replica/api/moved_attachments.cpp"
 #include "replica/api/attachment_collecting.cpp"
+#include "replica/api/attachment_commits.cpp"
 #include "replica/api/attachments.cpp"
 #include "replica/api/bundle.cpp"
 #include "replica/api/document_handle.cpp"

@@ -2,6 +2,7 @@
 #include "replica/runtime/audit_writer.cpp"
 #include "replica/runtime/back_pressure.cpp"
 #include "replica/runtime/callbacks.cpp"
+#include "replica/runtime/caller_sync.cpp"
 #include "replica/runtime/checkpointer.cpp"
 #include "replica/runtime/connections.cpp"
 #include "replica/runtime/driver.cpp"

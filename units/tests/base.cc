@@ -2,7 +2,6 @@
 #include "tests/base/codec_test.cpp"
 #include "tests/base/compress_test.cpp"
 #include "tests/base/frame_test.cpp"
-#include "tests/base/idle_thread_test.cpp"
 #include "tests/base/known_names_test.cpp"
 #include "tests/base/ordered_map_test.cpp"
 #include "tests/base/random_test.cpp"
