@@ -10,10 +10,10 @@ BOOST_AUTO_TEST_SUITE(step_context_test)
 BOOST_AUTO_TEST_CASE(runs_that_follow_each_other_are_one_append) {
     step_context step;
     shared_bytes run(bytes(10));
-    step.append(run);
-    step.append(run);
+    step.append(run, false);
+    step.append(run, false);
     step.ask(sync_log{});
-    step.append(run);
+    step.append(run, false);
     BOOST_TEST(step.waiting_bytes() == 30U);
 
     auto asked = step.end();
@@ -22,6 +22,23 @@ BOOST_AUTO_TEST_CASE(runs_that_follow_each_other_are_one_append) {
     BOOST_TEST(std::get<append_log>(asked[2]).runs.size() == 1U);
     BOOST_TEST(step.waiting_bytes() == 0U);
     BOOST_TEST(!step.asks());
+}
+
+BOOST_AUTO_TEST_CASE(a_caller_gets_no_runs_that_the_loop_has_to_order) {
+    step_context step;
+    const shared_bytes run(bytes(10));
+    step.append(run, false);
+    step.ask(sync_log{});
+    step.append(run, false);
+    BOOST_TEST(step.runs_for_caller().value().size() == 2U);
+
+    step.append(run, true);
+    BOOST_TEST(!step.runs_for_caller());
+    (void)step.end();
+    step.append(run, false);
+    BOOST_TEST(step.runs_for_caller().value().size() == 1U);
+    step.store_identity_before_runs();
+    BOOST_TEST(!step.runs_for_caller());
 }
 
 BOOST_AUTO_TEST_CASE(many_texts_do_not_bring_back_one_that_was_reported) {
@@ -59,9 +76,9 @@ BOOST_AUTO_TEST_CASE(again_asks_for_one_more_step_and_for_no_effect) {
 BOOST_AUTO_TEST_CASE(a_stored_identity_keeps_its_place_and_is_that_of_the_end_of_the_step) {
     step_context step;
     shared_bytes run(bytes(10));
-    step.append(run);
+    step.append(run, false);
     step.store_identity_before_runs();
-    step.append(run);
+    step.append(run, false);
     step.store_identity();
     step.ask(sync_log{});
     BOOST_TEST(step.wants_identity());
