@@ -22,6 +22,11 @@ struct log_of_names final : run_log {
         synced = runs.size();
         done(end());
     }
+    std::optional<begun_sync> append_and_begin_sync(std::span<const shared_bytes>,
+                                                    log_index) override {
+        return std::nullopt;
+    }
+    log_index end_sync(const begun_sync&, const result<void>&) override { return durable_end(); }
     result<std::vector<shared_bytes>> read(log_index, std::size_t) override { return runs; }
     log_index seek(const version_vector&) const override { return {}; }
     log_index first() const override { return {}; }
