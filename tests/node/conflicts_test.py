@@ -412,7 +412,7 @@ class Configuration(Case):
         self.assertEqual(len(status["listen"]), 1)
 
     def test_what_is_wrong_is_said_with_its_line(self):
-        for text, line, why in [("nmae = 1", 1, "no option 'nmae'; did you mean 'name'? There are: advertise"),
+        for text, line, why in [("nmae = 1", 1, "no option 'nmae'; did you mean 'name'? There are: ack, advertise"),
                                 ("\nname = 5", 2, "text in quotes"),
                                 ('\n\n[[rule]]\nresolve = "coin"', 4, "no strategy 'coin'; there are"),
                                 ('[[rule]]\nkey = "a*b"', 1, "'*' is allowed only at the end"),

@@ -928,26 +928,17 @@ class Replication(Case):
         self.assertEqual((status, answer["error"]["code"]), (504, "timed_out"))
         self.assertGreater(time.monotonic() - began, 5.4)
 
-    def test_an_array_waits_for_the_first_answer_of_a_configured_peer(self):
+    def test_only_a_list_of_members_waits_for_the_first_answer_of_a_configured_peer(self):
         link = f"unix:{self.place}/b.link"
-        a = Node(self, "a", "--peer", link, listen=None)
-        line = b'{"id":1,"at":[59.91,10.75]}'
-        a.do("import", "-", "--arrays", "set", stdin=b'{"id":2,"at":[1,2]}')
-        self.refused(a.weft("set", "k", "--json", "[1]"), NO_NODE, "unreachable", link, "Start that peer", "--peer")
-        status, answer = a.http("POST", "/v1/import", line)
-        self.assertEqual((status, answer["error"]["code"]), (503, "unreachable"))
-        a.do("link pause", link)
+        a = Node(self, "a", "--peer", link, "--new-cluster", listen=None)
+        a.do("set", "k", "--json", "[1]")
+        a.do("import", "-", stdin=b'{"id":1,"at":[59.91,10.75]}')
+        for command in ("topology set mesh", "primary enable"):
+            self.refused(a.weft(command), NO_NODE, "unreachable", link, "Start that peer", "--peer")
         b = Node(self, "b", listen=link)
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            importing = pool.submit(a.do, "import", "-", stdin=line)
-            a.do("link resume", link)
-            importing.result()
         self.converged(a, b)
         self.assertEqual(b.value("1")["at"], [59.91, 10.75])
-        b.stop()
-        a.stop()
-        a.start()
-        a.do("set", "k", "--json", "[1]")
+        a.do("topology set mesh")
 
     def test_a_paused_link_and_its_return(self):
         a, b = self.pair("tcp://127.0.0.1:0", "tcp://127.0.0.1:0")

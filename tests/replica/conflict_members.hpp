@@ -1,6 +1,7 @@
 #pragma once
 #include "replica/api/transaction.hpp"
 #include "replica/core.hpp"
+#include "tests/hello.hpp"
 
 #include <boost/test/unit_test.hpp>
 
@@ -77,10 +78,8 @@ struct contender {
         BOOST_REQUIRE_MESSAGE(done, (done ? "" : to_string(done.error())));
     }
     void meets(const contender& other) {
-        hello_message hello;
-        hello.cluster = "weft";
-        hello.id = other.decisions.identity().id;
-        hello.name = std::to_string(static_cast<std::uint64_t>(hello.id));
+        const replica_id id = other.decisions.identity().id;
+        hello_message hello = tests::hello_of(std::to_string(static_cast<std::uint64_t>(id)), id);
         hello.process_nonce = static_cast<std::uint64_t>(hello.id) + 1'000;
         hello.rules_version = other.decisions.conflicts().rules().version();
         session_id link{static_cast<std::uint32_t>(links.size() + 1)};

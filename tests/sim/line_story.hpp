@@ -19,6 +19,7 @@ struct line_story : member_story {
         for (std::size_t place = 0; place < names.size(); ++place) {
             replica_options& its = add(names[place], {}).options();
             its.region = names[place] == "z" ? "east" : "west";
+            its.ack = ack_level::memory(); // no time passes in a write
             if (adjust) adjust(its);
             if (place == 0) continue;
             its.join = {"sim:" + names[place - 1]};

@@ -260,10 +260,8 @@ BOOST_AUTO_TEST_CASE(a_member_that_joins_later_writes_texts_and_lists_at_once) {
     });
     BOOST_TEST(*laptop->text("notes").str() == *office->text("notes").str());
 
-    auto waits = here.open("waits", {}, {here.socket("nobody")});
-    auto refused = waits->text("notes").append("x");
-    BOOST_TEST(code_of(refused) == errc::unreachable);
-    BOOST_TEST(refused.error().detail.find("join") != std::string::npos); // the remedy
+    auto alone = here.open("alone", {}, {here.socket("nobody")});
+    BOOST_TEST(alone->text("notes").append("x").has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_subscription_ends_with_its_object) {

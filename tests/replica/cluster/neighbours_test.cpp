@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(who_loses_the_hub_of_a_star_dials_the_next_best) {
     BOOST_TEST(urls_dialed(z) == std::vector<std::string>{"test:c"});
 }
 
-BOOST_AUTO_TEST_CASE(a_needless_link_stays_a_while_and_is_closed_by_the_side_that_dialed_it) {
+BOOST_AUTO_TEST_CASE(a_link_outside_of_the_plan_stays_while_it_is_the_only_way) {
     for (bool dialed : {true, false}) {
         engine a;
         a.has_url();
@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(a_needless_link_stays_a_while_and_is_closed_by_the_side_tha
             a.now = a.now.after_ms(999);
             a.happens(received{wire, heartbeat_message{}, 100});
         }
-        BOOST_TEST(seconds == (dialed ? 10 : 20));
+        BOOST_TEST(seconds == 20);
     }
 }
 

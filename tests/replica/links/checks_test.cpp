@@ -155,11 +155,9 @@ struct with_peer : engine {
     std::vector<peer_verification> outcomes;
     bool answered = false;
 
-    explicit with_peer(std::uint64_t features = feature_checks) {
+    with_peer() {
         happens(link_up{wire, {}, "test:b"});
-        hello_message hello = checking_hello("b", replica_id{20});
-        hello.features |= features;
-        happens(received{wire, hello, 100});
+        happens(received{wire, checking_hello("b", replica_id{20}), 100});
         receives(run_of(writer));
     }
     void verify() {
@@ -301,12 +299,7 @@ BOOST_AUTO_TEST_CASE(two_that_ask_at_once_make_one_check) {
     BOOST_TEST(both.b.checks_sent == 3U, "begin in vain, answer, digest");
 }
 
-BOOST_AUTO_TEST_CASE(who_is_not_linked_or_knows_no_checks_is_named_at_once) {
-    with_peer old(0);
-    old.verify();
-    BOOST_TEST((old.failure() == errc::incompatible));
-    BOOST_TEST(checks_in(old.asked).empty());
-    BOOST_TEST(old.outcomes.at(0).peer == "b");
+BOOST_AUTO_TEST_CASE(who_is_not_linked_is_named_at_once) {
 
     engine alone({.name = "a", .peers = {"test:b"}});
     std::vector<peer_verification> all;
