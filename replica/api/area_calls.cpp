@@ -248,6 +248,10 @@ result<commit> replica::transact_jointly(std::vector<std::string> areas,
             core::committed so_far = part.locked->data.history.own().so_far();
             if (so_far.end > so_far.first.counter) written.push_back(&part);
         }
+        for (const change_part* part : written) {
+            if (auto possible = part->of->check_own_level(*part->locked); !possible)
+                return fail(possible.error());
+        }
         if (is_device && !written.empty()) {
             if (auto takes = written.front()->of->engine().takes_writes(); !takes)
                 return fail(takes.error());

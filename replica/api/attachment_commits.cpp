@@ -20,24 +20,31 @@ std::uint32_t keepers_for(driver& engine, driver& member, ack_level level) {
     });
     std::vector<std::string> others = host_of(member).port().other_full_members();
     member.with_core([&](core& c) {
-        for (const auto& [id, s] : c.links.sessions) {
-            if (s.open && s.is_partial()) std::erase(others, s.name);
+        for (const peer_entry& p : c.links.peers) {
+            if (p.is_partial) std::erase(others, p.name);
         }
     });
     return static_cast<std::uint32_t>(std::min(disks - 1, others.size()));
 }
 
-// Waits again for as long as peers get bytes of the attachment.
+// Waits again for as long as a full member that lacks the attachment gets bytes, also of other files.
 struct upload_wait : std::enable_shared_from_this<upload_wait> {
     std::shared_ptr<replica> area;
     attachment what;
     std::uint32_t members = 0;
     std::int64_t timeout_ms = 0;
     std::function<void(result<void>)> done;
-    std::shared_ptr<part_giver::meter> meter = std::make_shared<part_giver::meter>();
     std::uint64_t given_bytes = 0;
 
-    // On the loop.
+    // On the loop. The sum also changes when a member notes the attachment.
+    [[nodiscard]] std::uint64_t given_so_far() const {
+        const auto status = find_attachment(*area, what.sha256);
+        if (!status) return given_bytes;
+        return local_member_of(area->engine())
+            .attachments()
+            .giver()
+            .given_to_full_members(status->kept_by);
+    }
     void wait(std::int64_t silent_ms) {
         const std::int64_t step_ms = std::min(timeout_ms - silent_ms, progress_poll_ms);
         const bool outer = std::exchange(caller_waits(), true); // so the answer comes on the loop
@@ -48,7 +55,8 @@ struct upload_wait : std::enable_shared_from_this<upload_wait> {
     }
     void go_on(const result<void>& kept, std::int64_t silent_ms) {
         if (kept || kept.error().code != errc::timed_out) return done(kept);
-        if (std::exchange(given_bytes, meter->given_bytes) < meter->given_bytes) return wait(0);
+        if (const std::uint64_t now = given_so_far(); std::exchange(given_bytes, now) != now)
+            return wait(0);
         silent_ms < timeout_ms ? wait(silent_ms) : done(kept);
     }
 
@@ -71,11 +79,7 @@ void when_kept(const replica& area, const attachment& what, ack_level level,
         waits->members = keepers_for(*engine, *member, level);
         waits->timeout_ms = timeout_ms;
         waits->done = answer;
-        engine->with_core([&](core& c) {
-            if (const auto entry = find_attachment_entry(c.state(), what.sha256))
-                waits->meter->parts = {entry->parts.begin(), entry->parts.end()};
-        });
-        local_member_of(*engine).attachments().giver().add_meter(waits->meter);
+        waits->given_bytes = waits->given_so_far();
         waits->wait(0);
     });
 }

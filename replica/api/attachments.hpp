@@ -151,7 +151,7 @@ struct collect_report {
 void when_kept(const replica& area, const attachment& what, std::uint32_t members,
                std::int64_t timeout_ms, std::function<void(result<void>)> done);
 // The same for a level of K disks. It waits for K - 1 other full members, or for all of them if there are
-// fewer. `timeout_ms` counts from the last time that a peer got bytes of the attachment.
+// fewer. `timeout_ms` counts from the last time that a member which lacks it got bytes from here.
 void when_kept(const replica& area, const attachment& what, ack_level level,
                std::int64_t timeout_ms, std::function<void(result<void>)> done);
 // Blocks; otherwise like when_kept.

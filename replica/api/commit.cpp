@@ -13,8 +13,11 @@
 namespace weft {
 namespace {
 
+// The change was made, so its error must not read like the refusal of a write.
 error why_closed(const std::shared_ptr<driver>& engine) {
-    return engine ? engine->why_closed() : error{errc::closed, "the replica is closed"};
+    error out = engine ? engine->why_closed() : error{errc::closed, "the replica is closed"};
+    out.detail += "; outcome unknown, not rolled back";
+    return out;
 }
 
 } // namespace
@@ -64,7 +67,7 @@ void commit::when_part(ack_level level, std::int64_t timeout_ms,
         c.wait({first_, end_, stamp_}, level, engine->now().after_ms(timeout_ms), std::move(done));
         return {};
     });
-    if (!waits) done(waits);
+    if (!waits) done(fail(why_closed(engine)));
 }
 
 result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
@@ -72,7 +75,7 @@ result<void> commit::wait(ack_level level, std::int64_t timeout_ms) const {
     auto engine = driver_.lock();
     if (!engine || engine->closed()) return fail(why_closed(engine));
     const result<loop*> to_run = engine->may_wait();
-    if (!to_run) return fail(to_run.error());
+    if (!to_run) return fail(engine->closed() ? why_closed(engine) : to_run.error());
     const bool may_sync = engine->is_common() && end_ > first_.counter && !others_ &&
                           timeout_ms >= limits::caller_sync_wait_ms_min;
     if (*to_run == nullptr) engine.reset();

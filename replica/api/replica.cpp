@@ -115,6 +115,7 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
             wait_ms = initial_sync_wait_ms(*driver_, c);
             if (wait_ms > 0) return commit();
         }
+        if (auto possible = check_own_level(c); !possible) return fail(possible.error());
         driver::entering inside(*driver_);
         if (auto begun = c.begin_change(driver_->wall_ms()); !begun) return fail(begun.error());
         struct roll_back {
@@ -151,6 +152,15 @@ result<commit> replica::transact_erased(const std::function<result<void>(transac
 bool& caller_acknowledges::flag() {
     thread_local bool is_set = false;
     return is_set;
+}
+
+// A level that can never be reached refuses the write, so that the error does not follow a change.
+result<void> replica::check_own_level(const core& locked) const {
+    const ack_level level = *driver_->options().ack;
+    if (level.what != ack_level::kind::replicated || caller_acknowledges::is_active() ||
+        (driver_->run().in_loop_thread() && !driver_->run().can_run_for_caller()))
+        return {};
+    return locked.check(level);
 }
 
 // On the loop only weft itself writes, and its services take the level from each request.

@@ -642,6 +642,7 @@ private:
                                    bool waited_for = true);
     // Waits for replica_options::ack.
     result<commit> acknowledged(result<commit> made) const;
+    [[nodiscard]] result<void> check_own_level(const core& locked) const;
     friend class attachment_commits;
     result<commit> transact_jointly(std::vector<std::string> areas,
                                     const std::function<result<void>(transaction&)>& change);

@@ -79,9 +79,12 @@ void part_giver::read_next(part_link_id id) {
                 : store_.read_more(next.part, wanted, then);
 }
 
-void part_giver::add_meter(const std::shared_ptr<meter>& one) {
-    std::erase_if(meters_, [](const auto& weak) { return weak.expired(); });
-    meters_.push_back(one);
+std::uint64_t part_giver::given_to_full_members(std::span<const std::string> without) const {
+    std::uint64_t out = 0;
+    for (const auto& [name, size] : given_to_full_members_) {
+        if (std::ranges::count(without, name) == 0) out += size;
+    }
+    return out;
 }
 
 void part_giver::on_read(part_link_id id, const request& asked, result<bytes> data) {
@@ -103,10 +106,8 @@ void part_giver::on_read(part_link_id id, const request& asked, result<bytes> da
         if (first.offset == asked.part.size) peer.waiting.pop_front();
         ++peer.queued_slices;
         peer.given_bytes += data->size();
-        for (const auto& weak : meters_) {
-            if (const auto one = weak.lock(); one && one->parts.contains(asked.part.hash))
-                one->given_bytes += data->size();
-        }
+        if (const part_link& to = links_.at(id); to.is_full)
+            given_to_full_members_[to.name] += data->size();
         links_.at(id).send({part_frame::step::data, asked.part, asked.offset, std::move(*data)},
                            [of = found->second, has_work = has_work_] {
                                if (of->queued_slices-- == queued_slices_max) has_work();

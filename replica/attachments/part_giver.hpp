@@ -31,12 +31,8 @@ public:
     [[nodiscard]] std::uint64_t asked_bytes(part_link_id id) const;
     [[nodiscard]] std::uint64_t take_given_bytes(part_link_id id);
 
-    // Counts the bytes that peers get of some parts, for as long as the caller keeps it.
-    struct meter {
-        std::set<sha256_digest> parts;
-        std::uint64_t given_bytes = 0;
-    };
-    void add_meter(const std::shared_ptr<meter>& one);
+    // All that full members have got in this process, but without the members of these names.
+    [[nodiscard]] std::uint64_t given_to_full_members(std::span<const std::string> without) const;
 
 private:
     struct request {
@@ -62,7 +58,7 @@ private:
     const part_links& links_;
     std::function<void()> has_work_;
     std::map<part_link_id, std::shared_ptr<taker>> takers_;
-    std::vector<std::weak_ptr<meter>> meters_;
+    std::map<std::string, std::uint64_t> given_to_full_members_; // bytes, by name
     std::uint64_t next_request_ = 0;
 };
 

@@ -414,6 +414,7 @@ void handshake::open(session& s, const hello_message& hello) {
     bool knows_url = sessions_.is_named_peer(s) && options_.check_public(entry.url);
     s.greeting.states = {hello.url.empty() && knows_url ? entry.url : hello.url, hello.region};
     if (hello.observer) s.greeting.states.observer = true;
+    entry.is_partial = s.is_partial();
     if (s.is_partial()) s.greeting.states.partial = true;
     peer_rules_.hear(s, hello.rules_version, hello.rules_revision);
     s.state.below_floor = interests_.below_floor(s);

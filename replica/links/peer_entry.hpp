@@ -132,7 +132,8 @@ struct peer_entry {
     bool configured = false; // it counts as a member: it is `given` or `listed`
     std::string counted_as;  // its name in durability::of_members; empty if it is no member
     bool paused = false;
-    bool metered = false; // its line
+    bool metered = false;    // its line
+    bool is_partial = false; // by its last Hello
     bool ever_open = false;
     // This replica joins there, and has no sign yet that its Hello was read. Until then that peer may take
     // its own disk for a majority.

@@ -3,6 +3,7 @@
 #include "base/before_wait.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/runtime/waited_for.hpp"
 
 #include <optional>
 
@@ -23,6 +24,11 @@ std::optional<run_log::begun_sync> append_and_begin_sync(driver& engine, core& c
 }
 
 } // namespace
+
+bool& caller_waits() {
+    thread_local bool waits = false;
+    return waits;
+}
 
 bool sync_as_caller(const std::weak_ptr<driver>& of, dot last) {
     announce_wait();

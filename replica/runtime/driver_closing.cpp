@@ -84,6 +84,14 @@ void driver::finish(std::function<void(result<void>)> done) {
     std::shared_ptr<void> pending = shutdown_.begin_work(run(), last, at_limit, close_soon);
     with_core([&](core& c) {
         c.data.snapshots.await_overdue([pending](const result<snapshot_info>&) {});
+        // Writers that wait for the disk get their answer before the close would cancel it.
+        const bool has_writers =
+            c.data.durability.has_callers() ||
+            options_.ack.value_or(ack_level::memory()).what != ack_level::kind::memory;
+        if (const dot own = c.data.history.last_operation();
+            has_writers && own.counter > 0 && !c.data.durability.disk_full())
+            c.wait({own, own.counter + 1, {}}, ack_level::disk(), last,
+                   [pending](const result<void>&) {});
         c.wait_for_linked(now(), last, [held = std::move(pending)](const result<void>&) {});
     });
 }

@@ -10,10 +10,8 @@ namespace weft {
 
 // True while a blocking call begins the work that it then waits for. The answer must not go through the
 // application's own loop, because that loop may be the one that waits.
-[[nodiscard]] inline bool& caller_waits() {
-    thread_local bool waits = false;
-    return waits;
-}
+// It is not inline, so that all of weft's libraries share it.
+[[nodiscard]] bool& caller_waits();
 
 // Calls `start` with a callback that the loop will call once, and waits for that answer. `caller` stands for
 // this thread. `why_unanswered` replaces the usual error for a callback that is never called.

@@ -1,6 +1,7 @@
 // The commands of redis_session that take more than one lock, or wait.
 #include "base/unreadable_block.hpp"
 #include "replica/api/caller_acknowledges.hpp"
+#include "replica/runtime/waited_for.hpp"
 #include "server/redis/session.hpp"
 
 #include <thread>
@@ -72,6 +73,8 @@ void redis_session::acknowledge(const std::optional<commit>& change, std::size_t
     if (!change || ack_.what == ack_level::kind::memory) return;
     std::string held = client.out.bytes.substr(from);
     client.out.bytes.resize(from);
+    // The answer goes to the server's thread, so it need not queue behind the application's callbacks.
+    const bool outer = std::exchange(caller_waits(), true);
     change->when(
         ack_, acknowledgement_ms_max,
         wait_then<result<void>>([this, held = std::move(held), count](const result<void>& safe) {
@@ -79,6 +82,7 @@ void redis_session::acknowledge(const std::optional<commit>& change, std::size_t
             for (std::size_t left = safe ? 0 : count; left > 0; --left)
                 client.out.error(redis_error_text(safe.error()));
         }));
+    caller_waits() = outer;
 }
 
 // The other thread gets copies of all that it reads, for the client may go meanwhile.

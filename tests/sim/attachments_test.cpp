@@ -72,10 +72,16 @@ BOOST_AUTO_TEST_CASE(an_acknowledgement_covers_the_bytes_and_waits_while_they_mo
             return std::pair(reached, status_at(s.hub, area, done.what).is_here);
         };
         expect_at_hub(acknowledged(s.left, 1, ack_level::replicated(2), [] {}));
+        (void)try_attach(s, s.left, area, "ahead", noise_of(2'500'000, 9)).value();
+        s.run_ms(100);
         expect_at_hub(acknowledged(s.left, 2, ack_level::majority(), [] {}));
         // The other holders are partial, and so write no notes.
         expect_at_hub(acknowledged(s.hub, 3, ack_level::majority(), [] {}));
+        s.right.kill(true);
         s.run_ms(60'000);
+        expect_at_hub(acknowledged(s.hub, 5, ack_level::majority(), [] {}));
+        s.start(s.right);
+        s.run_ms(120'000);
 
         const auto [cut_off, is_there] = acknowledged(s.left, 4, ack_level::majority(), [&] {
             s.run_ms(5'000);

@@ -83,6 +83,36 @@ BOOST_AUTO_TEST_CASE(a_policy_that_puts_syncs_off_makes_memory_the_default) {
 }
 
 // The callers' syncs meet the loop's appends, snapshots, new segments and reads of the log.
+BOOST_AUTO_TEST_CASE(a_level_that_can_never_be_reached_refuses_the_write) {
+    const weft::temporary_directory place;
+    const auto r =
+        weft::open_replica(place.path, lazy_options(weft::ack_level::replicated(2))).value();
+    const auto joint = r->transact({"site"}, [](weft::transaction& t) {
+        (void)t.counter("n").increment();
+        (void)t.area("site").counter("n").increment();
+    });
+    BOOST_TEST((joint.error().code == weft::errc::invalid_argument));
+    BOOST_TEST((r->counter("n").increment().error().code == weft::errc::invalid_argument));
+    BOOST_TEST(r->counter("n").read().value() == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_clean_close_answers_those_who_wait_for_the_disk) {
+    weft::sim::simulation world({});
+    weft::sim::host& a = world.add({.name = "a", .sync = weft::sync_policy::interval});
+    a.start().value();
+    int stored = 0;
+    for (const char* area : {"", "site"}) {
+        a->area(area).counter("n").increment().value();
+        a->area(area).last_commit()->when(
+            weft::ack_level::disk(), 30'000,
+            [&](const weft::result<void>& how) { stored += how ? 1 : 0; });
+    }
+    bool is_closed = false;
+    a->close_then([&](const weft::result<void>&) { is_closed = true; });
+    BOOST_TEST(world.run_until([&] { return is_closed; }));
+    BOOST_TEST(stored == 2);
+}
+
 BOOST_AUTO_TEST_CASE(threads_share_syncs_beside_a_peer_and_compactions) {
     constexpr int writes = 150;
     const weft::temporary_directory place;
