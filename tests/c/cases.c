@@ -372,6 +372,7 @@ static void a_commit_that_has_returned_outlives_its_process(void) {
     OK(weft_close(r));
     if (fork() == 0) {
         OK(weft_open("a", NULL, &r));
+        OK(weft_batch_new(&b));
         for (int order = 0; order < 20; ++order) {
             OK(weft_increment(b, WEFT_NAMES("orders"), 1));
             OK(weft_commit(r, b, NULL));

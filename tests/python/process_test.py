@@ -60,11 +60,13 @@ def test_threads_meet_in_transactions():
 def test_only_a_write_that_waits_lets_other_threads_run():
     run("""
         import socket
+        r.close()
+        r = weft.open("a", ack="memory", stop_wait_s=0, log_level="error")
         sys.setswitchinterval(1000)
         silent = socket.create_server(("127.0.0.1", 0))
         for attempt in itertools.count():  # a first write waits only just after the start
             new = weft.open(f"b{attempt}", peer=f"tcp://127.0.0.1:{silent.getsockname()[1]}", stop_wait_s=0,
-                            log_level="error")
+                            ack="memory", log_level="error")
             go, ran = threading.Event(), []
             start(lambda go=go, ran=ran: ran.append(go.wait()))
             go.set()
