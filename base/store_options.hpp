@@ -18,6 +18,7 @@ struct store_options {
     std::string ca_file = {};          // certificates that are trusted instead of the system's
     bool path_style = false;           // the bucket is never put into the host's name
     encryption_key key = {};           // instead of `key_file`, for a key that is in no file
+    bool plain = false; // a member with an encrypted directory may use this store without a key
 
     bool operator==(const store_options&) const = default;
 };

@@ -95,7 +95,7 @@ void describe_access(CLI::App& app, const chosen_command& chosen) {
         auto [one, to] = new_command<token_command>(token, chosen, name, does);
         to.asked = asked;
         node_options(one, to.dir);
-        if (asked != what::list)
+        if (asked == what::create || asked == what::revoke)
             one.add_option("NAME", to.name, "the access token's name")->required();
         return {one, to};
     };
@@ -116,6 +116,8 @@ void describe_access(CLI::App& app, const chosen_command& chosen) {
     auto [list, shown] = sub(what::list, "list", "list the access tokens");
     list.add_flag("--json", shown.json, "one JSON object");
     (void)sub(what::revoke, "revoke", "revoke an access token, at every node");
+    (void)sub(what::resume, "resume",
+              "accept the access tokens again that a restore has brought back");
 }
 
 } // namespace weft

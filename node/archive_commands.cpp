@@ -154,6 +154,8 @@ void describe_restore(CLI::App& app, const chosen_command& chosen) {
         ->excludes(areas);
     restore.add_flag("--without-attachments", o.without_attachments,
                      "restore only the references of attachments");
+    restore.add_flag("--keep-tokens", o.keep_tokens,
+                     "the restored access tokens work without 'weft token resume'");
     job_cache_option(restore, o.cache_bytes);
     auto* as =
         restore
@@ -254,6 +256,8 @@ void add_store_options(CLI::App& to, store_options& store) {
             if (file.empty())
                 print_error("weft: --key-file is empty, so the archive is not encrypted");
         });
+    to.add_flag("--plain-store", store.plain,
+                "allow an archive or backup without a key, although the directory is encrypted");
     to.add_option("--s3-endpoint", store.endpoint,
                   "the S3 service, if it is not Amazon's (or AWS_ENDPOINT_URL); "
                   "https://{bucket}.HOST puts the bucket into the host's name")

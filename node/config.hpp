@@ -442,7 +442,7 @@ struct secret_command {
 
 // Manages the access tokens with which other machines use the nodes.
 struct token_command {
-    enum class what : std::uint8_t { list, create, revoke };
+    enum class what : std::uint8_t { list, create, revoke, resume };
     what asked{};
     std::string dir;
     std::string name;

@@ -394,6 +394,10 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
                                                               : completed.error().code,
                     completed.error().detail);
     options = std::move(*completed);
+    if (auto safe = check_listeners(options); !safe)
+        return fail(safe.error().code,
+                    safe.error().detail +
+                        ". In C++ these are the options `tls` and `insecure_listen`");
     resolve_paths(options);
     auto invited = find_invitation(directory, options.dir_key, options.invitation);
     if (!invited) return fail(invited.error());
@@ -429,10 +433,6 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
         }
     }
     if (auto warning = unsuitable_directory(directory)) p.events.on(*warning);
-    if (auto safe = check_listeners(options); !safe)
-        p.events.on(
-            {severity::warning, "listen.insecure",
-             safe.error().detail + ". In C++ these are the options `tls` and `insecure_listen`"});
     p.run.start(); // the end of `parts` runs there
     if (!added) return fail(added.error());
     if (!device_keys) return fail(device_keys.error());

@@ -5,7 +5,7 @@
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
 #include "recovery/archive/contacts.hpp"
-#include "recovery/archive/plain_store_warning.hpp"
+#include "recovery/archive/plain_store.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
 #include "recovery/cache_budget.hpp"
@@ -156,9 +156,7 @@ result<void> check_stores(replica_home& home, const replica_options& options) {
         if (url.empty()) return {};
         auto store = home.archive.open(url, how);
         if (!store) return fail(store.error());
-        if (auto warning = plain_store_warning(options, (*store)->place(), how))
-            home.doors.events.on(*warning);
-        return {};
+        return check_plain_store(options, (*store)->place(), how);
     };
     if (options.archive.url.empty() && !options.archive.store.key_file.empty() &&
         options.dir_key_name.empty()) {

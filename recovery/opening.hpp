@@ -13,8 +13,7 @@ namespace weft {
 [[nodiscard]] result<replica_options> completed_options(const std::string& directory,
                                                         replica_options options);
 
-// invalid_argument if other machines reach a listener without TLS, and `insecure_listen` is not set. C++ only
-// warns then, because released programs rely on that.
+// invalid_argument if other machines reach a listener without TLS, and `insecure_listen` is not set.
 [[nodiscard]] result<void> check_listeners(const replica_options& options);
 
 // The invitation with the text `given`, or else the directory's. Nothing for a member.

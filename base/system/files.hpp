@@ -114,6 +114,9 @@ private:
 // Whether a process has the lock of that file. This does not disturb one that is about to take it.
 [[nodiscard]] bool is_locked(const std::string& path);
 [[nodiscard]] bool may_read(const std::string& path);
+// Whether somebody chose the file's group to share it: the group has the name of the owner, or the folder
+// has the setgid bit.
+[[nodiscard]] bool has_chosen_group(const std::string& path);
 // What is at `path` itself, without following a link; nothing if there is nothing.
 [[nodiscard]] std::optional<file_kind> kind_at(const std::string& path);
 // The file that a symbolic link leads to, which need not exist; else `path`.
@@ -142,7 +145,8 @@ struct folder_entry {
                                           const std::string& whole);
 // As native_folder::sync.
 [[nodiscard]] result<void> sync_folder(const std::string& path, const std::string& whole);
-// Makes `path` and what is missing above it, durably, and closed to other users.
+// Makes `path` and what is missing above it, durably, and closed to other users. The group may read what
+// lies inside `whole`, or in a folder with the setgid bit.
 [[nodiscard]] result<void> make_directories(const std::string& path, const std::string& whole = {});
 
 // These two make something below `root`, for everybody who may write into `root`. So members that run as

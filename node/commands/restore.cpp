@@ -130,6 +130,13 @@ void print(const restore_command& args, const restore_report& r) {
                    ", not served yet: revoke those that were revoked since, "
                    "and run 'weft devices resume'");
     }
+    if (r.paused_tokens > 0) {
+        print_line("tokens     " + std::to_string(r.paused_tokens) + ", paused" +
+                   (args.options.replace.empty()
+                        ? ":"
+                        : " until the state of another member has come. Without one,") +
+                   " revoke those that were revoked since, and run 'weft token resume'");
+    }
     if (const auto commands = plan_commands(r, args.dir); !commands.empty()) {
         print_line("plan       the backup had: " + describe(r.former_plan.value_or(plan_shape())) +
                    ". A new cluster begins as a plain mesh. When its members have joined, run:");
@@ -166,6 +173,7 @@ json::object json_of(const restore_report& r, const std::string& dir) {
         {"objects", r.objects},
         {"areas", r.areas},
         {"devices", r.devices},
+        {"paused_tokens", r.paused_tokens},
         {"attachments", r.attachments},
         {"attachment_bytes", r.attachment_bytes},
         {"lost_attachments", r.lost_attachments},

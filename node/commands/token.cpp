@@ -17,11 +17,13 @@ int print_tokens(const json::value& answer, bool as_json) {
     if (all.empty()) print_line("no access tokens; 'weft token create NAME' makes one");
     for (const json::value& one : all) {
         std::string prefix = plain(one.at("prefix"));
+        const json::value* paused = one.as_object().if_contains("paused"); // 0.6.0 has no pause
         print_line(
             plain(one.at("name")) + "  " + plain(one.at("role")) +
             (prefix.empty() ? "" : "  keys " + prefix + "…") + "  made " +
             to_string(hlc::at_ms(one.at("made_ms").to_number<std::uint64_t>())).substr(0, 19) +
-            " at " + plain(one.at("made_at")));
+            " at " + plain(one.at("made_at")) +
+            (paused != nullptr && *paused == true ? "  paused" : ""));
     }
     return done;
 }
@@ -35,6 +37,10 @@ int run(const token_command& args) {
     if (args.asked == what::list) {
         auto answer = node->ask("GET", target_of({"tokens"}));
         return answer ? print_tokens(*answer, args.json) : complain(answer.error());
+    }
+    if (args.asked == what::resume) {
+        auto answer = node->ask("POST", target_of({"resume", "tokens"}), "{}");
+        return answer ? print_tokens(*answer, false) : complain(answer.error());
     }
     if (args.asked == what::revoke) {
         auto answer = node->ask("DELETE", target_of({"tokens", args.name}));

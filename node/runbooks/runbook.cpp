@@ -18,6 +18,12 @@ std::vector<std::string> split(std::string_view text) {
     return out;
 }
 
+// A negative number is none.
+bool looks_like_option(std::string_view arg) {
+    return arg.starts_with('-') &&
+           (arg.size() == 1 || arg.find_first_not_of("0123456789.", 1) != arg.npos);
+}
+
 constexpr std::size_t filled_bytes_max = 1U << 20U;
 
 class runbook_reader : public toml_reader {
@@ -55,6 +61,27 @@ public:
         };
     }
 
+    // Only the runbook chooses options. A value that looks like one goes behind "--" if that cannot change
+    // the meaning of another argument, and is refused otherwise.
+    result<void> keep_values_from_options(const toml::node& there, runbook_action::kind what,
+                                          const std::vector<std::string>& written,
+                                          std::vector<std::string>& filled) const {
+        if (what == runbook_action::kind::http) return {};
+        for (std::size_t i = 0; i < written.size() && written[i] != "--"; ++i) {
+            if (!looks_like_option(filled[i]) || written[i].starts_with('-')) continue;
+            const auto here = static_cast<std::ptrdiff_t>(i);
+            if (what != runbook_action::kind::weft || i == 0 ||
+                std::any_of(written.begin() + here - 1, written.end(), looks_like_option))
+                return fail(at(
+                    there, "the value '" + filled[i] + "' of " + written[i] +
+                               " would be read as an option. Give another value. Or write "
+                               "\"--\" before it in the step, or join it to its option with '='"));
+            filled.insert(filled.begin() + here, "--");
+            break;
+        }
+        return {};
+    }
+
     // weft = "primary transfer oslo", run = ["./dns.sh", "a b"], http = "POST http://…"
     [[nodiscard]] auto action(runbook_action::kind what, runbook_action& into) const {
         return [this, what, &into](const toml::node& there) -> result<void> {
@@ -64,9 +91,11 @@ public:
             std::vector<std::string> all;
             if (auto done = texts(all)(there); !done) return done;
             if (all.size() == 1 && !there.is_array()) all = split(all.front());
+            const std::vector<std::string> written = all;
             for (std::string& arg : all) {
                 if (auto done = fill(there, arg); !done) return done;
             }
+            if (auto done = keep_values_from_options(there, what, written, all); !done) return done;
             if (all.empty()) return fail(at(there, "expected a command and its arguments"));
             bool well_formed =
                 what != runbook_action::kind::http || (all.size() > 1 && all.size() < 4);
@@ -189,6 +218,7 @@ std::vector<std::string> store_arguments(const store_options& store) {
         if (!text.empty()) out.push_back(flag + text);
     }
     if (store.path_style) out.emplace_back("--s3-path-style");
+    if (store.plain) out.emplace_back("--plain-store");
     return out;
 }
 
@@ -206,7 +236,7 @@ void add_store_arguments(runbook& book, const std::string& url, const store_opti
                 continue;
             for (const std::string& arg : store_arguments(store)) {
                 if (std::ranges::count(one->argv, flag_of(arg), flag_of) == 0)
-                    one->argv.push_back(arg);
+                    one->argv.insert(std::ranges::find(one->argv, "--"), arg);
             }
         }
     }
@@ -219,7 +249,7 @@ void add_key_argument(runbook& book, const std::string& key_file) {
             if (one->what != runbook_action::kind::weft || std::ranges::any_of(one->argv, is_key))
                 continue;
             if (one->argv.front() == "restore" || one->argv.front() == "repair")
-                one->argv.insert(one->argv.end(), {"--dir-key", key_file});
+                one->argv.insert(std::ranges::find(one->argv, "--"), {"--dir-key", key_file});
         }
     }
 }

@@ -4,7 +4,7 @@
 #include "recovery/archive/backup_job.hpp"
 #include "recovery/archive/full_members.hpp"
 #include "recovery/archive/parcel_store.hpp"
-#include "recovery/archive/plain_store_warning.hpp"
+#include "recovery/archive/plain_store.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/member/engine_port.hpp"
 
@@ -58,17 +58,14 @@ void begin_backup(const std::shared_ptr<engine_port>& engine, const std::string&
     const archive_environment& environment = engine->archive();
     auto store = environment.open(url, options.store);
     if (!store) return done(fail(store.error()));
-    auto warning = plain_store_warning(engine->options(), (*store)->place(), options.store);
-    if (warning) engine->environment().events.on(*warning);
+    if (auto safe = check_plain_store(engine->options(), (*store)->place(), options.store); !safe)
+        return done(fail(safe.error()));
     run_backup(engine,
                {with_parcels(std::move(*store), damaged_parcels::skipped),
                 environment.make_worker(engine->run()), environment.make_worker(engine->run())},
                options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
-               [done = std::move(done), warning](const result<made_backup>& made) {
-                   if (!made) return done(fail(made.error()));
-                   backup_status out = made->status;
-                   if (warning) out.note += (out.note.empty() ? "" : "; ") + warning->text;
-                   done(std::move(out));
+               [done = std::move(done)](const result<made_backup>& made) {
+                   done(made ? result<backup_status>(made->status) : fail(made.error()));
                });
 }
 

@@ -27,6 +27,7 @@
 #include "recovery/scratch_blocks.hpp"
 #include "replica/state/device_pause.hpp"
 #include "replica/state/shown_objects.hpp"
+#include "replica/state/token_pause.hpp"
 #include "replica/step/formats.hpp"
 #include "replica/types/area_status.hpp"
 #include "transport/asio_loop.hpp"
@@ -231,6 +232,8 @@ public:
         if (!made) return fail(made.error());
         common_ = std::move(*made);
         report_.devices = count_devices(common_.image.objects);
+        if (!options_.keep_tokens)
+            report_.paused_tokens = count_access_tokens(common_.image.objects);
         report_.may_lack_members =
             common_.replaces && !read_catalogue(common_.image.objects).exists;
         report_.readable_ms = time_.now().ms_since(begun_);
@@ -259,7 +262,10 @@ public:
         if (written) written = write_areas(environment);
         if (written && common_.replaces) // it goes on with that archive
             written = keep_known_archive(files, store_.place(), about_.id);
-        if (written && report_.devices > 0) written = write_pause(files);
+        if (written && report_.devices > 0) written = write_pause(files, device_pause_file, "");
+        if (written && report_.paused_tokens > 0)
+            written =
+                write_pause(files, token_pause_file, lines_covering_tokens(common_.image.objects));
         if (written) written = write_attachments("", common_, &files);
         if (report_.may_lack_members) count_writers_of_areas();
         if (written) written = settle_rules();
@@ -552,16 +558,17 @@ private:
         return restore_attachments(store_, area, what.image.objects, into, report_, progress_);
     }
 
-    result<void> write_pause(disk& files) {
+    result<void> write_pause(disk& files, std::string_view file, const std::string& more_lines) {
         const image_header& header = common_.image.header;
         std::map<std::string, replica_id> untouched;
         for (const image_origin& o : header.origins) {
             if (common_.replaces && o.who.member != options_.replace)
                 untouched[o.who.member] = newest_id(header, o.who.member);
         }
-        auto made = files.create(device_pause_file);
+        auto made = files.create(file);
         if (!made) return fail(made.error());
-        auto written = (*made)->append(as_bytes(text_of_pause(random_.draw(), untouched)));
+        auto written =
+            (*made)->append(as_bytes(text_of_pause(random_.draw(), untouched) + more_lines));
         return written ? (*made)->sync() : written;
     }
 

@@ -38,6 +38,8 @@ struct restore_options {
     // Keys beyond so much memory are packed into temporary files, on the disk of the new directory. By
     // default half of the memory that is left.
     std::optional<std::uint64_t> cache_bytes = {};
+    // The restored access tokens work at once, even those whose revocation the archive lacks.
+    bool keep_tokens = false;
 };
 
 // What a restore has written, or would write.
@@ -93,6 +95,8 @@ struct restore_report {
     std::uint64_t rules_version = 0;
     std::vector<std::string> rules = {}; // in words
     std::uint64_t rules_revision = 0; // above 0, they are stored rules instead, and were restored
+    // The restored access tokens that give no access before replica::resume_access_tokens.
+    std::uint64_t paused_tokens = 0;
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

@@ -35,7 +35,7 @@ revoked_tokens find_revoked_tokens(archive_reader& archive, const keyspace& then
     }
     if (!names.empty()) {
         out.unknown = "the access tokens " + names +
-                      ": they are valid here, and may have been revoked since; see 'weft token "
+                      ": they are restored, and may have been revoked since; see 'weft token "
                       "list'. The latest state cannot be read: " +
                       now.error().detail;
     }

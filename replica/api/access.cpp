@@ -4,7 +4,10 @@
 #include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/core.hpp"
+#include "replica/devices/device_door.hpp"
 #include "replica/runtime/driver.hpp" // IWYU pragma: keep
+#include "replica/state/device_pause.hpp"
+#include "replica/state/token_pause.hpp"
 
 #include <algorithm>
 #include <array>
@@ -46,6 +49,28 @@ std::optional<access_token> read_token(const object& from) {
     return out;
 }
 
+// The pauses that cover a token. Most often there are none.
+std::vector<std::string> pauses_of_token(const keyspace& state, std::string_view hash) {
+    std::vector<std::string> out;
+    for (auto& [name, pause] : access_texts_in(state, paused_tokens_field)) {
+        const object* token = all_access_tokens(state)->find({hash, {type_kind::lww_register}});
+        if (pause_covers(pause, latest(token->as<register_store<value>>())->at))
+            out.push_back(std::move(pause));
+    }
+    return out;
+}
+
+bool holds_one_of(const std::vector<std::string>& pauses, driver& member) {
+    const auto holds = [&](core& c) -> result<bool> {
+        return std::ranges::any_of(pauses, [&](const std::string& one) {
+            return !is_untouched(one, c.name(), ids_of_directory(c));
+        });
+    };
+    if (pauses.empty()) return false;
+    return (member.inside() ? holds(member.unlocked_core()) : member.with_open_core(holds))
+        .value_or(true);
+}
+
 } // namespace
 
 std::string_view to_string(access_role role) {
@@ -74,6 +99,7 @@ std::optional<access_token> find_access_token(const keyspace& state, std::string
 result<std::map<std::string, access_token>> replica::access_tokens() const {
     if (auto common = member(); common != driver_) return view_of(common)->access_tokens();
     std::map<std::string, access_token> out;
+    std::map<std::string, std::vector<std::string>> pauses;
     auto read_all = read([&](const keyspace& state) {
         const map_store* all = all_access_tokens(state);
         if (all == nullptr) return;
@@ -82,9 +108,36 @@ result<std::map<std::string, access_token>> replica::access_tokens() const {
             if (auto token = read_token(one.value))
                 out.emplace(std::string(one.key.name()), std::move(*token));
         }
+        for (const auto& [hash, token] : out) pauses[hash] = pauses_of_token(state, hash);
     });
     if (!read_all) return fail(read_all.error());
+    for (auto& [hash, token] : out) token.paused = holds_one_of(pauses[hash], *driver_);
     return out;
+}
+
+result<access_token> replica::check_access_token(std::string_view hash) const {
+    if (auto common = member(); common != driver_) return view_of(common)->check_access_token(hash);
+    std::optional<access_token> known;
+    std::vector<std::string> pauses;
+    auto was_read = read([&](const keyspace& state) {
+        known = find_access_token(state, hash);
+        if (known) pauses = pauses_of_token(state, hash);
+    });
+    if (!was_read) return fail(was_read.error());
+    if (!known)
+        return fail(errc::unauthenticated,
+                    "this access token is not known here: it was revoked, or made at another "
+                    "cluster, or this node has not heard of it yet");
+    if (holds_one_of(pauses, *driver_))
+        return fail(errc::forbidden,
+                    "this access token is paused, because a restore has brought it back. On the "
+                    "node's machine, revoke the tokens that were revoked after the backup, and "
+                    "run 'weft token resume'");
+    return *known;
+}
+
+result<commit> replica::resume_access_tokens() {
+    return change_access([](core& c) { return writes_of_resume(c.state(), paused_tokens_field); });
 }
 
 result<commit> replica::allow_access_token(const std::string& hash, access_token what) {

@@ -217,7 +217,7 @@ result<commit> replica::resume_devices(const resume_options& decided) {
         auto writes = decided.accept_loss ? writes_of_decision(c, decided, member()->wall_ms())
                                           : access_writes();
         if (!writes) return writes;
-        std::vector<catalogue_write> out = writes_of_resume(c.state());
+        std::vector<catalogue_write> out = writes_of_resume(c.state(), paused_devices_field);
         std::ranges::move(*writes, std::back_inserter(out));
         if (!out.empty()) return out;
         return fail(errc::not_found, "devices are not paused: only a restore pauses them");

@@ -428,8 +428,12 @@ public:
     result<commit> allow_access_token(const std::string& hash, access_token what);
     // Takes access_token::name. not_found names the tokens.
     result<commit> revoke_access_token(const std::string& name);
-    // All valid access tokens, by hash.
+    // All access tokens that are not revoked, by hash.
     [[nodiscard]] result<std::map<std::string, access_token>> access_tokens() const;
+    // The token, if it gives access here. unauthenticated: it is unknown or revoked. forbidden: paused.
+    [[nodiscard]] result<access_token> check_access_token(std::string_view hash) const;
+    // Ends the pause of the tokens that a restore has brought back. Repeat later revocations first.
+    result<commit> resume_access_tokens();
 
     // ---- devices: docs/devices.md. A name may be given with or without device_name_prefix
 

@@ -47,12 +47,6 @@ std::set<std::string> known_members_of(const core& common) {
     return out;
 }
 
-std::function<bool(replica_id)> ids_of_directory(const core& common) {
-    return [&ids = common.data.ids](replica_id id) {
-        return id == ids.id() || std::ranges::count(ids.past(), id) > 0;
-    };
-}
-
 // Only an operator may read the names of members.
 std::vector<device_wait> waits_of(const device_account& account, bool is_for_operator) {
     std::vector<device_wait> out;
@@ -72,6 +66,12 @@ std::vector<device_wait> waits_of(const device_account& account, bool is_for_ope
 }
 
 } // namespace
+
+std::function<bool(replica_id)> ids_of_directory(const core& common) {
+    return [&ids = common.data.ids](replica_id id) {
+        return id == ids.id() || std::ranges::count(ids.past(), id) > 0;
+    };
+}
 
 bool pauses_devices(core& common) {
     return are_devices_paused(common.state(), common.name(), ids_of_directory(common));

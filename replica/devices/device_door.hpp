@@ -19,6 +19,8 @@ class driver;
 
 // Whether the member with this common area serves no device, because its state comes from a restore.
 [[nodiscard]] bool pauses_devices(core& common);
+// Tells whether a replica id is, or was, that of this member's directory.
+[[nodiscard]] std::function<bool(replica_id)> ids_of_directory(const core& common);
 
 // Owns a member's listeners for devices, and their links. Decides which device is let in, and for how long.
 //

@@ -1,13 +1,11 @@
 #include "replica/devices/device_serving.hpp"
 
-#include "base/reserved_key.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/devices/device_door.hpp"
 #include "replica/links/device_sessions.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/state/device_pause.hpp"
 #include "replica/storage/small_file.hpp"
 
 namespace weft {
@@ -42,35 +40,6 @@ void store_backlogs(driver& engine) {
         engine.with_core([](core& c) { return c.links.expiry.holds().encode_backlogs(); });
     (void)(content.empty() ? engine.files().remove(backlogs_file)
                            : write_whole(engine.files(), backlogs_file, content));
-}
-
-// Moves the pause that a restore has left into the common area, so that it holds at members that join, too.
-result<void> take_pause(area_set& areas) {
-    auto text = read_file(areas.member().files(), device_pause_file);
-    if (!text) return text.error().code == errc::not_found ? result<void>() : fail(text.error());
-    auto written = areas.member().with_core([&](core& c) -> result<dot> {
-        auto made = c.data.changes.make(areas.member().wall_ms(), [&] {
-            auto noted = c.data.changes.write_reserved(access_key,
-                                                       write_of_restore(areas.member().wall_ms()));
-            if (!noted) return noted;
-            return c.data.changes.write_reserved(access_key, write_of_pause(as_text(*text)));
-        });
-        if (!made)
-            return fail(made.error().code, "the restore cannot be noted: " + made.error().detail);
-        c.data.history.seal();
-        c.data.durability.ask_for_sync();
-        return c.data.history.last_operation();
-    });
-    if (!written) return fail(written.error());
-    auto is_durable = [&areas, last = *written] {
-        return areas.member().with_core(
-            [&](core& c) { return c.data.durability.durable().covers(last); });
-    };
-    areas.wait({is_durable, instant::never(), [&areas](bool durable) {
-                    if (durable && areas.member().files().remove(device_pause_file))
-                        (void)areas.member().files().sync_directory();
-                }});
-    return {};
 }
 
 result<void> open_for_devices(area_set& areas, const std::string& name) {

@@ -19,7 +19,6 @@ class driver;
 [[nodiscard]] result<void> open_for_devices(area_set& areas, const std::string& name);
 // That device is not served until an operator allows it.
 void shut_out_device(area_set& areas, const std::string& device, const std::string& why);
-[[nodiscard]] result<void> take_pause(area_set& areas);
 // These keep the backlogs of expiry_holds across starts.
 void read_backlogs(driver& engine);
 void store_backlogs(driver& engine);

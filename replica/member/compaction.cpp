@@ -1,5 +1,6 @@
-// One area after the other goes through these stages. Nothing is removed before the third.
+// One area after the other goes through these stages. No file is removed before the fourth.
 //
+//   remains    what the state itself has of deleted data is erased, or noted for the report
 //   snapshot   written once linked members have confirmed the last changes. The log's segment ends there
 //   read back  the whole file is read, and its checksums are compared
 //   log        older snapshots go, and so does the log before the new one, as far as nobody needs it
@@ -8,6 +9,7 @@
 // Then the store of the named areas is rewritten, because it still has the bytes of their removed files.
 #include "replica/member/compaction.hpp"
 
+#include "replica/areas/deleted_remains.hpp"
 #include "replica/core.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/area_paging.hpp"
@@ -126,10 +128,20 @@ private:
         kept_open_ = std::move(*opened);
         engine_ = areas_->engine_of(name);
         tries_ = 0;
-        if (name.empty()) return await_confirmations();
+        if (name.empty()) return search_remains();
         call(
             [&](const auto& answer) {
                 areas_->links().when_linked(name, [answer] { answer(result<void>()); });
+            },
+            &compaction::search_remains);
+    }
+
+    void search_remains() {
+        remains_ = {};
+        wait(
+            [this] {
+                areas_->tick_soon();
+                return remains_.search_some(*area_set::view_of(engine_));
             },
             &compaction::await_confirmations);
     }
@@ -262,6 +274,7 @@ private:
 
     void end_area() {
         ++report_.areas;
+        remains_.add_to(report_.kept, engine_->area());
         note_damaged_files();
         next_area();
     }
@@ -389,6 +402,7 @@ private:
     log_index newest_{};              // of the snapshot that was taken
     std::uint64_t expired_bytes_ = 0; // in that snapshot
     block_purge purge_;
+    deleted_remains remains_;
 };
 
 } // namespace

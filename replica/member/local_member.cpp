@@ -6,6 +6,7 @@
 #include "replica/devices/device_serving.hpp"
 #include "replica/member/area_host.hpp"
 #include "replica/member/elector.hpp"
+#include "replica/member/restore_pauses.hpp"
 #include "replica/resets/mender.hpp"
 #include "replica/runtime/driver.hpp"
 
@@ -81,7 +82,8 @@ result<void> local_member::start() {
     if (!options.was_checked_lately) check_.emplace(member, areas_.store());
     if (!given) return fail(given.error());
     if (device_) return device_->start();
-    auto paused = take_pause(areas_);
+    if (auto taken = take_token_pause(areas_); !taken) return taken;
+    auto paused = take_device_pause(areas_);
     if (options.listen_devices.empty()) return {}; // after an error, the next start tries again
     if (!paused) return paused;
     door_ = std::make_shared<device_door>(areas_, *attachments_, member, *entrance_.transports,

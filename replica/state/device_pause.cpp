@@ -35,16 +35,19 @@ std::string text_of_pause(std::uint64_t number,
     return out;
 }
 
-bool are_devices_paused(const keyspace& state, std::string_view member,
-                        const std::function<bool(replica_id)>& had) {
-    auto names_member = [&](std::string_view line) {
+bool is_untouched(std::string_view pause, std::string_view member,
+                  const std::function<bool(replica_id)>& had) {
+    return std::ranges::any_of(values_in_lines(pause, "but"), [&](std::string_view line) {
         std::size_t space = line.find(' ');
         auto id = parse_replica_id(line.substr(0, space));
         return id && space != line.npos && line.substr(space + 1) == member && had(*id);
-    };
-    return std::ranges::any_of(access_texts_in(state, paused_devices_field), [&](const auto& e) {
-        return std::ranges::none_of(values_in_lines(e.second, "but"), names_member);
     });
+}
+
+bool are_devices_paused(const keyspace& state, std::string_view member,
+                        const std::function<bool(replica_id)>& had) {
+    return std::ranges::any_of(access_texts_in(state, paused_devices_field),
+                               [&](const auto& e) { return !is_untouched(e.second, member, had); });
 }
 
 std::uint64_t last_restore_ms(const keyspace& state) {
@@ -61,16 +64,15 @@ catalogue_write write_of_restore(std::uint64_t wall_ms) {
             value::of_time_ms(static_cast<std::int64_t>(wall_ms))};
 }
 
-catalogue_write write_of_pause(std::string_view text) {
-    return {{std::string(paused_devices_field),
-             to_hex(static_cast<std::uint64_t>(hash_of(as_bytes(text))))},
+catalogue_write write_of_pause(std::string_view field, std::string_view text) {
+    return {{std::string(field), to_hex(static_cast<std::uint64_t>(hash_of(as_bytes(text))))},
             value(std::string(text))};
 }
 
-std::vector<catalogue_write> writes_of_resume(const keyspace& state) {
+std::vector<catalogue_write> writes_of_resume(const keyspace& state, std::string_view field) {
     std::vector<catalogue_write> out;
-    for (const auto& [name, text] : access_texts_in(state, paused_devices_field))
-        out.push_back({{std::string(paused_devices_field), name}, std::nullopt});
+    for (const auto& [name, text] : access_texts_in(state, field))
+        out.push_back({{std::string(field), name}, std::nullopt});
     return out;
 }
 

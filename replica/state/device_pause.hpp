@@ -19,7 +19,10 @@ inline constexpr std::string_view device_pause_file = "pause.weft";
 // member has that id's directory, its state does not come from the restore, and the pause is not for it.
 [[nodiscard]] std::string text_of_pause(std::uint64_t number,
                                         const std::map<std::string, replica_id>& untouched);
-// Whether a pause holds at that member. `had` says whether a replica id is, or was, that of its directory.
+// Whether the pause names that member. `had` says whether a replica id is, or was, that of its directory.
+[[nodiscard]] bool is_untouched(std::string_view pause, std::string_view member,
+                                const std::function<bool(replica_id)>& had);
+// Whether some pause of devices holds at that member.
 [[nodiscard]] bool are_devices_paused(const keyspace& state, std::string_view member,
                                       const std::function<bool(replica_id)>& had);
 
@@ -30,9 +33,10 @@ inline constexpr std::string_view device_pause_file = "pause.weft";
 // When a restored member last started; 0 for never. It outlives the pause, for devices that were offline.
 [[nodiscard]] std::uint64_t last_restore_ms(const keyspace& state);
 
-// These are written below `access_key`.
+// These are written below `access_key`. `field` is the map of the pauses of devices, or of tokens.
 [[nodiscard]] catalogue_write write_of_restore(std::uint64_t wall_ms);
-[[nodiscard]] catalogue_write write_of_pause(std::string_view text);
-[[nodiscard]] std::vector<catalogue_write> writes_of_resume(const keyspace& state);
+[[nodiscard]] catalogue_write write_of_pause(std::string_view field, std::string_view text);
+[[nodiscard]] std::vector<catalogue_write> writes_of_resume(const keyspace& state,
+                                                            std::string_view field);
 
 } // namespace weft

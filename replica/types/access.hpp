@@ -23,11 +23,13 @@ struct access_token {
     std::string prefix; // if not empty, access is limited to keys with this prefix
     std::uint64_t made_ms = 0;
     std::string made_at; // the member at which the token was made
+    bool paused = false; // after a restore: it gives no access before replica::resume_access_tokens
 
     bool operator==(const access_token&) const = default;
 };
 
-// The access token with that hash. Nothing if it is unknown here, or was revoked.
+// The access token with that hash. Nothing if it is unknown here, or was revoked. This knows no pause:
+// servers ask replica::check_access_token.
 [[nodiscard]] std::optional<access_token> find_access_token(const keyspace& state,
                                                             std::string_view hash);
 

@@ -24,7 +24,7 @@ struct disk_status {
     std::uint64_t areas_to_compact = 0;
 };
 
-// Files that a compaction could not remove.
+// Files that a compaction could not remove, or remains of deleted data that have to stay in the state.
 struct kept_files {
     std::string area;        // empty for the common area, and for files that all areas share
     std::string what;        // such as "log", "snapshot" or "blocks", or the name of a file

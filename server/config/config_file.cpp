@@ -42,7 +42,8 @@ public:
         return {
             {"key_file", text(into.key_file)}, {"endpoint", text(into.endpoint)},
             {"region", text(into.region)},     {"credentials_file", text(into.credentials_file)},
-            {"ca_file", text(into.ca_file)},   {"path_style", flag(into.path_style)}};
+            {"ca_file", text(into.ca_file)},   {"path_style", flag(into.path_style)},
+            {"plain", flag(into.plain)}};
     }
     result<void> read_table(const toml::node& there, const std::string& of,
                             const setters& known) const {

@@ -5,14 +5,8 @@
 namespace weft {
 
 result<grant> editor_hub::grant_of(const std::string& token_hash) const {
-    std::optional<access_token> known;
-    auto read =
-        node.read([&](const keyspace& state) { known = find_access_token(state, token_hash); });
-    if (!read) return fail(read.error());
-    if (!known)
-        return fail(
-            errc::unauthenticated,
-            "this access token is not known here, or was revoked; 'weft token create' makes one");
+    auto known = node.check_access_token(token_hash);
+    if (!known) return fail(known.error());
     return grant{known->role, known->prefix};
 }
 

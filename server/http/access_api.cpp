@@ -18,16 +18,9 @@ result<grant> api::admit(std::string_view authorization) const {
     std::string hash;
     if (authorization.starts_with(bearer))
         hash = hash_of_access_token(authorization.substr(bearer.size()));
-    std::optional<access_token> known;
-    if (!hash.empty()) {
-        auto was_read =
-            node_.read([&](const keyspace& state) { known = find_access_token(state, hash); });
-        if (!was_read) return fail(was_read.error());
-    }
-    if (known) return grant{known->role, known->prefix};
-    return fail(errc::unauthenticated,
-                "this access token is not known here: it was revoked, or made at another cluster, "
-                "or this node has not heard of it yet");
+    auto known = node_.check_access_token(hash);
+    if (!known) return fail(known.error());
+    return grant{known->role, known->prefix};
 }
 
 void api::tokens(const http_request& request, const reply_function& reply) {
@@ -40,7 +33,8 @@ void api::tokens(const http_request& request, const reply_function& reply) {
                                        {"role", to_string(one.role)},
                                        {"prefix", one.prefix},
                                        {"made_ms", one.made_ms},
-                                       {"made_at", one.made_at}});
+                                       {"made_at", one.made_at},
+                                       {"paused", one.paused}});
         }
         return ok(json::object{{"tokens", std::move(out)}});
     };
@@ -50,8 +44,9 @@ void api::tokens(const http_request& request, const reply_function& reply) {
         last_ = *done;
         acknowledge({ack_level::disk()}, std::move(then), reply);
     };
-    if (request.method == "DELETE") {
-        auto done = node_.revoke_access_token(request.path[2]);
+    if (const bool resumes = request.path[1] == "resume"; resumes || request.method == "DELETE") {
+        auto done =
+            resumes ? node_.resume_access_tokens() : node_.revoke_access_token(request.path[2]);
         return answer(done, done ? listing() : http_response());
     }
     auto parsed = parse_json(request.body);

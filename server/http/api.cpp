@@ -197,7 +197,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
                   "claim, reset, void, pending, pending/keys, conflicts, "
                   "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
                   "members, members/NAME, topology, primary, health, rights, dr, tokens, "
-                  "devices, devices/NAME, resume/devices, attachments, attachments/KEY, collect, "
+                  "devices, devices/NAME, resume/devices, resume/tokens, attachments, "
+                  "attachments/KEY, collect, "
                   "presence, presence/NAME, messages, bundle, apply, reload, stop and "
                   "link/PEER/pause or resume"}));
     }
@@ -267,9 +268,10 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         if (request.method == "GET") return reply(disaster_report(request.by));
         return run_runbook(request, reply);
     }
+    if (path[1] == "tokens" || (path[1] == "resume" && path[2] == "tokens"))
+        return tokens(request, reply);
     if (path[1] == "devices" || path[1] == "resume") return devices(request, reply);
     if (path[1] == "attachments" || path[1] == "collect") return attachments(request, reply);
-    if (path[1] == "tokens") return tokens(request, reply);
     if (path[1] == "bundle") return bundle(request, reply);
     if (path[1] == "apply") return apply_bundle(request, reply);
     if (path[1] == "reload") {

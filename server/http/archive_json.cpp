@@ -55,9 +55,11 @@ json::object json_of(const backup_status& now) {
 }
 
 json::object json_of(const store_options& store) {
-    return {{"key_file", store.key_file}, {"endpoint", store.endpoint},
-            {"region", store.region},     {"credentials_file", store.credentials_file},
-            {"ca_file", store.ca_file},   {"path_style", store.path_style}};
+    json::object out{{"key_file", store.key_file}, {"endpoint", store.endpoint},
+                     {"region", store.region},     {"credentials_file", store.credentials_file},
+                     {"ca_file", store.ca_file},   {"path_style", store.path_style}};
+    if (store.plain) out["plain"] = true; // 0.6.0 refuses the field
+    return out;
 }
 
 result<void> read_store_options(const json::value& input, store_options& into) {
@@ -67,7 +69,8 @@ result<void> read_store_options(const json::value& input, store_options& into) {
                         {"region", text("region", into.region)},
                         {"credentials_file", text("credentials_file", into.credentials_file)},
                         {"ca_file", text("ca_file", into.ca_file)},
-                        {"path_style", flag("path_style", into.path_style)}});
+                        {"path_style", flag("path_style", into.path_style)},
+                        {"plain", flag("plain", into.plain)}});
 }
 
 json::object json_of(const backup_request& asked) {

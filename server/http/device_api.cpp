@@ -131,7 +131,9 @@ void api::devices(const http_request& request, const reply_function& reply) {
     if (request.method == "GET" && name.empty()) return reply(page_of_devices(node_, request));
     const bool resumes = request.path[1] == "resume";
     if (resumes && name != "devices")
-        return reply(refusal(404, {errc::not_found, "no such path; there is /v1/resume/devices"}));
+        return reply(
+            refusal(404, {errc::not_found,
+                          "no such path; there are /v1/resume/devices and /v1/resume/tokens"}));
     auto listed = name.empty() || resumes ? std::vector<device_status>() : node_.devices(name);
     if (!listed) return reply(refusal(listed.error()));
     if (request.method == "GET") return reply(ok(json_of(listed->front())));

@@ -25,7 +25,10 @@ void log_in(redis_call& c, std::string_view password) {
     if (c.hub.in_transaction) refuse("weft runs AUTH only outside of MULTI");
     // A Redis without a password accepts any password for its default user; so does this.
     if (!c.client.needs_access_token && hash_of_access_token(password).empty()) return;
-    if (!c.hub.admit(c.client, hash_of_access_token(password)))
+    const auto admitted = c.hub.admit(c.client, hash_of_access_token(password));
+    if (!admitted && admitted.error().code == errc::forbidden)
+        throw redis_error{"WRONGPASS " + admitted.error().detail};
+    if (!admitted)
         throw redis_error{"WRONGPASS invalid username-password pair or user is disabled."};
     if (!c.client.prefix.empty()) c.hub.channels.unsubscribe_all(c.client);
 }

@@ -96,16 +96,13 @@ std::vector<int> redis_hub::used_databases() const {
     return out;
 }
 
-bool redis_hub::admit(redis_client& client, std::string token_hash) const {
-    std::optional<access_token> known;
-    if (!token_hash.empty())
-        (void)node.read(
-            [&](const keyspace& state) { known = find_access_token(state, token_hash); });
-    if (!known) return false;
+result<void> redis_hub::admit(redis_client& client, std::string token_hash) const {
+    auto known = node.check_access_token(token_hash);
+    if (!known) return fail(known.error());
     client.token_hash = std::move(token_hash);
     client.role = known->role;
     client.prefix = known->prefix;
-    return true;
+    return {};
 }
 
 // ---- keyspace events

@@ -56,7 +56,7 @@ public:
     [[nodiscard]] std::vector<int> used_databases() const;
 
     // Gives the client the rights of that access token. False if the token is not known.
-    [[nodiscard]] bool admit(redis_client& client, std::string token_hash) const;
+    [[nodiscard]] result<void> admit(redis_client& client, std::string token_hash) const;
 
     // The letters of the setting notify-keyspace-events.
     [[nodiscard]] std::string event_letters() const;

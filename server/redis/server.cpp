@@ -287,7 +287,7 @@ result<void> redis_server::state::listen_by_tcp() {
     return {};
 }
 
-// The socket is for the node's user and group. One that a killed node has left is replaced.
+// The socket is for the node's user, and for a chosen group. One that a killed node has left is replaced.
 result<void> redis_server::state::listen_at_path(const std::string& path) {
     if (is_windows) return fail(needs_linux("--redis with a path", "give 127.0.0.1:PORT"));
     if (path.empty() || path.size() > unix_path_bytes_max) {
@@ -306,7 +306,9 @@ result<void> redis_server::state::listen_at_path(const std::string& path) {
     if (!failure) made->bind(path, failure);
     std::error_code denied;
     if (!failure)
-        std::filesystem::permissions(native_path(path), std::filesystem::perms{0660}, denied);
+        std::filesystem::permissions(native_path(path),
+                                     std::filesystem::perms{has_chosen_group(path) ? 0660U : 0600U},
+                                     denied);
     if (denied) failure = denied;
     if (!failure) made->listen(net::socket_base::max_listen_connections, failure);
     if (failure) return fail(errc::io_failed, "--redis " + path + ": " + failure.message());

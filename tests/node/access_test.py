@@ -192,6 +192,23 @@ class Tokens(Guarded):
         self.assertEqual(run("get", "x", environment=environment).out, "1\n")
         self.assertIn('"name":"a"', self.far("status --json", token=boss).out)
 
+    def test_a_restore_pauses_the_tokens_that_it_brings_back(self):
+        stolen, kept = self.token("stolen"), self.token("kept")
+        self.a.do("set", "x", "1")
+        self.a.do("backup", self.place / "backups")
+        self.a.stop()
+        said = run("restore", self.place / "backups", "--dir", self.place / "b", "--name", "b").out
+        self.assertRegex(said, r"\ntokens +2, paused: .*'weft token resume'")
+        self.a = self.node("b", "--http", "0.0.0.0:0")
+        self.url = re.sub(r"//[^:]+", "//127.0.0.1", re.search(r"https://\S+", self.a.ready).group(0))
+        self.assertIn("'weft token resume'", self.far("get", "x", token=kept).err)
+        self.assertEqual(self.a.do("token list").count("  paused"), 2)
+        self.assertEqual(self.far("get", "x", token=self.token("new")).out, "1\n")
+        self.a.do("token revoke", "stolen")
+        self.assertNotIn("paused", self.a.do("token resume"))
+        self.assertEqual(self.far("get", "x", token=kept).out, "1\n")
+        self.assertIn("it was revoked", self.far("get", "x", token=stolen).err)
+
     def test_a_role_and_a_prefix_limit_a_token(self):
         self.a.do("set", "user:1", "Ada")
         self.a.do("set", "other", "secret")

@@ -184,17 +184,21 @@ class Rekey(Keyed):
 
 
 class Recovery(Keyed):
-    def test_a_copy_without_a_key_is_warned_of(self):
+    def test_a_copy_without_a_key_has_to_be_allowed(self):
         key = self.key()
-        one = self.node("a", key, "--archive", self.place / "open")
-        eventually("a warning", lambda: "archive.not_encrypted" in one.events())
-        one.do("set", "k", 1, "--ack", "disk")  # an empty replica has nothing to back up
-        self.assertIn("without a key", self.done("backup", self.place / "one", "--dir", one.dir).err)
-        self.assertEqual(self.done("backup", self.place / "two", "--dir", one.dir, "--key-file", key).err, "")
-        for quiet in (self.node("b", key, "--archive", self.place / "closed", "--key-file", key),
-                      self.node("c", None, "--archive", self.place / "plain")):
-            quiet.stop()
-            self.assertNotIn("archive.not_encrypted", quiet.events())
+        config = self.place / "nightly.toml"
+        config.write_text(f'[backup]\nurl = "{self.place}/nightly"\nevery_s = 86400\n')
+        for words in (("--archive", self.place / "open"), ("--config", config)):
+            self.refused(run("serve", "--dir", self.place / "a", "--name", "a", "--dir-key", key, *words), USAGE,
+                         "without a key", "--key-file", "--plain-store")
+        one = self.node("a", key, "--archive", self.place / "open", "--plain-store")
+        one.do("set", "k", 1)  # an empty replica has nothing to back up
+        self.refused(one.weft("backup", self.place / "one"), USAGE, "without a key", "--plain-store")
+        self.assertEqual(list((self.place / "one").rglob("*")), [])
+        one.do("backup", self.place / "one", "--plain-store")
+        one.do("backup", self.place / "two", "--key-file", key)
+        self.node("b", key, "--archive", self.place / "closed", "--key-file", key)
+        self.node("c", None, "--archive", self.place / "plain")
 
     def test_a_key_that_encrypts_nothing_is_warned_of(self):
         one = self.node("a", None, "--key-file", self.key())

@@ -478,6 +478,23 @@ class Probes(Electing):
 class Disasters(Electing):
     north_and_south = {"a": "north", "b": "north", "c": "south", "d": "south", "e": "west"}
 
+    def test_a_value_of_a_runbook_becomes_no_option(self):
+        node = Node(self, "a", listen=None)
+        book = self.place / "book.toml"
+
+        def run_step(action, why):
+            book.write_text(f'[variables]\nwhy = "a reason"\n[[step]]\nname = "note"\n{action}\n')
+            return node.weft("dr run", book, "--here", f"--set=why={why}")
+
+        for why in (f"--file={book}", "-", "--", "--help"):
+            self.assertEqual(run_step('weft = ["set", "reason", "${why}"]', why).returncode, DONE)
+            self.assertEqual(node.value("reason"), why)
+        self.assertEqual(run_step('weft = "set number ${why} --ack disk"', "-5").returncode, DONE)
+        self.assertEqual(node.value("number"), -5)
+        for action in ('weft = "set other ${why} --ack disk"', 'run = ["touch", "${why}"]'):
+            self.assertIn("would be read as an option", run_step(action, "--version").err)
+        self.assertEqual(run_step('run = ["expr", "--", "${why}"]', "--version").returncode, DONE)
+
     def test_the_next_primary_goes_on_with_a_runbook(self):
         a, b, c = self.elect(["a", "b", "c"], "--silence", "0.5", "--stop", "0.5")
         book = self.place / "book.toml"

@@ -45,6 +45,18 @@ class Users(Case):
         self.assertEqual(node.stop(), 0)
         return node
 
+    def test_a_common_group_gets_only_what_a_folder_shares_with_it(self):
+        for name, mode, of_folders, of_socket in (("own", 0o755, 0o700, 0o600), ("shared", 0o2775, 0o750, 0o660)):
+            home = self.home_of(SERVICE, name)
+            shutil.chown(home, group="nogroup")
+            home.chmod(mode)
+            node = Node(self, f"{name}/data", "--redis", f"unix:{home}/redis.sock",
+                        under=["sh", "-c", 'umask 022; exec "$@"', "sh", *as_user(SERVICE)])
+            node.do("set", "x", "1")
+            node.do("backup", home / "backups")
+            self.assertEqual([(home / one).stat().st_mode & 0o777 for one in ("data", "backups", "redis.sock")],
+                             [of_folders, of_folders, of_socket])
+
     def test_what_root_writes_belongs_to_the_service(self):
         node = self.service()
         by_hand = Node(self, "a")

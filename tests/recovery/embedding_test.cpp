@@ -128,6 +128,19 @@ BOOST_AUTO_TEST_CASE(in_a_forked_child_every_call_fails_and_the_parent_goes_on) 
     BOOST_TEST(to_string(again.error().code) == "locked");
 }
 
+BOOST_AUTO_TEST_CASE(a_listener_without_a_login_needs_loopback_or_the_option) {
+    const application app;
+    for (const char* url : {"tcp://0.0.0.0:0", "ws://[::]:0"}) {
+        const auto refused = open_replica(app.path + "/a", {.name = "a", .listen = {url}});
+        BOOST_REQUIRE(!refused);
+        BOOST_TEST(refused.error().detail.find("`insecure_listen`") != std::string::npos);
+        BOOST_TEST(!std::filesystem::exists(app.path + "/a"));
+    }
+    replica_options asked{.name = "a", .listen = {"tcp://0.0.0.0:0"}};
+    asked.insecure_listen = true;
+    BOOST_TEST(open_replica(app.path + "/a", asked).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(a_fork_inside_a_transaction_commits_in_the_parent_alone) {
     application app;
     durable_replica a = app.open("a");

@@ -101,12 +101,15 @@ BOOST_FIXTURE_TEST_CASE(a_member_that_awaits_areas_makes_no_backup, archiving_of
     must_be(backup(fresh, {}));
 }
 
+access_token token_named(const std::string& name) {
+    access_token out;
+    out.name = name;
+    return out;
+}
+
 BOOST_FIXTURE_TEST_CASE(a_restore_keeps_revoked_tokens_revoked, archiving_office) {
-    for (const char* name : {"stolen", "kept"}) {
-        access_token token;
-        token.name = name;
-        must_be(hub->allow_access_token(std::string(64, name[0] == 's' ? 'a' : 'b'), token));
-    }
+    must_be(hub->allow_access_token(std::string(64, 'a'), token_named("stolen")));
+    must_be(hub->allow_access_token(std::string(64, 'b'), token_named("kept")));
     std::string then = now();
     must_be(backup(hub, {.name = "monday"}));
     must_be(hub->revoke_access_token("stolen"));
@@ -115,6 +118,66 @@ BOOST_FIXTURE_TEST_CASE(a_restore_keeps_revoked_tokens_revoked, archiving_office
         auto tokens = must_be(restored({.when = {when}})->access_tokens());
         BOOST_TEST((tokens.size() == 1 && tokens.begin()->second.name == "kept"));
     }
+}
+
+BOOST_FIXTURE_TEST_CASE(restored_tokens_are_paused_at_all_members_until_they_are_resumed,
+                        archiving_office) {
+    const std::string old(64, 'a');
+    const std::string fresh(64, 'b');
+    must_be(hub->allow_access_token(old, token_named("old")));
+    run_ms(3'000);
+    restore_report told;
+    BOOST_TEST(restored({.keep_tokens = true}, &told)->check_access_token(old).has_value());
+    BOOST_TEST(told.paused_tokens == 0U);
+
+    host& copy = restored({}, &told);
+    BOOST_TEST(told.paused_tokens == 1U);
+    host& joiner = add("joiner", {});
+    joiner.options().cluster = told.cluster;
+    joiner.options().join = {"sim:" + copy.name()};
+    start(joiner);
+    must_be(copy->allow_access_token(fresh, token_named("fresh")));
+    run_ms(3'000);
+    copy.kill(true);
+    start(copy);
+    for (host* one : {&copy, &joiner}) {
+        BOOST_TEST(((*one)->check_access_token(old).error().code == errc::forbidden));
+        BOOST_TEST(must_be((*one)->access_tokens()).at(old).paused);
+        BOOST_TEST((*one)->check_access_token(fresh).has_value());
+    }
+    must_be(joiner->resume_access_tokens());
+    run_ms(15'000);
+    for (host* one : {&copy, &joiner}) BOOST_TEST((*one)->check_access_token(old).has_value());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_replaced_member_pauses_its_tokens_until_it_has_the_state_of_another,
+                        archiving_office) {
+    const std::string stolen(64, 'a');
+    const std::string kept(64, 'b');
+    host& other = join("other", "hub");
+    run_ms(5'000);
+    must_be(hub->allow_access_token(stolen, token_named("stolen")));
+    must_be(other->allow_access_token(kept, token_named("kept")));
+    run_ms(3'000);
+    hub.kill(true);
+    must_be(other->revoke_access_token("stolen"));
+    must_be(other.stop());
+
+    auto directory = std::make_unique<sim_directory>(fresh_facts(77));
+    must_be(restore_to(*directory, {.replace = "hub"}));
+    hub.replace_directory(std::move(directory));
+    start(hub);
+    run_ms(10'000);
+    for (const std::string& one : {stolen, kept})
+        BOOST_TEST((hub->check_access_token(one).error().code == errc::forbidden));
+
+    start(other);
+    wait_until([&] {
+        BOOST_REQUIRE(other->check_access_token(kept).has_value());
+        BOOST_REQUIRE(!hub->check_access_token(stolen).has_value());
+        return hub->check_access_token(kept).has_value();
+    });
+    BOOST_TEST((hub->check_access_token(stolen).error().code == errc::unauthenticated));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

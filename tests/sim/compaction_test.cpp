@@ -62,6 +62,93 @@ host& open_recorder(story& s, std::uint64_t cache_bytes) {
 
 BOOST_AUTO_TEST_SUITE(compacted_stores)
 
+BOOST_AUTO_TEST_CASE(a_deleted_value_of_each_type_is_erased_or_named_in_the_report) {
+    using step = std::function<void(replica&, const std::string& secret)>;
+    struct deletion {
+        step write;
+        step erase;
+        std::string reported = {};
+    };
+    const step remove_key = [](replica& in, const auto&) { must_be(in.remove("k")); };
+    const step remove_secret_key = [](replica& in, const auto& key) { must_be(in.remove(key)); };
+    const step add_to_remove_wins = [](replica& in, const auto& one) {
+        must_be(in.remove_wins_set<std::string>("k").add(one));
+        must_be(in.remove_wins_set<std::string>("k").add("stays"));
+    };
+    const step remove_from_remove_wins = [](replica& in, const auto& one) {
+        must_be(in.remove_wins_set<std::string>("k").remove_element(one));
+    };
+    const step link_passage = [](replica& in, const auto& link) {
+        must_be(in.text("k").append("stays, goes, stays"));
+        must_be(in.text("k").format(0, 9, "bold", true));
+        must_be(in.text("k").format(7, 4, "link", link));
+    };
+    const std::vector<deletion> all{
+        {[](replica& in, const auto& one) { must_be(in.lww_register<std::string>(one).set(one)); },
+         remove_secret_key},
+        {[](replica& in, const auto& one) { must_be(in.mv_register<std::string>("k").set(one)); },
+         remove_key},
+        {[](replica& in, const auto& one) { must_be(in.flag(one).enable()); }, remove_secret_key},
+        {[](replica& in, const auto& one) { must_be(in.set<std::string>("k").add(one)); },
+         remove_key},
+        {[](replica& in, const auto& one) { must_be(in.grow_set<std::string>("k").add(one)); },
+         remove_key},
+        {[](replica& in, const auto& one) { must_be(in.map(one).put(one, one)); },
+         remove_secret_key},
+        {[](replica& in, const auto& one) {
+             must_be(in.remove_wins_map(one).put({{"title", one}}));
+         },
+         remove_secret_key},
+        {[](replica& in, const auto& one) { must_be(in.sorted_set("k").set(one, 1)); }, remove_key},
+        {[](replica& in, const auto& one) { must_be(in.map("m:0").put("name", one)); },
+         [](replica& in, const auto&) { must_be(in.remove("m:0")); }},
+        {[](replica& in, const auto& one) {
+             must_be(in.list<std::string>("k").push_back(one));
+             must_be(in.list<std::string>("k").push_back("stays"));
+         },
+         [](replica& in, const auto&) { must_be(in.list<std::string>("k").erase(0, 1)); }},
+        {link_passage, [](replica& in, const auto&) { must_be(in.text("k").erase(7, 4)); }},
+        {link_passage,
+         [](replica& in, const auto&) { must_be(in.text("k").format(7, 4, "link", value())); }},
+        {link_passage, remove_key, "names of deleted objects"},
+        {add_to_remove_wins, remove_from_remove_wins, "removed elements"},
+        {add_to_remove_wins,
+         [&](replica& in, const auto& one) {
+             remove_from_remove_wins(in, one);
+             remove_key(in, one);
+         }},
+        {[](replica& in, const auto& one) { must_be(in.counter(one).increment()); },
+         remove_secret_key, "names of deleted objects"},
+        {[](replica& in, const auto& one) { must_be(in.map(one).text("t").append("x")); },
+         remove_secret_key, "names of deleted objects"},
+    };
+    const std::string secret = "A" + letters_of(24, 900);
+    for (std::size_t number = 0; number < 2 * all.size(); ++number) {
+        BOOST_TEST_INFO_SCOPE("deletion " << number / 2 << (number % 2 == 0 ? "" : ", packed"));
+        const deletion& one = all[number / 2];
+        story s;
+        host& a = open_recorder(s, number % 2 == 0 ? unlimited_cache : 20'000);
+        replica in = a->area(compacted_areas[number / 2 % 2]);
+        must_be(in.add_index("m:", "name"));
+        one.write(in, secret);
+        for (std::uint64_t i = 1; i < 300; ++i)
+            must_be(in.map("m:" + std::to_string(i)).put("name", letters_of(100, 5'000 + i)));
+        s.run_ms(12'000); // for a checkpoint
+        BOOST_TEST(file_with(a, secret) != "");
+        one.erase(in, secret);
+        const auto parts = in.text("k").parts().value_or(std::vector<text_part>());
+
+        const compaction_report report = must_be(compact_at(s, a));
+        BOOST_TEST((in.text("k").parts().value_or(std::vector<text_part>()) == parts));
+        must_be(a.stop());
+        BOOST_TEST(report.kept.size() == (one.reported.empty() ? 0U : 1U), reasons_of(report));
+        BOOST_TEST(reasons_of(report).find(one.reported) != std::string::npos);
+        const bool may_stay = one.reported == "removed elements" ||
+                              reasons_of(report).find(secret) != std::string::npos;
+        BOOST_TEST((file_with(a, secret) != "") == may_stay, file_with(a, secret));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(no_file_of_a_lone_member_keeps_a_deleted_value) {
     for (const std::uint64_t cache_bytes : {unlimited_cache, std::uint64_t{20'000}}) {
         story s;

@@ -15,6 +15,7 @@
 #include "replica/areas/area_summary.cpp"
 #include "replica/areas/area_waits.cpp"
 #include "replica/areas/deferred_directory.cpp"
+#include "replica/areas/deleted_remains.cpp"
 #include "replica/areas/held_area.cpp"
 #include "replica/areas/idle_areas.cpp"
 #include "replica/areas/joint_changes.cpp"

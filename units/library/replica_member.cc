@@ -12,6 +12,7 @@
 #include "replica/member/member_host.cpp"
 #include "replica/member/pending_watch.cpp"
 #include "replica/member/pending_work.cpp"
+#include "replica/member/restore_pauses.cpp"
 #include "replica/member/rules_file.cpp"
 #include "replica/resets/fresh_start.cpp"
 #include "replica/resets/heal_check.cpp"

@@ -159,10 +159,17 @@ result<void> sync_folder(const std::string& path, const std::string& whole) {
 result<void> make_directories(const std::string& path, const std::string& whole) {
     std::size_t slash = path.find_last_of('/');
     std::string parent = slash == std::string::npos ? "." : path.substr(0, slash + 1);
-    bool made = ::mkdir(path.c_str(), 0750) == 0;
+    const auto make = [&] {
+        struct stat above{};
+        const bool is_inside = !whole.empty() && path.size() > whole.size();
+        const bool is_shared =
+            ::stat(parent.c_str(), &above) == 0 && (above.st_mode & S_ISGID) != 0;
+        return ::mkdir(path.c_str(), is_inside || is_shared ? 0750 : 0700) == 0;
+    };
+    bool made = make();
     if (!made && errno == ENOENT && slash != std::string::npos && slash != 0) {
         if (auto above = make_directories(path.substr(0, slash), whole); !above) return above;
-        made = ::mkdir(path.c_str(), 0750) == 0;
+        made = make();
     }
     if (!made && errno != EEXIST) return refused("mkdir", path, errno, whole);
     if (made) give_to_owner_of(parent, path);

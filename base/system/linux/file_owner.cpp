@@ -2,6 +2,7 @@
 // service once by hand.
 #include "base/descriptors.hpp"
 #include "base/shell_word.hpp"
+#include "base/system/files.hpp"
 #include "base/system/linux/calls.hpp"
 #include "base/system/process.hpp"
 
@@ -165,6 +166,14 @@ void give_to_owner_of(const std::string& directory, const std::string& made) {
     }
     keep_in_children(place);
     ::close(place);
+}
+
+bool has_chosen_group(const std::string& path) {
+    const auto file = facts_of(path);
+    const auto folder = facts_of(folder_of(path));
+    return file && folder &&
+           ((folder->st_mode & S_ISGID) != 0 ||
+            name_of_group(file->st_gid) == name_of_user(file->st_uid));
 }
 
 } // namespace weft

@@ -199,4 +199,6 @@ result<void> make_shared_directories(const std::string& path, const std::string&
     return make_with_parents(path, root, false);
 }
 
+bool has_chosen_group(const std::string& /*path*/) { return false; } // files have no group here
+
 } // namespace weft

@@ -143,7 +143,7 @@ void checkpoint_codec::encoder::write_index(byte_writer& out) {
     if (index.next_) out.text(*index.next_);
     out.varint(entries.size_);
     out.varint(entries.null_ranks_);
-    out.text(entries.hand_);
+    out.text(""); // the hand begins anew, because it may name a deleted value
     out.u8(entries.table_ ? 1 : 0);
     for (const std::size_t of_kind : index.entries_by_kind_) out.varint(of_kind);
     if (entries.table_) block_ = entries.table_->blocks().begin();

@@ -1,0 +1,131 @@
+#include "replica/areas/deleted_remains.hpp"
+
+#include "base/plain_text.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/api/replica.hpp"
+#include "replica/state/keyspace.hpp"
+
+#include <map>
+
+namespace weft {
+
+// The marks of one text that give their value to no character.
+struct deleted_remains::unused_formats {
+    std::vector<std::string> path;
+    std::vector<item_range> marks = {};
+    std::uint64_t bytes = 0;
+
+    void find_in(const sequence& items) {
+        std::map<value, std::pair<item_id, std::size_t>>
+            pending; // since the last character, by name
+        const auto add = [this](const std::pair<item_id, std::size_t>& mark) {
+            marks.push_back({mark.first.author, mark.first.clock, mark.first.clock + 1});
+            bytes += mark.second;
+        };
+        items.for_each_run([&](const item_run& run) {
+            if (run.deleted) return;
+            if (run.kind != item_kind::mark) return pending.clear();
+            if (const auto replaced = pending.extract(run.values[0])) add(replaced.mapped());
+            if (run.values[1] != value())
+                pending[run.values[0]] = {run.first, run.values[1].content_bytes()};
+        });
+        for (const auto& [name, mark] : pending) add(mark);
+    }
+
+    [[nodiscard]] bool erase_in(replica& area) const {
+        const std::vector<std::string_view> where(path.begin(), path.end());
+        const auto erase = [&](transaction& t) {
+            byte_writer ranges;
+            encode_ranges(ranges, marks, author_of(area.id()));
+            operation op;
+            op.path = where;
+            op.type = {type_kind::text};
+            op.what = action::erase;
+            op.argument = value::of_bytes(ranges.view());
+            return t.apply(std::move(op));
+        };
+        return area.transact(erase).has_value();
+    }
+};
+
+bool deleted_remains::search_some(replica& area) {
+    constexpr std::size_t searched_at_once = 500;
+    std::vector<unused_formats> formats;
+    bool is_done = true;
+    (void)area.read([&](const keyspace& state) { // it fails only if the area has closed
+        key_cursor at(state, next_key_);
+        for (std::size_t count = 0; at; ++at) {
+            const std::string_view key = at->key.name();
+            if (key != next_key_) ++count;
+            next_key_ = key;
+            if (count > searched_at_once) break;
+            std::vector<std::string_view> path{key};
+            if (!is_reserved(key)) search(path, at->value, formats);
+        }
+        is_done = !at;
+    });
+    for (const unused_formats& one : formats) {
+        if (!one.erase_in(area)) note(format, one.path.front(), one.bytes);
+    }
+    return is_done;
+}
+
+void deleted_remains::search(std::vector<std::string_view>& path, const object& there,
+                             std::vector<unused_formats>& formats) {
+    const object::data_type& data = there.data();
+    if (const auto* map = std::get_if<map_store>(&data)) {
+        for (const auto& child : map->children()) {
+            path.push_back(child.key.name());
+            search(path, child.value, formats);
+            path.pop_back();
+        }
+        return;
+    }
+    if (const auto* set = std::get_if<remove_wins_elements>(&data)) {
+        for (const auto& one : set->marks()) {
+            if (!all_enabled(one.value)) note(set_element, path.front(), one.key.content_bytes());
+        }
+        return;
+    }
+    if (const auto* text = std::get_if<sequence_store>(&data); text && text->items().has_marks()) {
+        unused_formats found{{path.begin(), path.end()}};
+        found.find_in(text->items());
+        if (!found.marks.empty()) formats.push_back(std::move(found));
+    }
+    // The compaction reports expired objects by itself.
+    const bool is_data = !std::holds_alternative<expiry_store>(data) &&
+                         !std::holds_alternative<creation_store>(data) &&
+                         !std::holds_alternative<hidden_object>(data);
+    if (is_data && !there.live()) {
+        for (const std::string_view name : path) note(object_record, path.front(), name.size());
+    }
+}
+
+void deleted_remains::note(kind what, std::string_view key, std::uint64_t bytes) {
+    constexpr std::size_t named_keys_max = 3;
+    tally& of = found_.at(what);
+    of.bytes += bytes;
+    if (!of.keys.empty() && of.keys.back() == key) return;
+    of.has_more_keys = of.keys.size() == named_keys_max;
+    if (!of.has_more_keys) of.keys.emplace_back(key);
+}
+
+void deleted_remains::add_to(std::vector<kept_files>& report, const std::string& area) const {
+    constexpr std::array<std::pair<const char*, const char*>, kinds> texts{{
+        {"removed elements", "a remove-wins set needs them to merge, until it is deleted"},
+        {"names of deleted objects",
+         "counters, texts and lists need their names and their counts to merge"},
+        {"formats of deleted text", "this member cannot write now; compact at one that can"},
+    }};
+    for (std::size_t what = 0; what < kinds; ++what) {
+        const tally& of = found_.at(what);
+        if (of.keys.empty()) continue;
+        std::string keys;
+        for (const std::string& one : of.keys) add_quoted(keys, one);
+        report.push_back(
+            {area, texts.at(what).first, of.bytes,
+             texts.at(what).second + (". See " + keys) + (of.has_more_keys ? " and more" : "")});
+    }
+}
+
+} // namespace weft

@@ -1,0 +1,22 @@
+#pragma once
+#include "replica/state/keyspace.hpp"
+
+#include <string>
+#include <string_view>
+
+// A restored state may lack the revocations of access tokens. So a restore leaves a pause for its tokens, as
+// it does for devices (device_pause.hpp). docs/internals/formats.md, "Devices".
+namespace weft {
+
+// A restore writes the pause into this file. The member's first start moves it into the common area.
+inline constexpr std::string_view token_pause_file = "token-pause.weft";
+// The map of these pauses, below `access_key`.
+inline constexpr std::string_view paused_tokens_field = "paused_tokens";
+
+[[nodiscard]] std::size_t count_access_tokens(const keyspace& state);
+// The lines that a pause needs beside text_of_pause, so that it covers all access tokens of that state.
+[[nodiscard]] std::string lines_covering_tokens(const keyspace& state);
+// Whether the pause covers the access token that this operation has written.
+[[nodiscard]] bool pause_covers(std::string_view pause, dot written);
+
+} // namespace weft
