@@ -1,6 +1,7 @@
 #pragma once
 #include "clock/dot.hpp"
 #include "clock/hlc.hpp"
+#include "crdt/yjs/field_names.hpp"
 #include "crdt/yjs/store.hpp"
 #include "find/yjs.hpp"
 #include "recovery/memory_claim.hpp"
@@ -10,17 +11,12 @@
 #include <string>
 #include <vector>
 
-// A Yjs document is a map. The field yjs.NAME holds one update, and yjs.NAME.0, yjs.NAME.1 and so on hold one
-// that is too large for a value. Other fields are the application's.
+// Reads the fields in which a Yjs document is stored.
 namespace weft {
 
 class keyspace;
 class value;
 
-inline constexpr std::string_view yjs_field_prefix = "yjs.";
-// While a document has this field, it keeps its deleted content. Release 0.4.0 takes it for the
-// application's.
-inline constexpr std::string_view yjs_history_field = "yjs-history";
 inline constexpr std::string_view yjs_gaps_text =
     "it has edits that build on content which was deleted, reverted or moved while they were made. "
     "They "

@@ -1,5 +1,6 @@
 #include "node/drill/drill.hpp"
 
+#include "base/system/files.hpp"
 #include "base/system/paths.hpp"
 #include "base/system/process.hpp"
 #include "clock/system_time.hpp"
@@ -118,8 +119,7 @@ private:
             drills_folder(args_.dir) + "/copy-" + std::to_string(process_id());
         std::error_code failure;
         fs::remove_all(native_path(folder), failure); // of an earlier process with this id
-        fs::create_directories(native_path(folder), failure);
-        if (failure) return fail(errc::io_failed, folder + ": " + failure.message());
+        if (auto made = make_directories(folder); !made) return made;
         fence_ = {canonical_path(folder), plain(real_.status.at("cluster"))};
         fence_.key = std::move(*key);
         std::string named = text_ + plain(real_.status.at("name"));

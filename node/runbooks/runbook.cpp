@@ -18,10 +18,10 @@ std::vector<std::string> split(std::string_view text) {
     return out;
 }
 
-// A negative number is none.
-bool looks_like_option(std::string_view arg) {
-    return arg.starts_with('-') &&
-           (arg.size() == 1 || arg.find_first_not_of("0123456789.", 1) != arg.npos);
+// For the commands of weft, a negative number is none.
+bool is_option_of_weft(std::string_view arg) {
+    return arg.starts_with('-') && (arg.size() == 1 || arg[1] == '.' ||
+                                    arg.find_first_not_of("0123456789.", 1) != arg.npos);
 }
 
 constexpr std::size_t filled_bytes_max = 1U << 20U;
@@ -68,10 +68,12 @@ public:
                                           std::vector<std::string>& filled) const {
         if (what == runbook_action::kind::http) return {};
         for (std::size_t i = 0; i < written.size() && written[i] != "--"; ++i) {
-            if (!looks_like_option(filled[i]) || written[i].starts_with('-')) continue;
+            const bool is_option = what == runbook_action::kind::weft ? is_option_of_weft(filled[i])
+                                                                      : filled[i].starts_with('-');
+            if (!is_option || written[i].starts_with('-')) continue;
             const auto here = static_cast<std::ptrdiff_t>(i);
             if (what != runbook_action::kind::weft || i == 0 ||
-                std::any_of(written.begin() + here - 1, written.end(), looks_like_option))
+                std::any_of(written.begin() + here - 1, written.end(), is_option_of_weft))
                 return fail(at(
                     there, "the value '" + filled[i] + "' of " + written[i] +
                                " would be read as an option. Give another value. Or write "

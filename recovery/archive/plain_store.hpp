@@ -15,7 +15,8 @@ namespace weft {
     return fail(errc::invalid_argument,
                 "the directory is encrypted, but its data would be copied to " + place +
                     " without a key, so it could be read there. Begin a new store with "
-                    "--key-file, or allow this with --plain-store (the store's option `plain`)");
+                    "--key-file, or allow this with --plain-store. In a configuration file, write "
+                    "`plain = true` into that store's table, [archive] or [backup]");
 }
 
 } // namespace weft

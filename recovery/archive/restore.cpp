@@ -232,7 +232,8 @@ public:
         if (!made) return fail(made.error());
         common_ = std::move(*made);
         report_.devices = count_devices(common_.image.objects);
-        if (!options_.keep_tokens)
+        if (!options_.keep_tokens ||
+            !access_texts_in(common_.image.objects, paused_tokens_field).empty())
             report_.paused_tokens = count_access_tokens(common_.image.objects);
         report_.may_lack_members =
             common_.replaces && !read_catalogue(common_.image.objects).exists;
@@ -263,9 +264,9 @@ public:
         if (written && common_.replaces) // it goes on with that archive
             written = keep_known_archive(files, store_.place(), about_.id);
         if (written && report_.devices > 0) written = write_pause(files, device_pause_file, "");
-        if (written && report_.paused_tokens > 0)
-            written =
-                write_pause(files, token_pause_file, lines_covering_tokens(common_.image.objects));
+        if (written && report_.paused_tokens > 0 && !options_.keep_tokens)
+            written = write_pause(files, token_pause_file,
+                                  lines_covering_tokens(common_.image.objects, common_.replaces));
         if (written) written = write_attachments("", common_, &files);
         if (report_.may_lack_members) count_writers_of_areas();
         if (written) written = settle_rules();

@@ -54,7 +54,7 @@ std::vector<std::string> pauses_of_token(const keyspace& state, std::string_view
     std::vector<std::string> out;
     for (auto& [name, pause] : access_texts_in(state, paused_tokens_field)) {
         const object* token = all_access_tokens(state)->find({hash, {type_kind::lww_register}});
-        if (pause_covers(pause, latest(token->as<register_store<value>>())->at))
+        if (tokens_of_pause(pause).covers(latest(token->as<register_store<value>>())->at))
             out.push_back(std::move(pause));
     }
     return out;

@@ -2,47 +2,84 @@
 
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
+#include "crdt/yjs/field_names.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/state/keyspace.hpp"
 
 #include <map>
+#include <set>
+#include <utility>
 
 namespace weft {
 
 // The marks of one text that give their value to no character.
 struct deleted_remains::unused_formats {
+    // Takes the place of an erased mark, so that the format before it does not spread to concurrent text.
+    struct end_mark {
+        sequence::gap place;
+        value name;
+    };
+
     std::vector<std::string> path;
     std::vector<item_range> marks = {};
-    std::uint64_t bytes = 0;
+    std::vector<end_mark> ends = {};
+    std::uint64_t size = 0;
 
     void find_in(const sequence& items) {
-        std::map<value, std::pair<item_id, std::size_t>>
-            pending; // since the last character, by name
-        const auto add = [this](const std::pair<item_id, std::size_t>& mark) {
-            marks.push_back({mark.first.author, mark.first.clock, mark.first.clock + 1});
-            bytes += mark.second;
+        struct mark {
+            item_id item;
+            std::size_t size = 0;
+        };
+        std::map<value, mark> pending; // since the last character, by name
+        std::set<value> in_force;      // the names that have a value before those
+        const auto add = [&](const value& name, const mark& one) {
+            marks.push_back({one.item.author, one.item.clock, one.item.clock + 1});
+            size += one.size;
+            if (in_force.erase(name) > 0) ends.push_back({items.gap_behind(one.item), name});
         };
         items.for_each_run([&](const item_run& run) {
             if (run.deleted) return;
-            if (run.kind != item_kind::mark) return pending.clear();
-            if (const auto replaced = pending.extract(run.values[0])) add(replaced.mapped());
-            if (run.values[1] != value())
-                pending[run.values[0]] = {run.first, run.values[1].content_bytes()};
+            if (run.kind != item_kind::mark) {
+                for (const auto& [name, one] : std::exchange(pending, {})) in_force.insert(name);
+                return;
+            }
+            const value& name = run.values[0];
+            if (const auto replaced = pending.extract(name)) add(name, replaced.mapped());
+            if (run.values[1] == value()) {
+                in_force.erase(name);
+            } else {
+                pending[name] = {run.first, run.values[1].content_bytes()};
+            }
         });
-        for (const auto& [name, mark] : pending) add(mark);
+        for (const auto& [name, one] : pending) add(name, one);
     }
 
     [[nodiscard]] bool erase_in(replica& area) const {
         const std::vector<std::string_view> where(path.begin(), path.end());
-        const auto erase = [&](transaction& t) {
+        const auto erase = [&](transaction& t) -> result<void> {
+            const auto write = [&](action what, const byte_writer& argument) {
+                operation op;
+                op.path = where;
+                op.type = {type_kind::text};
+                op.what = what;
+                op.argument = value::of_bytes(argument.view());
+                return t.apply(std::move(op));
+            };
+            for (const end_mark& one : ends) {
+                const std::array content{one.name, value()};
+                item_run run;
+                run.first.author = author_of(area.id());
+                run.after = one.place.after;
+                run.before = one.place.before;
+                run.kind = item_kind::mark;
+                run.values = content;
+                byte_writer insertion;
+                encode_insertion(insertion, run, false);
+                if (auto done = write(action::insert, insertion); !done) return done;
+            }
             byte_writer ranges;
             encode_ranges(ranges, marks, author_of(area.id()));
-            operation op;
-            op.path = where;
-            op.type = {type_kind::text};
-            op.what = action::erase;
-            op.argument = value::of_bytes(ranges.view());
-            return t.apply(std::move(op));
+            return write(action::erase, ranges);
         };
         return area.transact(erase).has_value();
     }
@@ -65,7 +102,7 @@ bool deleted_remains::search_some(replica& area) {
         is_done = !at;
     });
     for (const unused_formats& one : formats) {
-        if (!one.erase_in(area)) note(format, one.path.front(), one.bytes);
+        if (!one.erase_in(area)) note(format, one.path.front(), one.size);
     }
     return is_done;
 }
@@ -92,6 +129,11 @@ void deleted_remains::search(std::vector<std::string_view>& path, const object& 
         found.find_in(text->items());
         if (!found.marks.empty()) formats.push_back(std::move(found));
     }
+    if (const auto* writes = there.writes();
+        writes && path.size() == 2 && path.back().starts_with(yjs_field_prefix)) {
+        for (const auto& one : *writes)
+            note(editor_document, path.front(), one.payload.content.content_bytes());
+    }
     // The compaction reports expired objects by itself.
     const bool is_data = !std::holds_alternative<expiry_store>(data) &&
                          !std::holds_alternative<creation_store>(data) &&
@@ -101,10 +143,10 @@ void deleted_remains::search(std::vector<std::string_view>& path, const object& 
     }
 }
 
-void deleted_remains::note(kind what, std::string_view key, std::uint64_t bytes) {
+void deleted_remains::note(kind what, std::string_view key, std::uint64_t size) {
     constexpr std::size_t named_keys_max = 3;
     tally& of = found_.at(what);
-    of.bytes += bytes;
+    of.bytes += size;
     if (!of.keys.empty() && of.keys.back() == key) return;
     of.has_more_keys = of.keys.size() == named_keys_max;
     if (!of.has_more_keys) of.keys.emplace_back(key);
@@ -116,6 +158,8 @@ void deleted_remains::add_to(std::vector<kept_files>& report, const std::string&
         {"names of deleted objects",
          "counters, texts and lists need their names and their counts to merge"},
         {"formats of deleted text", "this member cannot write now; compact at one that can"},
+        {"documents of editors",
+         "their updates may have deleted text, until the document is deleted"},
     }};
     for (std::size_t what = 0; what < kinds; ++what) {
         const tally& of = found_.at(what);

@@ -20,7 +20,7 @@ public:
     void add_to(std::vector<kept_files>& report, const std::string& area) const;
 
 private:
-    enum kind : std::uint8_t { set_element, object_record, format, kinds };
+    enum kind : std::uint8_t { set_element, object_record, format, editor_document, kinds };
     struct tally {
         std::uint64_t bytes = 0;
         std::vector<std::string> keys; // the first few
@@ -30,7 +30,7 @@ private:
 
     void search(std::vector<std::string_view>& path, const object& there,
                 std::vector<unused_formats>& formats);
-    void note(kind what, std::string_view key, std::uint64_t bytes);
+    void note(kind what, std::string_view key, std::uint64_t size);
 
     std::string next_key_;
     std::array<tally, kinds> found_;

@@ -5,11 +5,11 @@
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/state/device_pause.hpp"
-#include "replica/state/device_text.hpp"
 #include "replica/state/token_pause.hpp"
 #include "replica/storage/small_file.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace weft {
 namespace {
@@ -51,16 +51,26 @@ result<void> take_pause(area_set& areas, std::string_view file, std::string_view
     return {};
 }
 
-bool has_state_of_untouched(const core& common, std::string_view pause) {
-    return std::any_of(
-        common.links.sessions.begin(), common.links.sessions.end(), [&](const auto& e) {
-            const session& s = e.second;
-            return s.caught_up &&
-                   is_untouched(pause, s.name, [&](replica_id id) { return id == s.their_id; });
-        });
+// The backup does not know a member that joined later. Such a member has the tokens, and no pause.
+bool has_state_of_untouched(core& common, std::string_view pause) {
+    const object* pauses =
+        common.state().find(std::array{access_key, paused_tokens_field}, {type_kind::map});
+    return pauses != nullptr &&
+           std::any_of(
+               common.links.sessions.begin(), common.links.sessions.end(), [&](const auto& e) {
+                   const session& s = e.second;
+                   if (!s.caught_up) return false;
+                   bool had_a_pause = false;
+                   pauses->for_each_dot([&](dot one) {
+                       had_a_pause = had_a_pause || s.greeting.their_start.covers(one);
+                   });
+                   return (!had_a_pause && s.greeting.their_start.covers(tokens_of_pause(pause))) ||
+                          is_untouched(pause, s.name,
+                                       [&](replica_id id) { return id == s.their_id; });
+               });
 }
 
-// That state has the revocations which the backup lacked.
+// With that state, this member knows as many revocations as one that was never restored.
 void end_with_state_of_untouched(area_set& areas, const std::string& name,
                                  const std::string& pause) {
     auto is_over = [&areas, name, pause] {
@@ -91,7 +101,14 @@ result<void> take_token_pause(area_set& areas) {
     const auto pauses = areas.member().with_core(
         [](core& c) { return access_texts_in(c.state(), paused_tokens_field); });
     for (const auto& [name, pause] : pauses) {
-        if (!values_in_lines(pause, "but").empty()) end_with_state_of_untouched(areas, name, pause);
+        if (pause.find(line_of_replacement) != pause.npos)
+            end_with_state_of_untouched(areas, name, pause);
+    }
+    if (!pauses.empty()) {
+        areas.member().environment().events.on(
+            {severity::warning, "token.paused",
+             "a restore has paused the access tokens that it brought back. Revoke those that were "
+             "revoked after the backup, and run 'weft token resume'"});
     }
     return {};
 }

@@ -15,8 +15,10 @@ inline constexpr std::string_view paused_tokens_field = "paused_tokens";
 
 [[nodiscard]] std::size_t count_access_tokens(const keyspace& state);
 // The lines that a pause needs beside text_of_pause, so that it covers all access tokens of that state.
-[[nodiscard]] std::string lines_covering_tokens(const keyspace& state);
-// Whether the pause covers the access token that this operation has written.
-[[nodiscard]] bool pause_covers(std::string_view pause, dot written);
+[[nodiscard]] std::string lines_covering_tokens(const keyspace& state, bool replaces);
+// The pause is for the access tokens that these operations have written.
+[[nodiscard]] version_vector tokens_of_pause(std::string_view pause);
+// In the pause of a restore that replaces a member. Such a pause can end by itself.
+inline constexpr std::string_view line_of_replacement = "replaces 1\n";
 
 } // namespace weft

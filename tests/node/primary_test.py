@@ -493,6 +493,7 @@ class Disasters(Electing):
         self.assertEqual(node.value("number"), -5)
         for action in ('weft = "set other ${why} --ack disk"', 'run = ["touch", "${why}"]'):
             self.assertIn("would be read as an option", run_step(action, "--version").err)
+        self.assertIn("would be read as an option", run_step('run = ["ls", "${why}"]', "-1").err)
         self.assertEqual(run_step('run = ["expr", "--", "${why}"]', "--version").returncode, DONE)
 
     def test_the_next_primary_goes_on_with_a_runbook(self):

@@ -180,6 +180,27 @@ BOOST_FIXTURE_TEST_CASE(a_replaced_member_pauses_its_tokens_until_it_has_the_sta
     BOOST_TEST((hub->check_access_token(stolen).error().code == errc::unauthenticated));
 }
 
+BOOST_FIXTURE_TEST_CASE(a_member_that_the_archive_does_not_know_ends_the_pause_of_tokens,
+                        archiving_office) {
+    const std::string token(64, 'a');
+    must_be(hub->allow_access_token(token, token_named("old")));
+    run_ms(3'000);
+    auto directory = std::make_unique<sim_directory>(fresh_facts(77));
+    must_be(restore_to(*directory, {.replace = "hub"}));
+    must_be(hub.stop());
+    hub.options().archive = {};
+    start(hub);
+    host& late = join("late", "hub");
+    run_ms(5'000);
+    hub.kill(true);
+    hub.replace_directory(std::move(directory));
+    start(hub);
+    BOOST_TEST(!hub->check_access_token(token).has_value());
+    wait_until([&] { return hub->check_access_token(token).has_value(); });
+    run_ms(1'000);
+    BOOST_TEST(late->check_access_token(token).has_value());
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 } // namespace weft::sim::archive_place_tests

@@ -110,6 +110,10 @@ BOOST_AUTO_TEST_CASE(a_deleted_value_of_each_type_is_erased_or_named_in_the_repo
         {link_passage, [](replica& in, const auto&) { must_be(in.text("k").erase(7, 4)); }},
         {link_passage,
          [](replica& in, const auto&) { must_be(in.text("k").format(7, 4, "link", value())); }},
+        {[](replica& in, const auto& one) {
+             must_be(in.map("k").put("yjs.0123", value::of_bytes(as_bytes(one))));
+         },
+         [](replica&, const auto&) {}, "documents of editors"},
         {link_passage, remove_key, "names of deleted objects"},
         {add_to_remove_wins, remove_from_remove_wins, "removed elements"},
         {add_to_remove_wins,
@@ -144,9 +148,33 @@ BOOST_AUTO_TEST_CASE(a_deleted_value_of_each_type_is_erased_or_named_in_the_repo
         BOOST_TEST(report.kept.size() == (one.reported.empty() ? 0U : 1U), reasons_of(report));
         BOOST_TEST(reasons_of(report).find(one.reported) != std::string::npos);
         const bool may_stay = one.reported == "removed elements" ||
+                              one.reported == "documents of editors" ||
                               reasons_of(report).find(secret) != std::string::npos;
         BOOST_TEST((file_with(a, secret) != "") == may_stay, file_with(a, secret));
     }
+}
+
+BOOST_AUTO_TEST_CASE(text_that_is_typed_into_an_erased_format_does_not_get_the_one_before) {
+    story s;
+    host& a = s.add("a", {"b"});
+    host& b = s.add("b", {});
+    s.start(a);
+    s.start(b);
+    s.run_ms(2'000);
+    must_be(a->text("k").append("aaabbbccc"));
+    must_be(a->text("k").format(0, 9, "link", "X"));
+    must_be(a->text("k").format(3, 3, "link", "Y"));
+    s.expect_equal();
+    s.isolate(b);
+    must_be(a->text("k").erase(6, 3));
+    must_be(b->text("k").insert(7, "NEW"));
+    must_be(compact_at(s, a));
+    s.heal();
+    s.expect_equal();
+    const std::vector<text_part> parts = must_be(b->text("k").parts());
+    BOOST_REQUIRE_EQUAL(parts.size(), 3U);
+    BOOST_TEST((parts[1].text == "bbb" && parts[1].attributes.at("link") == value("Y")));
+    BOOST_TEST((parts[2].text == "NEW" && parts[2].attributes.empty()));
 }
 
 BOOST_AUTO_TEST_CASE(no_file_of_a_lone_member_keeps_a_deleted_value) {
