@@ -51,7 +51,7 @@ void compare(const std::string& folder, const std::string& area, std::size_t thr
     for (std::size_t first = 0; first < order_count; first += 1'000) {
         held->transact([&](transaction& t) {
                 for (std::size_t at = first; at < first + 1'000; ++at)
-                    t.documents<order>("order:").put(order_key(at), order_of(at)).value();
+                    t.remove_wins_map(order_key(at)).put(order_of(at)).value();
             })
             .value();
     }
