@@ -46,9 +46,9 @@ class Plain(Case):
 
     def test_the_archive_goes_on_behind_damage_in_what_it_has(self):
         archive = self.place / "archive"
-        node = self.filled("", "--archive", archive, "--archive-interval", "1")
+        node = self.filled("", "--archive", archive, "--plain-store", "--archive-interval", "1")
         node.do("snapshot")
-        node.do("backup", archive)
+        node.do("backup", archive, "--plain-store")
         self.start_damaged(node, "log-*")
         node.stop()
         self.assertEqual(run("restore", archive, "--dir", self.place / "b").returncode, 0)

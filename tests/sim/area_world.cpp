@@ -92,8 +92,10 @@ void area_world::build() {
         if (store_ && fresh.full) {
             constexpr std::array<std::int64_t, 4> intervals_ms = {200, 2'000, 10'000, 30'000};
             fresh.machine->set_archive(store_->environment());
-            fresh.machine->options().archive = {
-                .url = "sim", .interval_ms = intervals_ms[random.below(intervals_ms.size())]};
+            fresh.machine->options().archive = {.url = "sim",
+                                                .interval_ms =
+                                                    intervals_ms[random.below(intervals_ms.size())],
+                                                .store = {.plain = true}};
         }
         members_.push_back(std::move(fresh));
     }

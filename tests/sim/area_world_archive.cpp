@@ -27,7 +27,9 @@ void area_world::make_backup(std::size_t index, random_generator& random) {
     for (const holding& h : members_[index].areas) point->least |= h.seen;
     auto ended = std::make_shared<bool>(false);
     back_up(*at(index), "sim",
-            {.kind = static_cast<backup_kind>(random.below(3)), .name = point->name},
+            {.kind = static_cast<backup_kind>(random.below(3)),
+             .name = point->name,
+             .store = {.plain = true}},
             [this, point, ended, life = members_[index].life,
              index](const result<backup_status>& made) {
                 if (members_[index].life != life) return;

@@ -32,7 +32,7 @@ weft::replica_options options_in(const words& given) {
         if (name == "secret") out.tls.secret = text;
         if (name == "key") out.dir_key = text;
         if (name == "invitation") out.invitation = text;
-        if (name == "archive") out.archive.url = text;
+        if (name == "archive") out.archive = {.url = text, .store = {.plain = true}};
         if (name == "cache") out.cache_bytes = std::stoull(text);
     }
     out.transports["exec"] = weft::over_programs();

@@ -157,7 +157,7 @@ class Library(Case):
         node = Node(self, "con", "--dir-key", self.key, "--cache-bytes", "0")
         expect_on_linux(node)
         node.do("incr", "n", "7", "--area", "aux")
-        node.do("backup", self.place / "保存 2")
+        node.do("backup", self.place / "保存 2", "--plain-store")
         node.stop()
         self.app.open(self.place / "con", name="con", key=self.key, cache=0)
         expect_on_windows()
