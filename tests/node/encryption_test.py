@@ -193,7 +193,7 @@ class Recovery(Keyed):
                          "without a key", "--key-file", "--plain-store")
         one = self.node("a", key, "--archive", self.place / "open", "--plain-store")
         one.do("set", "k", 1)  # an empty replica has nothing to back up
-        self.refused(one.weft("backup", self.place / "one"), USAGE, "without a key", "--plain-store")
+        self.refused(one.weft("backup", self.place / "one"), DATA, "without a key", "--plain-store")
         self.assertEqual(list((self.place / "one").rglob("*")), [])
         one.do("backup", self.place / "one", "--plain-store")
         one.do("backup", self.place / "two", "--key-file", key)
