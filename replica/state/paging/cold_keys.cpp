@@ -172,16 +172,14 @@ bool cold_keys::purge(keyspace& of, block_purge& progress) {
     constexpr std::uint64_t packed_at_once_bytes = 1U << 20U;
     unpin();
     if (progress.stage == block_purge::drops_stale_keys) {
-        drop_removed(of);
-        std::vector<packed_key> stale;
+        // Any written key may have ended without a plain remove. A checkpoint would keep its name.
         auto at = written_.lower_bound(child_ref{progress.hand, {}});
-        for (std::size_t left = purged_at_once; left > 0 && at != written_.end(); --left, ++at) {
-            if (table_.block_of(at->key.name()) != nullptr) stale.push_back({at->key.name()});
-        }
-        table_.update(stale, of.expiries_.hidden_upto_ms());
-        of.expiries_.count_cold(expiring_, table_.next_ms());
+        for (std::size_t left = purged_at_once; left > 0 && at != written_.end(); --left, ++at)
+            removed_.emplace(at->key.name());
         progress.hand = at == written_.end() ? "" : at->key.name();
         if (at == written_.end()) progress.stage = block_purge::packs_indexes;
+        drop_removed(of);
+        of.expiries_.count_cold(expiring_, table_.next_ms());
         return false;
     }
     if (progress.stage == block_purge::packs_indexes) {
