@@ -66,7 +66,7 @@ def opens(request):
 
 def test_a_listener_without_tls_needs_consent(opens):
     is_open, said = opens({"listen": "tcp://0.0.0.0:0"})
-    assert is_open == (opens is by_cpp) and "neither encrypts" in said
+    assert not is_open and "neither encrypts" in said
     is_open, said = opens({"listen": "tcp://0.0.0.0:0", "insecure_listen": True})
     assert is_open and "neither encrypts" not in said
 
