@@ -18,8 +18,12 @@ bool history::purge_blocks(block_purge& progress) {
     WEFT_CHECK(!own_.is_open());
     (void)state();
     const read_gate::change meanwhile(readers_);
-    if (progress.stage == block_purge::moves_blocks && !std::exchange(progress.has_retired, true))
+    if (progress.stage == block_purge::moves_blocks && !std::exchange(progress.has_retired, true)) {
         options_.blocks->retire_files();
+        // The next checkpoint would keep the keys of removed documents, which the log no longer has.
+        arbiter_.documents().report(step_, options_.area, true);
+        arbiter_.documents() = {};
+    }
     return state_.purge_blocks(progress);
 }
 
