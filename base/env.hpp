@@ -103,9 +103,9 @@ public:
     // The same without waiting; `done` is called once, on the loop. At most one runs at a time per
     // file; the file stays open until `done` was called.
     virtual void sync_later(std::function<void(result<void>)> done) = 0;
-    // Like `sync`, for a thread that waits for a write. While it runs, other threads may write or destroy the
-    // file. The default gives an empty function. The loop then syncs with `sync_later`.
+    // Like `sync`. While it runs, other threads may write or destroy the file.
     using shared_sync = std::function<result<void>()>;
+    // For a thread that waits for a write. The default is empty; the loop then syncs with `sync_later`.
     [[nodiscard]] virtual shared_sync syncer() { return {}; }
     // Like `read`, for bytes that no longer change. Many threads may call it at once, also after the file,
     // its disk and the loop are destroyed.

@@ -92,7 +92,7 @@ sibling conflict_index::written_by(dot at) const {
     sibling out{at, {}, std::nullopt};
     if (auto who = known_.find(at.replica); who != known_.end()) {
         out.member = who->second.member;
-        // A device states its region itself. Without a revision, older releases must read the same.
+        // A device states its region itself. Without a revision it counts, as at members of 0.6.0.
         if (rules_.revision() == 0 || !is_device_name(out.member)) out.region = who->second.region;
     }
     return out;

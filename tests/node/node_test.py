@@ -2,7 +2,6 @@
 """The program `weft`, driven as an operator drives it: real processes, sockets and files.
 
 usage: tests/node/node_test.py PATH_TO_WEFT [unittest arguments]"""
-import concurrent.futures
 import ctypes
 import gzip
 import http.client
