@@ -322,6 +322,8 @@ void command_line::describe_serve() {
     add_log_options(serve, args.log);
     serve.add_flag("--insecure-listen", args.options.insecure_listen,
                    "allow --listen and --http on addresses that others reach, without TLS");
+    serve.add_flag("--trust-local-users", o.trust_local_users,
+                   "on loopback, let every user of this machine do everything without a login");
     serve.add_flag("--must-exist", args.must_exist,
                    "refuse a directory that holds no replica, instead of creating one: its disk "
                    "may not be mounted");

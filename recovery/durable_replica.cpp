@@ -120,6 +120,7 @@ result<lan_transport*> add_transports(transport_registry& all, const transport_c
     if (!proxy) return fail(proxy.error());
     auto add = [&](const char* scheme, std::unique_ptr<transport> how) {
         if (*proxy) dial_through(*how, **proxy);
+        if (options.trust_local_users) trust_local_users(*how);
         all.add(scheme, std::move(how));
     };
     add("tcp", make_tcp_transport(with.run, with.arriving, with.events));

@@ -146,21 +146,23 @@ result<void> servers::parts::open(const serve_options& options) {
         checks.add(certificate_check(keys));
     }
     if (options.control_socket) control_path = control_path_in(port.files().place());
+    const bool trusts_local_users = port.options().trust_local_users;
     auto for_http = http_server::open(
         routes, {control_path, options.http, options.probe,
                  limits::buffer_share(port.options().buffer_bytes_max), events_of(port), keys,
-                 options.insecure_listen, options.http_names});
+                 options.insecure_listen, options.http_names, trusts_local_users});
     if (!for_http) return fail(for_http.error());
     http = std::move(*for_http);
     if (!options.editors.listen.empty()) {
         auto for_editors = editor_server::open(node, {options.editors, events_of(port), keys,
-                                                      options.insecure_listen, options.http_names});
+                                                      options.insecure_listen, options.http_names,
+                                                      trusts_local_users});
         if (!for_editors) return fail(for_editors.error());
         editors = std::move(*for_editors);
     }
     if (options.redis.listen.empty()) return {};
-    auto for_redis =
-        redis_server::open(node, {options.redis, events_of(port), keys, options.insecure_listen});
+    auto for_redis = redis_server::open(
+        node, {options.redis, events_of(port), keys, options.insecure_listen, trusts_local_users});
     if (!for_redis) return fail(for_redis.error());
     redis = std::move(*for_redis);
     return {};

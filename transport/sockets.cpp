@@ -69,6 +69,21 @@ log_event address_is_here(const std::string& where) {
     return {severity::info, "listen.address_here", where + ": this machine has the address now"};
 }
 
+result<std::unique_ptr<socket_users>> users_of_clients(int listening, const std::string& where) {
+    auto users = socket_users::open();
+    if (users->of_listener(listening) == socket_user::own) return users;
+    return fail(errc::io_failed,
+                where +
+                    ": this system does not tell which user a connection over loopback belongs "
+                    "to, so other users cannot be kept out. On Linux, allow the process sockets of "
+                    "AF_NETLINK. If all users of this machine may do everything, give "
+                    "--trust-local-users (replica_options::trust_local_users)");
+}
+
+std::string stranger_text(socket_user user) {
+    return user == socket_user::other ? "another user" : "an unknown user";
+}
+
 void refusals::add(const std::string& where, std::string_view why, std::string_view from) {
     auto now = std::chrono::steady_clock::now();
     constexpr std::size_t reasons_max = 100; // some have names in them that strangers chose

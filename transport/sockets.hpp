@@ -1,5 +1,6 @@
 #pragma once
 #include "base/env.hpp"
+#include "base/system/socket_users.hpp"
 #include "base/system/sockets.hpp"
 
 #include <boost/asio/as_tuple.hpp>
@@ -15,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -96,6 +98,13 @@ accept_socket(Acceptor& from, boost::asio::generic::stream_protocol::socket& clo
 [[nodiscard]] log_event address_is_missing(const std::string& where);
 [[nodiscard]] log_event address_is_here(const std::string& where);
 inline constexpr std::chrono::seconds address_poll_interval{1};
+
+// For a listener on loopback that has no login: the lookup of its clients' users. Fails if the system cannot
+// tell them. `where` is an option or a URL.
+[[nodiscard]] result<std::unique_ptr<socket_users>> users_of_clients(int listening,
+                                                                     const std::string& where);
+// The subject of a refusal, for a user that is not `own`.
+[[nodiscard]] std::string stranger_text(socket_user user);
 
 inline constexpr std::string_view too_many_files =
     "the process has nearly as many files open as it may, and keeps the rest for its data and its "

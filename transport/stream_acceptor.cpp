@@ -3,6 +3,7 @@
 #include "base/descriptors.hpp"
 #include "base/limits.hpp"
 #include "transport/handshake_watch.hpp"
+#include "transport/message.hpp"
 #include "transport/registry.hpp"
 #include "transport/stream_url.hpp"
 
@@ -76,6 +77,13 @@ stream_acceptor::error_code stream_acceptor::open(const stream::endpoint& where,
     return failure;
 }
 
+result<void> stream_acceptor::refuse_other_users(const std::string& where) {
+    auto users = users_of_clients(descriptor_of(socket_), where);
+    if (!users) return fail(users.error());
+    users_ = std::move(*users);
+    return {};
+}
+
 void stream_acceptor::start(std::string url, link_handler on_link) {
     url_ = std::move(url);
     on_link_ = std::move(on_link);
@@ -136,23 +144,34 @@ stream_acceptor::accept([[maybe_unused]] std::shared_ptr<stream_acceptor> self) 
 
 void stream_acceptor::hand_over(stream::socket socket) {
     std::string peer = url_.starts_with("unix:") ? url_ : peer_of(socket, url_scheme(url_));
+    const socket_user user = users_ ? users_->of_peer(descriptor_of(socket)) : socket_user::own;
+    // A dialer that gave up, or a check whether the port is open.
+    if (user == socket_user::unknown && is_closed_by_peer(descriptor_of(socket))) return;
     auto raw = std::make_unique<plain_stream>(std::move(socket));
     if (upgrade_) {
-        net::co_spawn(socket_.get_executor(),
-                      greet(shared_from_this(), std::move(raw), std::move(peer), slots_.take()),
-                      rethrow);
+        net::co_spawn(
+            socket_.get_executor(),
+            greet(shared_from_this(), std::move(raw), std::move(peer), slots_.take(), user),
+            rethrow);
     } else if (const int descriptor = descriptor_of(raw->socket());
                ms_since_arrival(descriptor) < dial_waited_ms_max ||
                !is_closed_by_peer(descriptor)) {
-        give(std::move(raw), std::move(peer), slots_.take());
+        give(std::move(raw), std::move(peer), slots_.take(), user);
     }
 }
 
 void stream_acceptor::give(std::unique_ptr<byte_stream> over, std::string peer,
-                           std::shared_ptr<void> slot) {
+                           std::shared_ptr<void> slot, socket_user user) {
     auto handler = on_link_; // it may destroy the listener
     if (!handler) return;
-    handler(make_stream_link(std::move(over), std::move(peer), shared_, std::move(slot)));
+    auto made = make_stream_link(std::move(over), std::move(peer), shared_, std::move(slot));
+    if (user == socket_user::own) return handler(std::move(made));
+    const std::string why =
+        stranger_text(user) + " of this machine may not link at " + url_ +
+        ", which has no login: listen at tls: with --secret FILE ('weft secret new FILE' makes "
+        "one), or give the member that listens --trust-local-users";
+    refused_.add(url_, why);
+    made->close_with(encode_message(notice_message{errc::forbidden, why, true}));
 }
 
 // Tells a peer that says nothing which protocol is spoken here, with an alert of TLS (RFC 8446, 6). The peer
@@ -168,7 +187,7 @@ void stream_acceptor::refuse_silent(byte_stream& raw) const {
 // on keys at a time, because that takes work.
 net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<stream_acceptor> self,
                                             std::unique_ptr<byte_stream> raw, std::string peer,
-                                            std::shared_ptr<void> slot) {
+                                            std::shared_ptr<void> slot, socket_user user) {
     std::string from = "from " + std::string(url_rest(peer)) + ": ";
     {
         deadline patience(raw->socket(), milliseconds(limits::first_byte_ms_max));
@@ -196,7 +215,7 @@ net::awaitable<void> stream_acceptor::greet([[maybe_unused]] std::shared_ptr<str
     }
     shared_->handshakes.leave();
     if (made) {
-        give(std::move(*made), std::move(peer), std::move(slot));
+        give(std::move(*made), std::move(peer), std::move(slot), user);
     } else {
         refused_.add(url_, made.error().detail, from);
     }

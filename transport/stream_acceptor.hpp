@@ -33,6 +33,8 @@ public:
     // another listener at the same address does. With `early` the address may be one that this machine does
     // not have yet; events then say when it appears.
     [[nodiscard]] error_code open(const stream::endpoint& where, bool early = false);
+    // After `open`, for a listener on loopback without a login: it refuses the links of other users.
+    [[nodiscard]] result<void> refuse_other_users(const std::string& where);
     // `url` is for accepted links whose other end has no address: those of Unix sockets.
     void start(std::string url, link_handler on_link);
     void close();
@@ -42,10 +44,11 @@ private:
     boost::asio::awaitable<void> accept(std::shared_ptr<stream_acceptor> self);
     boost::asio::awaitable<void> greet(std::shared_ptr<stream_acceptor> self,
                                        std::unique_ptr<byte_stream> raw, std::string peer,
-                                       std::shared_ptr<void> slot);
+                                       std::shared_ptr<void> slot, socket_user user);
     boost::asio::awaitable<void> await_address(std::shared_ptr<stream_acceptor> self);
     void hand_over(stream::socket socket);
-    void give(std::unique_ptr<byte_stream> over, std::string peer, std::shared_ptr<void> slot);
+    void give(std::unique_ptr<byte_stream> over, std::string peer, std::shared_ptr<void> slot,
+              socket_user user);
     void refuse_silent(byte_stream& raw) const;
 
     boost::asio::basic_socket_acceptor<stream> socket_;
@@ -53,7 +56,8 @@ private:
     boost::asio::steady_timer address_timer_; // whether the address is here
     bool awaits_address_ = false;
     std::shared_ptr<stream_links> shared_;
-    stream_upgrade upgrade_; // null where frames begin at once
+    stream_upgrade upgrade_;              // null where frames begin at once
+    std::unique_ptr<socket_users> users_; // null where it does not matter who connects
     std::string url_;
     link_handler on_link_;
     refusals refused_;

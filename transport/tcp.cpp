@@ -3,6 +3,7 @@
 #include "base/descriptors.hpp"
 #include "base/first_directory.hpp"
 #include "base/limits.hpp"
+#include "base/loopback.hpp"
 #include "base/system/paths.hpp"
 #include "transport/handshake_watch.hpp"
 #include "transport/http_proxy.hpp"
@@ -427,6 +428,12 @@ public:
             failure = open_all(found.at, 0, fresh, open);
         if (failure) return fail(refused(std::string(url), failure, where->port));
         std::string real = url_of(scheme_, where->host, open.front()->port());
+        if (!trusts_local_users && !has_tls(url) && names_loopback(url_rest(url))) {
+            for (const auto& one : open) {
+                if (auto guarded = one->refuse_other_users("listen at " + real); !guarded)
+                    return fail(guarded.error());
+            }
+        }
         for (const auto& one : open) one->start(real, on_link);
         return std::make_unique<tcp_listener>(std::move(open), std::move(real));
     }
@@ -444,6 +451,7 @@ public:
     }
 
     std::optional<http_proxy> proxy;
+    bool trusts_local_users = false;
 
 private:
     std::string scheme_;
@@ -508,6 +516,10 @@ private:
 std::unique_ptr<transport>
 make_tcp_transport(asio_loop& event_loop, std::shared_ptr<arrivals> arriving, event_sink* events) {
     return std::make_unique<tcp_transport>(event_loop, std::move(arriving), events);
+}
+
+void trust_local_users(transport& how) {
+    if (auto* over_tcp = dynamic_cast<tcp_transport*>(&how)) over_tcp->trusts_local_users = true;
 }
 
 void dial_through(transport& how, const http_proxy& proxy) {

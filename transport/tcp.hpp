@@ -18,7 +18,10 @@ namespace weft {
 [[nodiscard]] std::unique_ptr<transport> make_tcp_transport(asio_loop& event_loop,
                                                             std::shared_ptr<arrivals> arriving,
                                                             event_sink* events = nullptr);
-// The same for unix:/path.
+// On loopback, a listener at tcp: or ws: refuses other users than that of this process, and root. This lets
+// the later listeners of `how` admit them.
+void trust_local_users(transport& how);
+// As make_tcp_transport, for unix:/path.
 [[nodiscard]] std::unique_ptr<transport> make_unix_transport(asio_loop& event_loop,
                                                              std::shared_ptr<arrivals> arriving,
                                                              event_sink* events = nullptr);

@@ -122,7 +122,7 @@ exiting = threading.Event()
 OPTIONS = ("advertise archive buffer_bytes_max cluster dir_key expired_wait_s first hold http insecure_listen join "
            "device_key invitation keep_alive_s listen listen_devices log_bytes_max memory_bytes_max name "
            "new_cluster peer rejoin secret tls_ca tls_cert tls_key attachment_cache_bytes "
-           "attachments_on_demand cache_bytes advertise_also").split()
+           "attachments_on_demand cache_bytes advertise_also trust_local_users").split()
 _WORDS = {**{"--" + name.removesuffix("_s").replace("_", "-"): name + "=" for name in OPTIONS},
           "weft_open": "weft.open", "weft_serve": "Replica.serve", "weft_link": "Replica.link"}
 _QUOTED_OR_WORD = re.compile(r"(?<!\w)'[^']*'|\bweft [a-z]+(?: [-\w]+)*|(?<![^ (])(--[a-z-]+|weft_[a-z]+)(?![\w/])")

@@ -193,7 +193,7 @@ struct replica_options {
     std::uint64_t attachment_cache_bytes = 0;
     // After a restore, this device waits for replica::reset instead of healing by itself.
     bool manual_reset = false;
-    // The network is private: no warning if other machines reach a listener without TLS.
+    // The network is private: other machines may reach a listener without TLS.
     bool insecure_listen = false;
     // Keys beyond so much memory are packed into files, where they are slower to use: docs/large-stores.md.
     // All areas share it. By default it is 256 MiB, but at most a quarter of the memory that
@@ -223,6 +223,9 @@ struct replica_options {
     std::shared_ptr<disk_budget> disk = {};
     // Set by weft: the files that a start does not read were all checked within the last day.
     bool was_checked_lately = false;
+    // On loopback, every user of this machine may do everything without a login: at `listen`, and at the
+    // servers of weft::serve. Otherwise only the user of this process and root may: docs/security.md.
+    bool trust_local_users = false;
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }

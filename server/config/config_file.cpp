@@ -291,6 +291,7 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"dr", reader.disaster(into.dr)},
          {"health", reader.checks(into.checks)},
          {"insecure_listen", reader.flag(into.options.insecure_listen)},
+         {"trust_local_users", reader.flag(o.trust_local_users)},
          {"log_level",
           [&](const toml::node& there) -> result<void> {
               auto level = parse_severity(there.value_exact<std::string>().value_or(""));

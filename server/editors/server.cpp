@@ -69,8 +69,8 @@ std::string_view host_of_origin(std::string_view origin) {
 class editor_connection : public std::enable_shared_from_this<editor_connection> {
 public:
     editor_connection(editor_server::state& of, byte_stream::socket_type socket)
-        : server_(of), stream_(std::make_unique<plain_stream>(std::move(socket))),
-          socket_(&stream_->socket()) {
+        : server_(of), needs_token_(of.gate.why_token_is_needed(descriptor_of(socket))),
+          stream_(std::make_unique<plain_stream>(std::move(socket))), socket_(&stream_->socket()) {
         ++server_.gate.connections;
     }
 
@@ -150,8 +150,10 @@ private:
             close(asked.error());
             co_return true;
         }
-        asked->needs_token =
-            server_.why_token_is_needed(header[http::field::host], header[http::field::origin]);
+        asked->needs_token = !needs_token_.empty()
+                                 ? needs_token_
+                                 : server_.why_token_is_needed(header[http::field::host],
+                                                               header[http::field::origin]);
         session_.emplace(
             server_.hub, std::move(*asked),
             editor_output{
@@ -272,6 +274,7 @@ private:
     }
 
     editor_server::state& server_;
+    std::string needs_token_;             // why, whatever it asks for; empty if it may need none
     std::unique_ptr<byte_stream> stream_; // until `ws_` has it
     byte_stream::socket_type* socket_;
     std::optional<websocket::stream<beast_stream, false>> ws_;
@@ -312,7 +315,6 @@ void editor_server::state::gather(std::function<void()> what) {
 // Any page can ask for a WebSocket, and its browser then says in Origin which one did.
 std::string editor_server::state::why_token_is_needed(std::string_view host,
                                                       std::string_view origin) {
-    if (gate.open) return "this address needs an access token; 'weft token create' makes one";
     if (!names.has(host))
         return "a client behind a proxy needs an access token, or the node needs --http-name";
     if (origin.empty() || names_loopback(host_of_origin(origin)) ||
@@ -379,8 +381,8 @@ result<std::unique_ptr<editor_server>> editor_server::open(replica& node, places
     }
     auto owned = std::make_unique<state>(node, std::move(where));
     const places& given = owned->where;
-    auto listens =
-        listen_at(owned->context, owned->gate, given.settings.listen, given.keys || given.plain);
+    auto listens = listen_at(owned->context, owned->gate, given.settings.listen,
+                             given.keys || given.plain, given.trusts_local_users);
     if (!listens) return fail(listens.error());
     owned->listener = std::move(*listens);
     error_code ignored;

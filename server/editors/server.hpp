@@ -13,7 +13,8 @@ namespace weft {
 
 // The server for editors that use Yjs: docs/editors.md. One thread does all its work.
 //
-//   loopback  needs no access token, except from web pages of other sites; with keys it takes TLS, too
+//   loopback  needs an access token only from other users, and from web pages of other sites; with keys it
+//             takes TLS, too
 //   else      speaks TLS, and needs an access token
 //   closing   destroy it before the replica
 class editor_server {
@@ -24,6 +25,7 @@ public:
         std::shared_ptr<tls_keys> keys;                 // null without TLS
         bool plain = false;                             // other machines may come without TLS
         std::vector<std::string> names = {};            // as serve_options::http_names
+        bool trusts_local_users = false;
     };
     // invalid_argument: a wrong setting, or no TLS where it is needed. io_failed: in use, no right
     [[nodiscard]] static result<std::unique_ptr<editor_server>> open(replica& node, places where);

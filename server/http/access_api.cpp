@@ -9,12 +9,6 @@ namespace json = boost::json;
 
 result<grant> api::admit(std::string_view authorization) const {
     constexpr std::string_view bearer = "Bearer ";
-    if (authorization.empty()) {
-        return fail(errc::unauthenticated,
-                    "from another machine each request needs an access token: 'weft token create "
-                    "NAME' on the node's machine makes one; send it as 'Authorization: Bearer "
-                    "TOKEN', or with --token-file");
-    }
     std::string hash;
     if (authorization.starts_with(bearer))
         hash = hash_of_access_token(authorization.substr(bearer.size()));

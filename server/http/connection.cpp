@@ -75,7 +75,8 @@ net::awaitable<bool> http_connection::greet() {
     co_return greeted.has_value();
 }
 
-net::awaitable<void> http_connection::talk() {
+net::awaitable<void> http_connection::talk(std::string needs_token) {
+    needs_token_ = std::move(needs_token);
     if (!entrance_.over_tcp() && !is_at_control_port() && routes_.on_link) {
         stream_->expires_after(silence);
         byte_stream& plain = stream_->below();
@@ -199,8 +200,8 @@ net::awaitable<bool> http_connection::read() {
     }
     if (reader_->is_whole() || reader_->refused() || reader_->is_upload()) co_return true;
     // The access token is checked before a large body is read.
-    if (entrance_.open && reader_->body_bytes() > limits::http_large_body_bytes) {
-        auto admitted = co_await admit(reader_->authorization());
+    if (!needs_token_.empty() && reader_->body_bytes() > limits::http_large_body_bytes) {
+        auto admitted = co_await admit(token_of_request());
         if (!admitted) refused_ = refusal(admitted.error());
         if (!admitted) co_return true;
     }
@@ -249,6 +250,14 @@ net::awaitable<void> http_connection::discard_rest() {
     }
 }
 
+// The header Authorization, if it is for this node. On loopback, a password is for the proxy on the way.
+std::string http_connection::token_of_request() const {
+    if (is_at_control_port()) return {}; // `read` has checked it
+    std::string given = reader_->authorization();
+    const bool is_bearer = beast::iequals(std::string_view(given).substr(0, 7), "Bearer ");
+    return is_bearer || entrance_.open ? given : std::string();
+}
+
 // The answer to what was read. Nothing if the client is gone, or went over to the watchers.
 net::awaitable<std::optional<http_response>> http_connection::respond() {
     if (reader_->refused()) co_return reader_->refused();
@@ -256,11 +265,7 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
     stream_->expires_never(); // an answer takes its time: a claim, a check, a revert
     // Probes come from other machines, by whatever name, and learn only how the node is.
     bool only_probes = entrance_.only_probes();
-    std::string bearer_token = reader_->authorization();
-    if (is_at_control_port()) bearer_token.clear(); // `read` has checked it
-    // Where no access token is needed, a password is for the proxy on the way.
-    if (!entrance_.open && !beast::iequals(std::string_view(bearer_token).substr(0, 7), "Bearer "))
-        bearer_token.clear();
+    std::string bearer_token = token_of_request();
     raw_request raw = reader_->release();
     if (!only_probes) {
         auto may = check_sender(raw, entrance_.senders(), !bearer_token.empty(), server_.names,
@@ -279,7 +284,8 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
         http_response lives = routes_.probe(*request);
         if (lives.status == 200) co_return lives;
     }
-    if (!only_probes && (entrance_.open || !bearer_token.empty())) {
+    const bool is_free = needs_token_.empty() || (!entrance_.open && api::is_probe(*request));
+    if (!only_probes && (!is_free || !bearer_token.empty())) {
         auto by = co_await admit(bearer_token);
         if (!by) co_return refusal(by.error());
         request->by = *by;
@@ -361,7 +367,13 @@ std::size_t http_connection::reserve_piece() {
 
 // It takes the replica's lock, which an import holds for long.
 net::awaitable<result<grant>> http_connection::admit(std::string authorization) {
-    if (authorization.empty()) co_return routes_.admit(authorization);
+    if (authorization.empty()) {
+        if (!entrance_.open) server_.refused.add(entrance_.option, needs_token_);
+        co_return fail(
+            errc::unauthenticated,
+            needs_token_ +
+                ". Send the token as 'Authorization: Bearer TOKEN', or with --token-file");
+    }
     result<grant> out;
     std::function<void()> call = [&] { out = routes_.admit(authorization); };
     co_await in_turn(std::move(call), false);

@@ -99,8 +99,9 @@ public:
         --entrance_.connections;
     }
 
-    // Answers one request after the other until either side ends the connection.
-    net::awaitable<void> talk();
+    // Answers one request after the other until either side ends the connection. `needs_token` says why
+    // they need an access token, if they do.
+    net::awaitable<void> talk(std::string needs_token);
     // Serves a watch. It has no end of its own, but it ends once `bearer_token` is no longer valid.
     net::awaitable<void> watch(http_request request, std::string bearer_token);
 
@@ -108,6 +109,7 @@ private:
     [[nodiscard]] bool is_at_control_port() const {
         return server_.published && !entrance_.over_tcp();
     }
+    [[nodiscard]] std::string token_of_request() const;
     net::awaitable<bool> greet();
     net::awaitable<bool> read();
     net::awaitable<bool> read_some();
@@ -138,6 +140,7 @@ private:
     net::io_context& context_;
     std::shared_ptr<buffers> buffers_;
     std::shared_ptr<newest_change> newest_;
+    std::string needs_token_;             // as `talk` got it
     bool asked_before_ = false;           // this connection has had a request
     bool large_body_ = false;             // the body counts in buffers::large_bodies
     std::size_t piece_bytes_ = 0;         // its part of buffers::piece_bytes

@@ -12,6 +12,14 @@ namespace weft {
 namespace net = boost::asio;
 using boost::system::error_code;
 
+std::string entrance::why_token_is_needed(int connected) const {
+    if (open) return "this address needs an access token; 'weft token create NAME' makes one";
+    const socket_user user = users ? users->of_peer(connected) : socket_user::own;
+    if (user == socket_user::own) return {};
+    return stranger_text(user) + " needs an access token ('weft token create NAME' makes one), or "
+                                 "the node needs --trust-local-users";
+}
+
 result<net::ip::tcp::endpoint> endpoint_of(const entrance& at, std::string_view text) {
     auto wrong = [&](std::string_view why) {
         return fail(errc::invalid_argument,
@@ -47,8 +55,10 @@ result<net::ip::tcp::endpoint> endpoint_of(const entrance& at, std::string_view 
     return net::ip::tcp::endpoint(address, static_cast<std::uint16_t>(port));
 }
 
-result<std::unique_ptr<net::ip::tcp::acceptor>>
-listen_at(net::io_context& context, entrance& at, const std::string& where, bool may_be_open) {
+result<std::unique_ptr<net::ip::tcp::acceptor>> listen_at(net::io_context& context, entrance& at,
+                                                          const std::string& where,
+                                                          bool may_be_open,
+                                                          bool trusts_local_users) {
     auto endpoint = endpoint_of(at, where);
     if (!endpoint) return fail(endpoint.error());
     at.open = !endpoint->address().is_loopback() && !at.only_probes();
@@ -72,9 +82,16 @@ listen_at(net::io_context& context, entrance& at, const std::string& where, bool
         at.missing = !failure;
     }
     if (!failure) made.listen(net::socket_base::max_listen_connections, failure);
-    if (!failure) return owned;
-    return fail(errc::io_failed, std::string(at.option) + " " + where + ": " + failure.message() +
-                                     remedy_of_unheard(failure.value(), endpoint->port()));
+    const std::string named = std::string(at.option) + " " + where;
+    if (failure) {
+        return fail(errc::io_failed, named + ": " + failure.message() +
+                                         remedy_of_unheard(failure.value(), endpoint->port()));
+    }
+    if (at.open || at.only_probes() || trusts_local_users) return owned;
+    auto users = users_of_clients(descriptor_of(made), named);
+    if (!users) return fail(users.error());
+    at.users = std::move(*users);
+    return owned;
 }
 
 } // namespace weft

@@ -1,5 +1,6 @@
 #pragma once
 #include "base/limits.hpp"
+#include "base/system/socket_users.hpp"
 #include "server/http/origin.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -25,6 +26,11 @@ struct entrance {
     std::atomic<std::size_t> watching = 0; // those whose answers have no end
     bool open = false;    // other machines reach it: each request needs an access token
     bool missing = false; // this machine did not have its address at the start
+    std::unique_ptr<socket_users> users = nullptr; // on loopback, unless all users are trusted
+
+    // Why a client that was just accepted needs an access token; empty if it needs none. The text fits into
+    // the reason with which a WebSocket is closed.
+    [[nodiscard]] std::string why_token_is_needed(int connected) const;
 
     // Whether connections take the places that are kept for short requests. Idle ones are closed sooner then.
     [[nodiscard]] bool crowded() const { return connections > watching_max; }
@@ -39,9 +45,9 @@ struct entrance {
 [[nodiscard]] result<boost::asio::ip::tcp::endpoint> endpoint_of(const entrance& at,
                                                                  std::string_view text);
 // Listens at `where`, and notes in `at` who can reach it. An address that other machines reach is refused
-// unless `may_be_open`.
+// unless `may_be_open`. On loopback, other users need an access token unless `trusts_local_users`.
 [[nodiscard]] result<std::unique_ptr<boost::asio::ip::tcp::acceptor>>
 listen_at(boost::asio::io_context& context, entrance& at, const std::string& where,
-          bool may_be_open);
+          bool may_be_open, bool trusts_local_users);
 
 } // namespace weft

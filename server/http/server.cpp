@@ -65,7 +65,8 @@ result<void> http_server::state::listen_unix(const std::string& path) {
 }
 
 result<void> http_server::state::listen_at_control_port(const std::string& path) {
-    auto listens = listen_at(context, by_control, "127.0.0.1:0", false);
+    // This port has a token of its own, so it need not ask for users.
+    auto listens = listen_at(context, by_control, "127.0.0.1:0", false, true);
     if (!listens) return fail(listens.error());
     control_by_tcp = std::move(*listens);
     error_code ignored; // connections inherit the option
@@ -200,9 +201,10 @@ net::awaitable<void> http_server::state::accept(Acceptor* from, entrance* at) {
             socket.write_some(net::buffer(busy.str()), ignored);
             continue;
         }
+        std::string needs_token = at->why_token_is_needed(descriptor_of(socket));
         auto fresh = std::make_shared<http_connection>(
             std::make_unique<plain_stream>(std::move(socket)), *at, *this, context);
-        net::co_spawn(context, fresh->talk(),
+        net::co_spawn(context, fresh->talk(std::move(needs_token)),
                       [this, fresh](const std::exception_ptr& end) { explain(end); });
     }
 }
@@ -212,7 +214,8 @@ result<std::unique_ptr<http_server>> http_server::open(api& routes, const places
     for (auto [at, address, into] : {std::tuple(&owned->by_tcp, &where.tcp, &owned->tcp),
                                      std::tuple(&owned->by_probe, &where.probe, &owned->probe)}) {
         if (address->empty()) continue;
-        auto listens = listen_at(owned->context, *at, *address, where.keys || where.plain);
+        auto listens = listen_at(owned->context, *at, *address, where.keys || where.plain,
+                                 where.trusts_local_users);
         if (!listens) return fail(listens.error());
         *into = std::move(*listens);
     }

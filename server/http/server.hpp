@@ -17,8 +17,9 @@ namespace weft {
 // thread of its own; connections, headers, bodies and what a watcher has not taken are bounded by
 // base/limits.hpp.
 //
-//   loopback  answers only requests that ask for this machine by a name of its own, and none that a web page
-//             of another site sent (server/http/origin.hpp): a browser on the machine is not a way in
+//   loopback  other users need an access token, but for the page and the probes. Without one it answers only
+//             requests that ask for this machine by a name of its own, and none that a web page of another
+//             site sent (server/http/origin.hpp): a browser on the machine is not a way in
 //   else      speaks TLS, and each request needs an access token; but for the page, which holds no data
 class http_server {
 public:
@@ -34,7 +35,8 @@ public:
         std::shared_ptr<tls_keys> keys = nullptr;            // for a port that other machines reach
         bool plain = false;                                  // such a port is allowed without keys
         std::vector<std::string> names = {}; // of the proxies before `tcp`, as --http-name has them
-        bool threads = true;                 // if false, work is done only in `run_ready`
+        bool trusts_local_users = false;
+        bool threads = true; // if false, work is done only in `run_ready`
     };
     // invalid_argument: no TLS where it is needed, or a path over 107 bytes. io_failed: in use, no right
     [[nodiscard]] static result<std::unique_ptr<http_server>> open(api& routes,

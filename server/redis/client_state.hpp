@@ -11,9 +11,16 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace weft {
+
+// The end of each NOAUTH error.
+inline constexpr std::string_view how_to_log_in =
+    "The password is an access token, which 'weft token create NAME' makes. On loopback, other "
+    "users need "
+    "none if the node has --trust-local-users";
 
 // What commands know of one client of the Redis server, and may change.
 struct redis_client {
@@ -30,7 +37,7 @@ struct redis_client {
     std::function<void()> wake = [] {};
     bool leaves = false; // close it once its answers are sent
 
-    bool needs_access_token = false; // it comes from another machine
+    bool needs_access_token = false; // it is of another machine, or of another user
     std::string token_hash = {};
     access_role role = access_role::operate;
     std::string prefix = {};

@@ -71,7 +71,8 @@ void hello(redis_call& c) {
         throw redis_error{
             "NOAUTH HELLO must be called with the client already authenticated, otherwise the "
             "HELLO AUTH <user> <pass> option can be used to authenticate the client and "
-            "select the RESP protocol version at the same time"};
+            "select the RESP protocol version at the same time. " +
+            std::string(how_to_log_in)};
     }
     c.client.name = std::string(name);
     c.out.is_resp3 = version == 3;

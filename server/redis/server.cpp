@@ -62,9 +62,10 @@ namespace {
 class redis_connection : public std::enable_shared_from_this<redis_connection> {
 public:
     redis_connection(redis_server::state& of, byte_stream::socket_type socket, std::string address)
-        : server_(of), stream_(std::make_unique<plain_stream>(std::move(socket))),
-          session_(
-              std::make_shared<redis_session>(of.hub, of.ack, std::move(address), of.gate.open)) {
+        : server_(of), needs_token_(of.gate.why_token_is_needed(descriptor_of(socket))),
+          stream_(std::make_unique<plain_stream>(std::move(socket))),
+          session_(std::make_shared<redis_session>(of.hub, of.ack, std::move(address),
+                                                   !needs_token_.empty())) {
         session_->client.wake = [this] { go_on_soon(); };
         ++server_.gate.connections;
     }
@@ -105,6 +106,8 @@ public:
 
     void close() {
         if (std::exchange(is_closed_, true)) return;
+        if (has_sent_ && !session_->client.is_admitted() && !server_.gate.open)
+            server_.refused.add("--redis", needs_token_);
         session_->end();
         error_code ignored;
         stream_->socket().close(ignored);
@@ -130,6 +133,7 @@ private:
             error_code failure;
             std::size_t size = stream_->read(net::buffer(server_.arriving), failure);
             if (!session_->client.leaves) session_->take({server_.arriving.data(), size});
+            has_sent_ = has_sent_ || size > 0;
             may_hold_more_ = is_secured_ && !failure;
             if (failure && !would_block(failure)) input_ended_ = true;
         } while (may_hold_more_ && session_->input_bytes() < redis_bounds::own_bytes &&
@@ -229,6 +233,7 @@ private:
     }
 
     redis_server::state& server_;
+    std::string needs_token_; // why; empty if the client needs none
     std::unique_ptr<byte_stream> stream_;
     std::shared_ptr<redis_session> session_;
     std::string outgoing_;
@@ -238,6 +243,7 @@ private:
     bool is_greeted_ = false;
     bool is_secured_ = false;
     bool may_hold_more_ = false;
+    bool has_sent_ = false;
     bool input_ended_ = false; // the client sends nothing more
     bool waits_to_read_ = false;
     bool waits_to_write_ = false;
@@ -274,7 +280,8 @@ redis_server::state::state(replica& node, places options, ack_level level)
           std::uint64_t{std::random_device()()} << 32U | std::random_device()()) {}
 
 result<void> redis_server::state::listen_by_tcp() {
-    auto listens = listen_at(context, gate, where.settings.listen, where.keys || where.plain);
+    auto listens = listen_at(context, gate, where.settings.listen, where.keys || where.plain,
+                             where.trusts_local_users);
     if (!listens) return fail(listens.error());
     listener = std::move(*listens);
     error_code ignored;

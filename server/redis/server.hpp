@@ -13,7 +13,7 @@ namespace weft {
 // The server for clients of Redis: docs/redis.md. One thread reads, runs and answers; server/redis/bounds.hpp
 // bounds what clients can take.
 //
-//   loopback  needs no access token; with keys it takes TLS, too
+//   loopback  needs an access token only from other users; with keys it takes TLS, too
 //   else      speaks TLS, and takes nothing before AUTH
 //   closing   destroy it before the replica
 class redis_server {
@@ -23,6 +23,7 @@ public:
         std::function<void(const log_event&)> on_event; // in the server's thread
         std::shared_ptr<tls_keys> keys;                 // null without TLS
         bool plain = false;                             // other machines may come without TLS
+        bool trusts_local_users = false;
     };
     // invalid_argument: a wrong setting, or no TLS where it is needed. io_failed: in use, no right
     [[nodiscard]] static result<std::unique_ptr<redis_server>> open(replica& node, places where);

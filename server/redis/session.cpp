@@ -131,7 +131,8 @@ std::string redis_session::refusal_of(const request& one) const {
     if (what.arity > 0 ? arg_count != what.arity : arg_count < -what.arity)
         return "ERR " + wrong_count_of(what.name);
     if (what.is(flag::before_auth)) return {};
-    if (!client.is_admitted()) return "NOAUTH Authentication required.";
+    if (!client.is_admitted())
+        return "NOAUTH Authentication required. " + std::string(how_to_log_in);
     if ((what.is(flag::writes) && client.role == access_role::read) ||
         (what.is(flag::whole_node) && !client.prefix.empty()))
         return "NOPERM this user has no permissions to run the '" + std::string(what.name) +

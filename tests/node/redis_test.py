@@ -348,7 +348,8 @@ class FromOutside(Case):
             self.assertRegex(reader(*command), "^NOPERM")
         self.a.do("token revoke", "r")
         self.assertTrue(reader.has_ended())
-        self.assertEqual([writer("reset"), writer("get", "a:1")], ["RESET", Error("NOAUTH Authentication required.")])
+        self.assertEqual(writer("reset"), "RESET")
+        self.assertRegex(writer("get", "a:1"), r"^NOAUTH Authentication required\. .*weft token create")
 
 
 class Importing(Case):

@@ -29,7 +29,7 @@ def place(monkeypatch):
 
 @pytest.fixture
 def r():
-    with weft.open("a", name="a", stop_wait_s=0, timeout=PATIENCE_S) as opened:
+    with weft.open("a", name="a", stop_wait_s=0, timeout=PATIENCE_S, trust_local_users=ON_WINDOWS) as opened:
         yield opened
 
 

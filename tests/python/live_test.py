@@ -107,7 +107,7 @@ def test_a_live_result_serves_asyncio_and_ends_from_another_thread(r):
 
 
 def test_a_release_ends_a_live_result():
-    with weft.open("hub", listen="tcp://127.0.0.1:0") as hub, \
+    with weft.open("hub", listen="tcp://127.0.0.1:0", trust_local_users=ON_WINDOWS) as hub, \
             weft.open("robot", join=hub.status()["listen"], hold="x") as robot:
         hub.area("x")["task:1"] = {"name": "a"}
         robot.area("x").wait_until_synced(PATIENCE_S)

@@ -177,6 +177,7 @@ def test_the_pages_print_what_they_say(page, capsys):
         code = re.sub(r".*pandas.*", "", code)  # its NumPy does not start under Wine 8
         with socket.create_server(("127.0.0.1", 0)) as free:
             code = re.sub(r"unix:\w+\.sock", f"tcp://127.0.0.1:{free.getsockname()[1]}", code)
+        code = code.replace('listen="tcp:', 'trust_local_users=True, listen="tcp:')  # Wine cannot tell who connects
     exec(code, {"__name__": __name__})
     assert capsys.readouterr().out.splitlines() == re.findall(r"print\(.*  # (.*)", code) != []
 

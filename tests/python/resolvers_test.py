@@ -259,10 +259,11 @@ def test_eight_threads_work_while_conflicts_arrive_and_survive_fork_and_exit():
     assert (done.returncode, done.stdout) == (0, "10000\n"), done.stderr
 
 
-def test_the_workers_of_the_manual_reach_one_replica(r, capsys):
+def test_the_workers_of_the_manual_reach_one_replica(r, capsys, monkeypatch):
     page = (HERE.parents[1] / "docs/details/python.md").read_text("utf-8")
     code = re.search(r"```python\n(import json\n.*?)```", page, re.S)[1]
     address = r.serve(http="127.0.0.1:0")["http"]
+    monkeypatch.setenv("WEFT_ACCESS_TOKEN", r.ask("POST", "tokens", body={"name": "web", "role": "write"})["token"])
     exec(code.replace("http://127.0.0.1:7480", address.rstrip("/")), {})
     assert capsys.readouterr().out.splitlines() == re.findall(r"print\(.*  # (.*)", code) != []
 

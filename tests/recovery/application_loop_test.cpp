@@ -156,6 +156,7 @@ BOOST_AUTO_TEST_CASE(peers_come_and_go_and_can_be_waited_for) {
     scene here;
     replica_options listens;
     listens.listen = {"tcp://127.0.0.1:0"};
+    listens.trust_local_users = is_windows; // Wine cannot tell who connects
     durable_replica a = here.open("a", listens);
     durable_replica b = here.open("b");
     std::string url = a->listening().front();

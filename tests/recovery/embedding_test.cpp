@@ -31,10 +31,12 @@ struct application : temporary_directory {
     [[nodiscard]] durable_replica open(const std::string& name,
                                        std::vector<std::string> listen = {},
                                        std::vector<std::string> peers = {}) const {
-        auto opened =
-            open_replica(path + "/" + name,
-                         {.name = name, .listen = std::move(listen), .peers = std::move(peers)},
-                         [](const log_event&) {});
+        auto opened = open_replica(path + "/" + name,
+                                   {.name = name,
+                                    .listen = std::move(listen),
+                                    .peers = std::move(peers),
+                                    .trust_local_users = is_windows},
+                                   [](const log_event&) {});
         if (!opened) throw std::runtime_error(to_string(opened.error()));
         return std::move(*opened);
     }

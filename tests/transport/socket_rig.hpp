@@ -1,8 +1,10 @@
 #pragma once
+#include "base/system/machine.hpp"
 #include "base/system/process.hpp"
 #include "tests/conformance/link_suite.hpp"
 #include "tests/recovery/temporary_directory.hpp"
 #include "transport/asio_loop.hpp"
+#include "transport/tcp.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/test/unit_test.hpp>
@@ -11,6 +13,12 @@
 #include <string>
 
 namespace weft::tests {
+
+// Wine cannot tell who connects, so there a listener on loopback opens only if it admits all users.
+inline std::unique_ptr<transport> for_loopback(std::unique_ptr<transport> how) {
+    if (is_windows) trust_local_users(*how);
+    return how;
+}
 
 // Both ends of peers_max links live in this process.
 inline void allow_many_files() { allow_descriptors(4 * limits::peers_max); }

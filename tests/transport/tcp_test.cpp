@@ -29,7 +29,7 @@ namespace {
 class tcp_rig final : public socket_rig {
 public:
     std::unique_ptr<transport> make_transport() override {
-        return make_tcp_transport(run, std::make_shared<arrivals>());
+        return for_loopback(make_tcp_transport(run, std::make_shared<arrivals>()));
     }
     std::string free_url() override { return "tcp://127.0.0.1:0"; }
     std::string deaf_url() override { return "tcp://127.0.0.1:1"; }
@@ -173,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_link_that_is_not_read_counts_as_one_that_lives) {
     tcp_rig rig;
     auto arriving = std::make_shared<arrivals>();
     arriving->set_limit(0);
-    auto how = make_tcp_transport(rig.run, arriving);
+    auto how = for_loopback(make_tcp_transport(rig.run, arriving));
     std::vector<std::unique_ptr<recorded_link>> accepted;
     auto accepting = how->listen(rig.free_url(), [&](std::unique_ptr<link> fresh) {
         accepted.push_back(std::make_unique<recorded_link>(std::move(fresh)));
@@ -316,7 +316,7 @@ struct kept_events : event_sink {
 BOOST_AUTO_TEST_CASE(an_address_that_this_machine_lacks_may_come_later) {
     tcp_rig rig;
     kept_events events;
-    auto how = make_tcp_transport(rig.run, std::make_shared<arrivals>(), &events);
+    auto how = for_loopback(make_tcp_transport(rig.run, std::make_shared<arrivals>(), &events));
     for (const char* url : {"tcp://192.0.2.7:0", "tcp://[2001:db8::7]:0"}) {
         events.all.clear();
         auto listening = how->listen(url, [](std::unique_ptr<link>) {});
@@ -351,7 +351,7 @@ BOOST_AUTO_TEST_CASE(an_address_that_no_machine_has_is_refused) {
 BOOST_AUTO_TEST_CASE(connections_leave_files_for_the_disk_and_the_cause_is_said_once) {
     tcp_rig rig;
     kept_events events;
-    auto how = make_tcp_transport(rig.run, std::make_shared<arrivals>(), &events);
+    auto how = for_loopback(make_tcp_transport(rig.run, std::make_shared<arrivals>(), &events));
     std::vector<std::unique_ptr<link>> accepted;
     auto accepting = how->listen(
         rig.free_url(), [&](std::unique_ptr<link> fresh) { accepted.push_back(std::move(fresh)); });

@@ -37,7 +37,7 @@ using maker = std::unique_ptr<transport> (*)(asio_loop&, std::shared_ptr<arrival
 // NOLINTBEGIN(performance-unnecessary-value-param): it must be a `maker`
 std::unique_ptr<transport> ws_without_keys(asio_loop& run, std::shared_ptr<arrivals> arriving,
                                            std::shared_ptr<tls_keys> /*keys*/, event_sink* events) {
-    return make_ws_transport(run, std::move(arriving), events);
+    return for_loopback(make_ws_transport(run, std::move(arriving), events));
 }
 // NOLINTEND(performance-unnecessary-value-param)
 
@@ -205,9 +205,9 @@ BOOST_AUTO_TEST_CASE(two_secrets_and_two_schemes_are_told_apart) {
         check_contains(both.here + both.there, "another secret");
     }
     noted_events events;
-    auto tcp = make_tcp_transport(rig.run, arriving, &events);
+    auto tcp = for_loopback(make_tcp_transport(rig.run, arriving, &events));
     auto tls = make_tls_transport(rig.run, arriving, ours, &events);
-    auto ws = make_ws_transport(rig.run, arriving, &events);
+    auto ws = for_loopback(make_ws_transport(rig.run, arriving, &events));
     auto wss = make_wss_transport(rig.run, arriving, ours, &events);
     {
         said both = meeting(rig, *tls, *tcp, events, "tcp"); // waits for a greeting, as members do

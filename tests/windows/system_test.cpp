@@ -1,6 +1,7 @@
 // What Windows does otherwise than Linux.
 #include "base/system/paths.hpp"
 #include "base/system/process.hpp"
+#include "base/system/socket_users.hpp"
 #include "base/system/sockets.hpp"
 #include "base/system/windows/calls.hpp"
 #include "recovery/stores/object_store.hpp"
@@ -9,6 +10,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include <thread>
+#include <winsock2.h>
 
 namespace weft {
 namespace {
@@ -171,6 +173,21 @@ BOOST_AUTO_TEST_CASE(a_poll_flag_is_a_socket) {
     BOOST_TEST(!next_byte(ends[0]).has_value());
     for (int end : ends) close_socket(end);
     BOOST_TEST(says(prepare_stream(ends[0]), "needs Linux"));
+}
+
+// Wine names the process of a socket only while that process has used it, so bytes pass first.
+BOOST_AUTO_TEST_CASE(the_user_of_a_peer_is_known_until_it_closes) {
+    std::array<int, 2> ends{};
+    BOOST_REQUIRE(open_socket_pair(ends));
+    BOOST_REQUIRE(send_all(ends[1], as_bytes("x")));
+    const auto users = socket_users::open();
+    BOOST_TEST((users->of_peer(ends[0]) == socket_user::own));
+    const linger resets{1, 0};
+    ::setsockopt(static_cast<SOCKET>(ends[1]), SOL_SOCKET, SO_LINGER,
+                 reinterpret_cast<const char*>(&resets), sizeof resets);
+    close_socket(ends[1]);
+    BOOST_TEST((users->of_peer(ends[0]) == socket_user::unknown));
+    close_socket(ends[0]);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

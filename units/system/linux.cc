@@ -15,5 +15,6 @@
 #include "base/system/linux/running_program.cpp"
 #include "base/system/linux/secret_file.cpp"
 #include "base/system/linux/shared_files.cpp"
+#include "base/system/linux/socket_users.cpp"
 #include "base/system/linux/sockets.cpp"
 #include "base/system/linux/streams.cpp"

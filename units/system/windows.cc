@@ -9,4 +9,5 @@
 #include "base/system/windows/process.cpp"
 #include "base/system/windows/program.cpp"
 #include "base/system/windows/rights.cpp"
+#include "base/system/windows/socket_users.cpp"
 #include "base/system/windows/sockets.cpp"

@@ -46,6 +46,9 @@ template <class Call>
     }
 }
 
+// Whether that process runs as this user, as SYSTEM, or with the rights of an administrator.
+[[nodiscard]] bool is_own_or_privileged(HANDLE process);
+
 // The rights of a new file or folder. The default inherits those of its folder.
 class access_list {
 public:

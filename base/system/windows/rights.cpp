@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <sddl.h>
+#include <span>
 
 namespace weft {
 namespace {
@@ -26,18 +27,24 @@ local_memory id_from(const std::wstring& text) {
     return local_memory(out);
 }
 
-std::wstring own_id() {
+// Null for a process that this user may not ask.
+owned_handle token_of(HANDLE process) {
     HANDLE token = nullptr;
-    if (::OpenProcessToken(::GetCurrentProcess(), TOKEN_QUERY, &token) == 0) return {};
-    const owned_handle held(token);
+    ::OpenProcessToken(process, TOKEN_QUERY, &token);
+    return owned_handle(token);
+}
+
+std::wstring user_id(const owned_handle& token) {
     struct {
         TOKEN_USER head;
         std::array<char, SECURITY_MAX_SID_SIZE> id;
     } found{};
     DWORD size = 0;
-    if (::GetTokenInformation(token, TokenUser, &found, sizeof found, &size) == 0) return {};
+    if (::GetTokenInformation(token.get(), TokenUser, &found, sizeof found, &size) == 0) return {};
     return text_of(found.head.User.Sid);
 }
+
+std::wstring own_id() { return user_id(token_of(::GetCurrentProcess())); }
 
 std::wstring owner_id(const std::string& path) {
     PSID owner = nullptr;
@@ -120,6 +127,23 @@ ACCESS_MASK access_list::of_everybody() const {
                              FILE_ALL_ACCESS};
     ::MapGenericMask(&out, &of_files);
     return out;
+}
+
+bool is_own_or_privileged(HANDLE process) {
+    const owned_handle token = token_of(process);
+    const std::wstring id = user_id(token);
+    if (id.empty()) return false;
+    if (id == own_id() || id == L"S-1-5-18") return true;
+    // An elevated token alone is no proof: services and backup operators have one, too.
+    DWORD size = 0;
+    ::GetTokenInformation(token.get(), TokenGroups, nullptr, 0, &size);
+    const local_memory held(::LocalAlloc(LPTR, size));
+    if (::GetTokenInformation(token.get(), TokenGroups, held.get(), size, &size) == 0) return false;
+    const auto& groups = *static_cast<const TOKEN_GROUPS*>(held.get());
+    return std::ranges::any_of(
+        std::span(&groups.Groups[0], groups.GroupCount), [](const auto& one) {
+            return (one.Attributes & SE_GROUP_ENABLED) != 0 && text_of(one.Sid) == L"S-1-5-32-544";
+        });
 }
 
 std::string own_user() { return name_of(own_id()); }
