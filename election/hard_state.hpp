@@ -62,6 +62,13 @@ struct hard_state {
     bool operator==(const hard_state&) const = default;
 };
 
+// Whether a member can do the work of the primary.
+enum class fitness : std::uint8_t {
+    fit,
+    doubtful, // it keeps the role, but is not given it while a fit voter can take it
+    unfit,    // it also gives the role to a fit voter
+};
+
 // The kind of a raft_message.
 enum class raft_step : std::uint8_t {
     announce,  // names the sender's voter to a member that may add it to the group
@@ -83,11 +90,13 @@ struct raft_message {
     std::uint64_t term = 0;
     entry_place newest;          // the sender's newest entry; of an answer, as it is on its disk
     std::uint64_t committed = 0; // of append: the index up to which entries are committed
-    std::uint64_t ping = 0;      // of append: the sender's clock, which its answer gives back
-    bytes entry;                 // of append: as encode_entry makes it; empty: the receiver has it
+    std::uint64_t ping =
+        0;       // of append and pre_vote: the sender's clock, which the answer gives back
+    bytes entry; // of append: as encode_entry makes it; empty: the receiver has it
     std::vector<voter_id> successors; // of append: who is to lead next, in this order
     dot operation;                    // the sender's own newest operation
     std::uint32_t load = 0; // of the sender: how much of its time the loop is busy, in thousandths
+    weft::fitness fitness = {}; // of the sender
 
     // Compares all fields.
     bool operator==(const raft_message&) const = default;

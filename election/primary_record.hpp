@@ -9,6 +9,15 @@
 
 namespace weft {
 
+// A transfer of the role that the leader has refused or given up.
+struct failed_transfer {
+    std::uint64_t number = 0; // counts them; 0: there was none
+    std::string to;
+    std::string why;
+
+    bool operator==(const failed_transfer&) const = default;
+};
+
 // What the voters agree on: the content of a Raft entry. The primary also writes a copy into the replicated
 // data. From that every member knows the highest token, and which members are to vote: the plan links these
 // directly.
@@ -33,6 +42,7 @@ struct primary_record {
     // The runbook that the primary works through, or worked through last, with its progress.
     std::string runbook;
     bool runbook_runs = false;
+    failed_transfer failed; // the last one, for the member that has asked for it
 
     bool operator==(const primary_record&) const = default;
 };

@@ -11,8 +11,8 @@ namespace weft {
 
 // The heartbeat interval and the election timeout of the voters.
 struct raft_times {
-    std::int64_t heartbeat_ms = 100;
-    std::int64_t silence_ms = 1'000; // when the leader is silent for this long, another is elected
+    std::int64_t heartbeat_ms = 50;
+    std::int64_t silence_ms = 500; // when the leader is silent for this long, another is elected
 
     // A leader that has heard no majority for this long gives up.
     [[nodiscard]] std::int64_t lease_ms() const { return 2 * silence_ms; }
@@ -61,7 +61,7 @@ struct failover {
     std::string why;
     std::uint64_t missed_ms = 0;    // the old one was heard last, or its link closed
     std::uint64_t elected_ms = 0;   // the new one is elected
-    std::uint64_t caught_up_ms = 0; // the new one has all that the others had then; 0: not yet
+    std::uint64_t caught_up_ms = 0; // the new one has caught up, and serves; 0: not yet
     // Operations of the old primary that no reachable member had. They arrive when it comes back.
     dot missing_first;
     std::uint64_t missing = 0;

@@ -7,16 +7,14 @@
 namespace weft {
 namespace {
 
-// Each successor asks for votes this much later than the one before it.
-constexpr std::int64_t next_in_line_ms = 40;
-// A follower waits longer if heartbeats come late, up to this many times silence_ms.
-constexpr std::int64_t patience_max = 4;
+constexpr std::int64_t pre_votes_apart_ms = 10;
 
 } // namespace
 
 void raft::start(hard_state on_disk, instant now) {
     mine_ = std::move(on_disk);
-    now_ = heard_ = missed_at_ = now; // a leader gets time to be heard
+    now_ = missed_at_ = now;
+    detector_.restart(now); // a leader gets time to be heard
 }
 
 void raft::bootstrap(std::uint64_t term, const std::string& member, instant now) {
@@ -150,32 +148,43 @@ void raft::see_term(std::uint64_t term) {
 
 void raft::follow(voter_id leader, instant now) {
     bool led = std::exchange(role_, role::follower) == role::leader;
-    if (leader_ != leader) longest_gap_us_ = 0;
+    if (leader_ != leader) detector_.forget_gaps();
     leader_ = leader;
-    heard_ = now;
+    detector_.restart(now);
     heir_ = {};
     granted_.clear();
+    order_.reset();
     if (led) followers_.clear();
 }
 
 // ---- elections
 
 bool raft::hears_leader(instant now) const {
-    if (leads()) return majority_heard().after_ms(times_.lease_ms()) > now;
-    return leader_ != voter_id{} && is_linked(leader_) && heard_.after_ms(patience_ms()) > now;
-}
-
-std::int64_t raft::patience_ms() const {
-    return std::clamp(3 * longest_gap_us_ / 1'000, times_.silence_ms,
-                      patience_max * times_.silence_ms);
+    if (leads()) return leads_until() > now;
+    return leader_ != voter_id{} && is_linked(leader_) && detector_.silent_at(times_) > now;
 }
 
 void raft::on_pre_vote(const raft_message& received, instant now) {
-    bool good =
-        received.term > mine_.term && received.newest >= mine_.newest.at && !hears_leader(now);
+    bool good = received.term > mine_.term && received.newest >= mine_.newest.at &&
+                !hears_leader(now) && gives_way(received, now);
     raft_message answer = answer_to(received, good);
     if (good) answer.term = received.term; // nothing is promised
     out_.push_back(answer);
+}
+
+// For a pre-vote that could be granted.
+bool raft::gives_way(const raft_message& rival, instant now) {
+    if (role_ == role::candidate || leads() || !order_.enter_first_round(now, times_.silence_ms))
+        return true;
+    if (rival.newest > mine_.newest.at || order_.precedes(rival.from, mine_.self)) {
+        role_ = role::follower;
+        order_.give_way();
+        return true;
+    }
+    if (role_ == role::follower) return true;
+    // The rival may have refused this voter because it still heard the leader then.
+    retry_at_ = std::min(retry_at_, asked_at_.after_ms(pre_votes_apart_ms));
+    return false;
 }
 
 void raft::on_vote(const raft_message& received, instant now) {
@@ -198,6 +207,12 @@ void raft::on_granted(const raft_message& received, instant now) {
     std::uint64_t wanted = mine_.term + (in_pre_vote ? 1 : 0);
     if (!received.granted || received.term != wanted || !(in_pre_vote || in_campaign)) return;
     granted_.insert(received.from);
+    if (in_pre_vote) { // the ping is unsigned, because a peer may send any number
+        const std::uint64_t trip_ms =
+            (static_cast<std::uint64_t>(now.ns) - received.ping) / 1'000'000;
+        round_trip_ms_ = static_cast<std::int64_t>(
+            std::min(trip_ms, static_cast<std::uint64_t>(times_.lease_ms())));
+    }
     count_votes(now);
 }
 
@@ -216,12 +231,17 @@ void raft::count_votes(instant now) {
 }
 
 void raft::begin_pre_vote(instant now) {
-    if (leader_ != voter_id{}) missed_at_ = is_linked(leader_) ? heard_ : link_lost_;
+    if (leader_ != voter_id{})
+        missed_at_ = is_linked(leader_) ? detector_.heard() : detector_.link_lost();
+    // Over a long distance, grants come after the question was repeated. Those of the first round add up.
+    if (!order_.enter_first_round(now, times_.silence_ms) || role_ != role::pre_candidate)
+        granted_.clear();
     role_ = role::pre_candidate;
-    granted_.clear();
+    asked_at_ = now;
     retry_at_ = now.after_ms(retry_ms());
     raft_message ask = to({}, raft_step::pre_vote);
     ask.term = mine_.term + 1;
+    ask.ping = static_cast<std::uint64_t>(now.ns);
     to_others(ask);
     count_votes(now);
 }
@@ -234,7 +254,10 @@ void raft::campaign(bool handed_over, instant now) {
     role_ = role::candidate;
     granted_.clear();
     asked_at_ = now;
-    retry_at_ = now.after_ms(times_.silence_ms / 2 + retry_ms());
+    order_.reset();
+    // No pre-vote has measured the way of a handover, and it has no rival.
+    retry_at_ = now.after_ms(handed_over ? times_.lease_ms()
+                                         : times_.silence_ms / 2 + retry_ms() + round_trip_ms_);
     raft_message vote = to({}, raft_step::vote);
     vote.handed_over = handed_over;
     to_others(vote);
@@ -252,10 +275,9 @@ instant raft::campaigns_at() const {
     if (!votes()) return instant::never();
     if (role_ != role::follower) return retry_at_;
     bool lost = leader_ != voter_id{} && !is_linked(leader_);
-    auto place =
-        std::find(successors_.begin(), successors_.end(), mine_.self) - successors_.begin();
-    instant at = lost ? link_lost_ : heard_.after_ms(patience_ms());
-    return std::max(at.after_ms(place * next_in_line_ms), not_before_);
+    return std::max(
+        order_.turn_of(mine_.self, lost ? detector_.link_lost() : detector_.silent_at(times_)),
+        not_before_);
 }
 
 // ---- the leader
@@ -263,6 +285,7 @@ instant raft::campaigns_at() const {
 void raft::lead(instant now) {
     role_ = role::leader;
     leader_ = mine_.self;
+    elected_at_ = now;
     followers_.clear();
     for (const voter& other : mine_.newest.voters) {
         if (other.id == mine_.self) continue;
@@ -304,7 +327,7 @@ void raft::append_to(voter_id target, instant now) {
     raft_message beat = to(target, raft_step::append);
     beat.committed = committed_.term == mine_.term ? committed_.index : 0;
     beat.ping = static_cast<std::uint64_t>(now.ns);
-    beat.successors = successors_;
+    beat.successors = order_.successors;
     if (followers_.at(target).has != mine_.newest.at) beat.entry = encode_entry(mine_.newest);
     out_.push_back(std::move(beat));
 }
@@ -313,13 +336,9 @@ void raft::on_append(const raft_message& received, instant now) {
     if (received.term < mine_.term) return out_.push_back(answer_to(received, false));
     see_term(received.term);
     if (leads()) return; // its own message, which came back
-    if (leader_ == received.from && is_linked(leader_)) {
-        constexpr std::int64_t kept_permille = 999;
-        std::int64_t gap_us = (now.ns - heard_.ns) / 1'000;
-        longest_gap_us_ = std::max(gap_us, longest_gap_us_ * kept_permille / 1'000);
-    }
+    if (leader_ == received.from && is_linked(leader_)) detector_.note_gap(now);
     follow(received.from, now);
-    successors_ = received.successors;
+    order_.successors = received.successors;
     last_operation_ = received.operation;
     if (!received.entry.empty() && received.newest > mine_.newest.at) {
         auto entry = decode_entry(received.entry);
@@ -340,6 +359,7 @@ void raft::on_appended(const raft_message& received, instant now) {
     one.has = std::max(one.has, received.newest);
     one.heard = std::max(one.heard, instant{static_cast<std::int64_t>(received.ping)});
     one.load = received.load;
+    one.fitness = received.fitness;
     commit(now);
     let_take_over();
 }
@@ -362,6 +382,11 @@ instant raft::majority_heard() const {
     return heard.at(mine_.newest.majority() - 1);
 }
 
+// A new leader has a whole lease to hear a majority, because its votes were asked for a round trip earlier.
+instant raft::leads_until() const {
+    return std::max(majority_heard(), elected_at_).after_ms(times_.lease_ms());
+}
+
 instant raft::lease_end() const {
     return has_lease() ? majority_heard().after_ms(times_.lease_ms()) : instant{};
 }
@@ -380,11 +405,13 @@ void raft::let_take_over() {
 
 void raft::resign(instant now) {
     if (!leads()) return;
-    auto next = std::find_if(successors_.begin(), successors_.end(), [this](voter_id one) {
-        auto known = followers_.find(one);
-        return known != followers_.end() && is_linked(one) && known->second.has == mine_.newest.at;
-    });
-    if (next != successors_.end()) out_.push_back(to(*next, raft_step::take_over));
+    auto next =
+        std::find_if(order_.successors.begin(), order_.successors.end(), [this](voter_id one) {
+            auto known = followers_.find(one);
+            return known != followers_.end() && is_linked(one) &&
+                   known->second.has == mine_.newest.at;
+        });
+    if (next != order_.successors.end()) out_.push_back(to(*next, raft_step::take_over));
     follow({}, now);
     not_before_ = now.after_ms(2 * times_.lease_ms());
 }
@@ -393,7 +420,7 @@ void raft::resign(instant now) {
 
 void raft::linked_with(std::set<voter_id> others, instant now) {
     now_ = now;
-    if (is_linked(leader_) && !others.contains(leader_)) link_lost_ = now;
+    if (is_linked(leader_) && !others.contains(leader_)) detector_.note_link_lost(now);
     for (auto& [target, one] : followers_) {
         if (others.contains(target) && !is_linked(target)) one.linked = now;
     }
@@ -405,7 +432,7 @@ void raft::tick(instant now) {
     bool woke_late = now.ms_since(std::min(deadline(), now)) > times_.heartbeat_ms;
     now_ = now;
     if (leads()) {
-        if (majority_heard().after_ms(times_.lease_ms()) <= now) return follow({}, now);
+        if (leads_until() <= now) return follow({}, now);
         if (now >= heir_until_) heir_ = {};
         if (now >= next_beat_) beat(now);
         return;
@@ -420,7 +447,7 @@ void raft::tick(instant now) {
 
 instant raft::deadline() const {
     if (!leads()) return campaigns_at();
-    return std::min(next_beat_, majority_heard().after_ms(times_.lease_ms()));
+    return std::min(next_beat_, leads_until());
 }
 
 } // namespace weft

@@ -1,6 +1,8 @@
 #pragma once
 #include "base/env.hpp"
 #include "base/random.hpp"
+#include "election/candidate_order.hpp"
+#include "election/failure_detector.hpp"
 #include "election/hard_state.hpp"
 #include "election/primary_settings.hpp"
 
@@ -27,7 +29,8 @@ namespace weft {
 //   voters       change by one at a time, after an entry of the leader's own term is committed (section 4.1
 //                and Ongaro's correction of it)
 //   succession   the leader names its successors in order. When the link with the leader closes, the first
-//                one asks for votes at once, and each of the next a little later. Any of them can be elected
+//                one asks for votes at once, and each of the next a little later. Any of them can be elected.
+//                election/candidate_order.hpp keeps them from splitting the votes
 class raft {
 public:
     // `seed` is for the random waits between elections.
@@ -64,7 +67,9 @@ public:
     // the last ones by one voter at most.
     void propose(std::string content, std::vector<voter> voters, instant now);
     // Sets the order in which the followers begin an election when this leader is lost.
-    void name_successors(std::vector<voter_id> in_order) { successors_ = std::move(in_order); }
+    void name_successors(std::vector<voter_id> in_order) {
+        order_.successors = std::move(in_order);
+    }
     // Lets `to` be elected as soon as it has the newest entry. Given up after silence_ms.
     void hand_over(voter_id to, instant now);
     // Stops leading at once, because the disk hangs or the process ends. The first successor that can is
@@ -107,6 +112,7 @@ public:
         instant heard;   // when the newest message that it answered was sent
         instant linked;  // since when it has a link
         std::uint32_t load = 0;
+        weft::fitness fitness = {};
     };
     // The other voters. Empty unless this voter leads.
     [[nodiscard]] const std::map<voter_id, follower>& followers() const { return followers_; }
@@ -124,6 +130,7 @@ private:
     void on_granted(const raft_message& received, instant now);
     void on_appended(const raft_message& received, instant now);
     void begin_pre_vote(instant now);
+    [[nodiscard]] bool gives_way(const raft_message& rival, instant now);
     void campaign(bool handed_over, instant now);
     void lead(instant now);
     void count_votes(instant now);
@@ -138,7 +145,7 @@ private:
     [[nodiscard]] bool is_linked(voter_id target) const { return linked_.contains(target); }
     [[nodiscard]] instant campaigns_at() const;
     [[nodiscard]] instant majority_heard() const;
-    [[nodiscard]] std::int64_t patience_ms() const;
+    [[nodiscard]] instant leads_until() const;
     [[nodiscard]] std::int64_t retry_ms() {
         return times_.heartbeat_ms + draw(2 * times_.heartbeat_ms);
     }
@@ -168,10 +175,8 @@ private:
 
     // Of a follower.
     voter_id leader_{};
-    instant heard_;                   // when the leader was last heard
-    instant link_lost_;               // when the link with the leader closed
-    std::int64_t longest_gap_us_ = 0; // between two heartbeats; old gaps count less and less
-    std::vector<voter_id> successors_;
+    failure_detector detector_;
+    candidate_order order_;
     instant not_before_; // it asks for no votes before this time
     dot last_operation_;
     instant missed_at_;
@@ -180,12 +185,14 @@ private:
     std::set<voter_id> granted_;
     instant asked_at_;
     instant retry_at_;
-    std::uint64_t own_vote_ = 0; // the version that holds its vote for itself
+    std::int64_t round_trip_ms_ = 0; // of the last pre-vote that was granted
+    std::uint64_t own_vote_ = 0;     // the version that holds its vote for itself
 
     // Of a leader.
     std::map<voter_id, follower> followers_;
     std::uint64_t entry_version_ = 0; // the version that holds the newest entry
     entry_place committed_;
+    instant elected_at_;
     instant next_beat_;
     voter_id heir_{};    // the voter that the leader hands over to
     instant heir_until_; // when the leader gives up the handover

@@ -25,7 +25,7 @@ std::vector<voter_id> order_of(const primary_record& now, std::vector<successor>
         std::int64_t first = 0;
         if (now.settings.by == promotion::lag) first = one.lag_ms / lag_step_ms;
         if (now.settings.by == promotion::load) first = one.load / load_step;
-        return std::tuple(!one.ready, !may_follow(now, one), first,
+        return std::tuple(!one.ready, !may_follow(now, one), one.fitness, first,
                           -static_cast<std::int64_t>(one.priority), one.lag_ms / lag_step_ms,
                           std::string_view(one.member));
     };
@@ -37,6 +37,12 @@ std::vector<voter_id> order_of(const primary_record& now, std::vector<successor>
     return out;
 }
 
+const successor* next_in_line(const primary_record& now, const std::vector<successor>& all) {
+    if (all.empty() || now.settings.by == promotion::hand) return nullptr;
+    const successor& first = *std::ranges::find(all, order_of(now, all).front(), &successor::id);
+    return first.ready && may_follow(now, first) ? &first : nullptr;
+}
+
 std::optional<voter_id> heir_of(const primary_record& now, std::uint32_t priority,
                                 std::uint32_t load, std::int64_t led_ms,
                                 const std::vector<successor>& all) {
@@ -44,8 +50,8 @@ std::optional<voter_id> heir_of(const primary_record& now, std::uint32_t priorit
     if (how.failback_ms < 0) return std::nullopt;
     const successor* best = nullptr;
     for (const successor& one : all) {
-        bool fits = one.ready && one.lag_ms < small_lag_ms && one.linked_ms >= how.failback_ms &&
-                    may_follow(now, one);
+        bool fits = one.ready && one.fitness == fitness::fit && one.lag_ms < small_lag_ms &&
+                    one.linked_ms >= how.failback_ms && may_follow(now, one);
         bool preferred = how.by == promotion::priority && one.priority > priority;
         bool idle = how.by == promotion::load && led_ms >= how.failback_ms &&
                     one.load + much_less_load < load;

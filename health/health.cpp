@@ -1,11 +1,15 @@
 #include "health/health.hpp"
 
 #include "base/system/paths.hpp"
+#include "election/hard_state.hpp"
 #include "replica/member/engine_port.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
+#include <mutex>
+#include <utility>
 
 namespace weft {
 namespace {
@@ -25,6 +29,8 @@ struct health::notes {
     std::condition_variable fresh;
     replica_status last;
     instant noted; // when `last` was read
+    std::string draining;
+    const own_checks* checks = nullptr; // until the health object goes
 };
 
 // Runs on the loop, and notes that the loop runs and what the status is. The replica owns it until it
@@ -52,16 +58,45 @@ struct health::watch : std::enable_shared_from_this<watch> {
         }
         into->fresh.notify_all();
         alarm->set(engine.now().after_ms(health_poll_ms));
+        judge_fitness();
+    }
+
+    // A cause that all members share must not move the role, but each member finds it at its own time. So
+    // a verdict changes only once every member has had the time to repeat its checks. Until then this member
+    // is doubtful: it neither gives the role up, nor is it given the role.
+    void judge_fitness() {
+        if (!engine.is_common()) return;
+        std::unique_lock hold(into->lock);
+        if (into->checks == nullptr) return;
+        health_facts now;
+        if (of.primary().enabled) now.status = into->last;
+        std::vector<health_finding> all = findings_of(now);
+        for (health_finding& one : into->checks->findings()) all.push_back(std::move(one));
+        const std::int64_t settles_ms =
+            into->checks->longest_interval().count() + 2 * health_poll_ms;
+        const std::string draining = into->draining;
+        hold.unlock();
+        const auto failed = std::ranges::find_if(all, &health_finding::makes_unready);
+        const bool is_ready = failed == all.end();
+        if (std::exchange(was_ready, is_ready) != is_ready)
+            settled_at = engine.now().after_ms(settles_ms);
+        if (!draining.empty()) return engine.note_fitness(fitness::unfit, draining);
+        if (engine.now() < settled_at) return engine.note_fitness(fitness::doubtful, {});
+        if (is_ready) return engine.note_fitness(fitness::fit, {});
+        engine.note_fitness(fitness::unfit, "the check '" + failed->name + "' fails");
     }
 
     engine_port& engine;
     replica& of;
     std::shared_ptr<notes> into;
     std::unique_ptr<timer> alarm;
+    bool was_ready = true;
+    instant settled_at;
 };
 
 health::health(replica& of) : of_(of), notes_(std::make_shared<notes>()) {
     notes_->polled_ns = engine_port::of(of).now().ns;
+    notes_->checks = &own_;
     auto fresh = std::make_shared<watch>(engine_port::of(of), of, notes_);
     watch_ = fresh;
     engine_port::of(of).run().post(
@@ -74,7 +109,18 @@ health::health(replica& of) : of_(of), notes_(std::make_shared<notes>()) {
 }
 
 health::~health() {
-    if (auto still = watch_.lock()) engine_port::of(of_).let_go(still.get());
+    {
+        std::lock_guard hold(notes_->lock);
+        notes_->checks = nullptr;
+    }
+    auto still = watch_.lock();
+    if (!still) return;
+    engine_port& engine = engine_port::of(of_);
+    engine.run().post([weak = std::weak_ptr(engine.shared())] {
+        if (auto here = weak.lock(); here && here->is_common() && !here->closed())
+            here->note_fitness(fitness::fit, {});
+    });
+    engine.let_go(still.get());
 }
 
 void health::poll_again() const {
@@ -108,6 +154,7 @@ health_facts health::facts() const {
         poll_again();
         notes_->fresh.wait_for(hold, status_patience, [&] { return notes_->noted >= asked; });
         out.status = notes_->last;
+        out.draining = notes_->draining;
     }
     out.primary = of_.primary();
     std::error_code unknown;
@@ -117,8 +164,6 @@ health_facts health::facts() const {
         out.disk_free_bytes = space.available;
         out.disk_bytes = space.capacity;
     }
-    std::lock_guard hold(lock_);
-    out.draining = draining_;
     return out;
 }
 
@@ -141,8 +186,9 @@ std::string health::metrics() const {
 }
 
 void health::drain(std::string why) {
-    std::lock_guard hold(lock_);
-    draining_ = std::move(why);
+    std::lock_guard hold(notes_->lock);
+    notes_->draining = std::move(why);
+    poll_again();
 }
 
 } // namespace weft

@@ -6,7 +6,6 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 
 namespace weft {
@@ -16,6 +15,8 @@ namespace weft {
 //   alive            does the loop run, and is the log usable? If not, only a restart helps
 //   report().ready   may clients be sent to it?
 //   report           what is wrong, and why?
+//
+// A primary that drains, or stays unready, hands its role to a ready voter.
 //
 // From any thread. `alive` never waits. The other calls wait for the loop, at most a fifth of a second.
 // Destroy this object before the replica.
@@ -39,6 +40,8 @@ public:
     void add(own_check what) { own_.add(std::move(what)); }
     // From now on the replica is not ready, for the reason `why`. It goes on working.
     void drain(std::string why);
+    // Ends a drain.
+    void resume() { drain({}); }
 
 private:
     struct notes;
@@ -51,8 +54,6 @@ private:
     std::shared_ptr<notes> notes_;
     std::weak_ptr<watch> watch_; // owned by the replica
     own_checks own_;
-    mutable std::mutex lock_;
-    std::string draining_;
 };
 
 // The facts in Prometheus' text format. `now_ms` is the current time, and `alive` is what health::alive says.

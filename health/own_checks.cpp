@@ -1,5 +1,6 @@
 #include "health/own_checks.hpp"
 
+#include <algorithm>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -82,6 +83,15 @@ void own_checks::add(own_check what) {
     auto fresh = std::make_unique<runner>(std::move(what));
     std::lock_guard hold(state_->lock);
     std::swap(state_->all[name], fresh);
+}
+
+std::chrono::milliseconds own_checks::longest_interval() const {
+    std::lock_guard hold(state_->lock);
+    std::chrono::milliseconds out{0};
+    for (const auto& [name, one] : state_->all) {
+        if (one->check.needed) out = std::max(out, one->check.every);
+    }
+    return out;
 }
 
 std::vector<health_finding> own_checks::findings() const {

@@ -18,7 +18,8 @@ struct own_check {
     std::function<result<void>()> look;
     std::chrono::milliseconds every{10'000};
     std::chrono::milliseconds timeout{5'000}; // a check that takes longer has failed
-    // If the node cannot serve without this, a failure makes the node unready. Otherwise it is a warning.
+    // If the node cannot serve without this, a failure makes the node unready, and a primary hands its role
+    // over after two in a row. Otherwise a failure is a warning.
     bool needed = false;
 };
 
@@ -36,6 +37,8 @@ public:
     void add(own_check what);
     // The latest outcome of each check.
     [[nodiscard]] std::vector<health_finding> findings() const;
+    // The longest `every` of the needed checks; 0 if there is none.
+    [[nodiscard]] std::chrono::milliseconds longest_interval() const;
 
 private:
     struct runner;

@@ -386,7 +386,7 @@ health_level health_report::level() const {
 
 bool health_report::ready(const std::vector<std::string>& without) const {
     return std::none_of(findings.begin(), findings.end(), [&](const health_finding& one) {
-        return one.own && one.level == health_level::fail &&
+        return one.makes_unready() &&
                std::find(without.begin(), without.end(), one.name) == without.end();
     });
 }

@@ -26,6 +26,9 @@ struct health_finding {
     std::optional<double> observed; // the measured value
     std::string unit;               // the unit of `observed`
     std::string group = {};         // the group of an application's check
+
+    // Whether it is a failure of this node.
+    [[nodiscard]] bool makes_unready() const { return own && level == health_level::fail; }
 };
 
 // The outcomes of all checks of a node.

@@ -40,9 +40,9 @@ void describe_settings(CLI::App& to, primary_command& args) {
     time("--stop", args.stop_s,
          "how long work on the primary has to stop when the role ends; 5 by default");
     time("--heartbeat", args.heartbeat_s,
-         "the interval of the primary's heartbeats; 0.1 by default");
+         "the interval of the primary's heartbeats; 0.05 by default");
     time("--silence", args.silence_s,
-         "how long the primary may be silent before it is replaced; 1 by default");
+         "how long the primary may be silent before it is replaced; 0.5 by default");
     auto stays = [&](const char* name, bool stay, const char* what) {
         return to.add_flag_function(
             name, [&args, stay](std::int64_t) { args.stay_in_region = stay; }, what);

@@ -77,7 +77,10 @@ std::set<std::string> link_survey::missing() const {
 // is spare.
 std::set<std::string> link_survey::spare(bool metered_joins) const {
     auto relays = [&](std::size_t which) {
-        return joins(which) && (metered_joins || !members_[which].metered);
+        // A member that states no links of its own relays nothing: its disk may be full.
+        return joins(which) &&
+               (members_[which].metered ? metered_joins
+                                        : has_record_[which] || members_[which].partial);
     };
     auto may_go = [this](const link& l) {
         return l.is_unwanted && (l.one == self_ || l.other == self_);

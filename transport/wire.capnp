@@ -459,7 +459,7 @@ struct Raft {
 
   committed @10 :UInt64;
   ping @11 :UInt64;
-  # Of an append: the sender's clock.  Its answer gives it back.
+  # Of an append or an ask: the sender's clock.  Its answer gives it back.
   entry @12 :Data;
   # Of an append: the newest entry, if the reader may lack it (election/hard_state.hpp).
   successors @13 :List(UInt64);
@@ -470,6 +470,8 @@ struct Raft {
   # The sender's own newest operation.
   load @16 :UInt32;
   # How much of its time the sender is busy, in thousandths.
+  fitness @17 :UInt8;
+  # Whether the sender can do the work of the primary: 0 fit, 1 doubtful, 2 or more unfit.
 }
 
 struct Address {

@@ -384,6 +384,7 @@ message read(wire::Raft::Reader from, reading_rules& rules) {
         m.successors.push_back(voter_id{from.getSuccessors()[static_cast<capnp::uint>(i)]});
     m.operation = {replica_id{from.getOperationReplica()}, from.getOperationCounter()};
     m.load = from.getLoad();
+    m.fitness = std::min(fitness{from.getFitness()}, fitness::unfit);
     return m;
 }
 

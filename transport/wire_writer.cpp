@@ -411,6 +411,7 @@ void write(wire::Message::Builder out, const raft_message& m) {
     to.setOperationReplica(raw(m.operation.replica));
     to.setOperationCounter(m.operation.counter);
     to.setLoad(m.load);
+    to.setFitness(static_cast<std::uint8_t>(m.fitness));
 }
 
 void write(wire::Message::Builder out, const unknown_message& m) {

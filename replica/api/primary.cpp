@@ -287,8 +287,15 @@ void replica::leave_primary(std::function<void(result<void>)> done) {
                 std::move(done));
 }
 
+void replica::set_fit_for_primary(bool is_fit, std::string why) {
+    post_to_elector(member(), [is_fit, why = std::move(why)](elector& all) {
+        all.note_fitness(elector::judge::application,
+                         is_fit ? own_fitness{} : own_fitness{fitness::unfit, why});
+    });
+}
+
 void replica::request_primary(primary_request what, std::function<void(result<void>)> done) {
-    constexpr std::int64_t patience_ms = 15'000;
+    constexpr std::int64_t patience_ms = 20'000; // more than the phases of a handover may take
     ask_primary(
         [what = std::move(what)](elector& all, elector::answer to) {
             all.request(what, what.drain_ms + patience_ms, std::move(to));

@@ -479,7 +479,8 @@ public:
                         std::function<void(result<void>)> done);
     void change_primary(const primary_settings& how, std::function<void(result<void>)> done);
     void disable_primary(std::function<void(result<void>)> done);
-    // Hands the role to the voter `to` once the primary's jobs have ended, at the latest after `drain_ms`.
+    // Hands the role to the voter `to`, once the primary's jobs have ended and `to` has all changes. The jobs
+    // get `drain_ms`. unreachable: `to` is away, unfit or too far behind, and the role has stayed.
     void transfer_primary(std::string to, std::int64_t drain_ms,
                           std::function<void(result<void>)> done);
     template <class Rep, class Period>
@@ -490,6 +491,9 @@ public:
     // If this replica is the primary, hands the role to the next member in line. `done` is called when that
     // has happened, or when it cannot.
     void leave_primary(std::function<void(result<void>)> done);
+    // Says whether this member can do the work of the primary. An unfit primary hands the role to a fit voter
+    // at once, and keeps it only while there is none. weft::health and a full disk have a say of their own.
+    void set_fit_for_primary(bool is_fit, std::string why = "its application says so");
     // Gives the primary a runbook: a text that only the application understands. The primary finds it in
     // primary().runbook, and records its progress there with note_runbook. A later primary goes on from that
     // record. One runbook runs at a time.

@@ -55,6 +55,7 @@ struct core_glance {
     std::uint64_t rule_news = 0;   // rule_keeper::news
     std::uint64_t area_givers = 0; // as in initial_sync
     bool is_removed = false;
+    bool takes_changes = true;
     bool hears_of_restore = false; // members refuse this device as a restored one would
     clock_standing clock;
     std::optional<members_time> time_of_members; // on a device

@@ -45,6 +45,7 @@ core_glance glance_at(const core& decisions) {
         out.clock = decisions.links.expiry.clock();
         if (is_device) out.time_of_members = decisions.basics.clocks.time_of_members();
         out.member_news = decisions.links.membership.news();
+        out.takes_changes = !decisions.data.durability.disk_full();
         out.clock_offset_ms = decisions.basics.clocks.offset_ms();
         out.clock_behind_ms = decisions.basics.clocks.behind_ms();
         return out;

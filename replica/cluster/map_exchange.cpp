@@ -28,12 +28,12 @@ bool knows_map(const session& s) { return is_accepted(s) && s.has(feature_link_m
 } // namespace
 
 map_exchange::map_exchange(const replica_options& options, step_context& step,
-                           membership& membership, peers& peers, sessions& sessions,
-                           session_teardown& session_teardown, peer_rules& peer_rules,
-                           std::uint64_t nonce)
-    : options_(options), step_(step), membership_(membership), peers_(peers), sessions_(sessions),
-      teardown_(session_teardown), peer_rules_(peer_rules), reach_(peers.reach), nonce_(nonce),
-      map_(options.name, nonce) {
+                           const durability& durability, membership& membership, peers& peers,
+                           sessions& sessions, session_teardown& session_teardown,
+                           peer_rules& peer_rules, std::uint64_t nonce)
+    : options_(options), step_(step), durability_(durability), membership_(membership),
+      peers_(peers), sessions_(sessions), teardown_(session_teardown), peer_rules_(peer_rules),
+      reach_(peers.reach), nonce_(nonce), map_(options.name, nonce) {
     if (options_.is_device()) next_poll_ = next_batch_ = instant::never();
 }
 
@@ -107,7 +107,8 @@ void map_exchange::on_frame(const session& s, const map_frame& frame) {
 void map_exchange::poll() {
     if (step_.now >= next_poll_) {
         next_poll_ = step_.now.after_ms(own_links_poll_ms);
-        is_stale_ = map_.own().state(own_links()) || is_stale_;
+        is_stale_ =
+            map_.own().state(own_links()) || was_disk_full_ != durability_.disk_full() || is_stale_;
     }
     if (step_.now >= due()) refresh();
 }
@@ -149,7 +150,10 @@ void map_exchange::follow_sessions() {
         // No other member can tell whether a link between two edges is needed.
         is_bridge = is_bridge || at->second.needs_bridge || is_edge(s);
     }
-    wants_records_ = !is_own_edge() || (is_bridge && links > 1);
+    was_disk_full_ = durability_.disk_full();
+    // In a complete mesh nobody depends on a relay.
+    const bool is_dead_end = was_disk_full_ && links > 1 && !membership_.complete_mesh();
+    wants_records_ = !is_dead_end && (!is_own_edge() || (is_bridge && links > 1));
 }
 
 // Null unless the neighbour keeps its record up to date over this link.

@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/cluster/map_frame.hpp"
+#include "replica/history/durability.hpp"
 #include "replica/links/membership.hpp"
 #include "replica/links/peer_rules.hpp"
 #include "replica/links/peers.hpp"
@@ -22,12 +23,14 @@ namespace weft {
 //
 //   edge     a partial or metered member. It gets no records, because its links are thin or have a price
 //   view     what an edge gets instead: whom its neighbour reaches. Over a metered link it has to ask
+//   full     a member whose disk is full passes no changes on. It takes views in the place of records, so no
+//            way leads through it, and its neighbours search for each other
 //   bridge   an edge that alone joins two parts of the cluster. It takes records and passes them on
 class map_exchange {
 public:
-    map_exchange(const replica_options& options, step_context& step, membership& membership,
-                 peers& peers, sessions& sessions, session_teardown& session_teardown,
-                 peer_rules& peer_rules, std::uint64_t nonce);
+    map_exchange(const replica_options& options, step_context& step, const durability& durability,
+                 membership& membership, peers& peers, sessions& sessions,
+                 session_teardown& session_teardown, peer_rules& peer_rules, std::uint64_t nonce);
 
     // Takes frames of the map, and the notice that a neighbour stops.
     void on_received(const received& got);
@@ -109,6 +112,7 @@ private:
 
     const replica_options& options_;
     step_context& step_;
+    const durability& durability_;
     membership& membership_;
     peers& peers_;
     sessions& sessions_;
@@ -124,6 +128,7 @@ private:
         stopped_;               // neighbours that stopped cleanly, with their nonces
     bool has_recalled_ = false; // those that an earlier process knew of
     bool wants_records_ = false;
+    bool was_disk_full_ = false;
     std::optional<instant> missing_since_;
     instant next_reminder_; // of missing records
     std::vector<std::pair<instant, std::function<void(result<void>)>>> callers_;

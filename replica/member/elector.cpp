@@ -1,10 +1,15 @@
 #include "replica/member/elector.hpp"
 
+#include "replica/areas/area_set.hpp"
+#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
+#include "replica/detours/areas_wait.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/primary/election_core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/log.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -14,6 +19,7 @@ namespace {
 cluster_view view_of_cluster(core& c, instant now) {
     cluster_view out;
     out.links = c.common->election_state.linked(now);
+    out.answered = c.common->election_state.answered();
     out.copy = c.common->election_state.primary();
     out.requests = read_primary_requests(c.state());
     out.consents = read_consents(c.state());
@@ -31,6 +37,9 @@ cluster_view view_of_cluster(core& c, instant now) {
     }
     for (const listed_member& one : c.links.membership.listed().members) {
         if (one.what.metered && !c.links.membership.complete_mesh()) out.all_linked = false;
+        out.listed[one.what.name] = one.what.partial   ? member_kind::partial
+                                    : one.what.metered ? member_kind::metered
+                                                       : member_kind::full;
         if (!one.observer)
             out.members[one.what.name] = {one.what.name, one.what.region, one.priority,
                                           one.what.votes};
@@ -93,6 +102,13 @@ void elector::note(std::string text, bool in_progress, answer done) {
 }
 
 void elector::jobs_changed() { happened(jobs_updated{}); }
+
+void elector::note_fitness(judge by, own_fitness verdict) {
+    if (!is_running() || std::exchange(verdicts_[by], verdict) == verdict) return;
+    happened(std::ranges::max_element(verdicts_, {}, [](const auto& e) {
+                 return e.second.level;
+             })->second);
+}
 
 void elector::happened(decltype(election_event::what) what) {
     for (election_effect& next : election_->step({take_readings(), std::move(what)}))
@@ -158,8 +174,54 @@ void elector::perform(draw_number&) { happened(number_drawn{of_.environment().ra
 void elector::perform(poll_links&) {
     happened(of_.on_loop([this] {
         core& c = of_.unlocked_core();
-        return links_polled{c.common->election_state.linked(of_.now()), c.applied()};
+        return links_polled{c.common->election_state.linked(of_.now()), c.applied(),
+                            c.common->election_state.answered()};
     }));
+}
+
+// No area may open inside of a step, so the wait begins and ends in tasks of their own.
+void elector::perform(await_member& what) {
+    of_.run().post([weak = weak_from_this(), what] {
+        if (auto self = weak.lock(); self && self->is_running()) self->begin_wait(what);
+    });
+}
+
+// The wait for the common area brings the news of a member's first named area. Once there are some, both
+// waits run together, which saves a round trip.
+void elector::begin_wait(const await_member& what) {
+    struct wait {
+        member_awaited answer;
+        int parts = 2;
+    };
+    auto in_task = [weak = weak_from_this(), &run = of_.run()](auto then) {
+        return [weak, &run, then](const result<void>& outcome) {
+            run.post([weak, then, outcome] {
+                if (auto self = weak.lock(); self && self->is_running()) then(*self, outcome);
+            });
+        };
+    };
+    auto end_part = [both = std::make_shared<wait>(wait{{what.number, {}}})](
+                        elector& self, const result<void>& outcome) {
+        if (!outcome) both->answer.outcome = outcome;
+        if (--both->parts == 0) self.happened(both->answer);
+    };
+    auto wait_in_areas = [what, done = in_task(end_part)](elector& self) {
+        local_member& member = local_member_of(self.of_);
+        when_peer_in_areas(member.areas(), member.detours(), what.name, what.what, what.until,
+                           done);
+    };
+    const bool has_areas = local_member_of(of_).areas().in_use();
+    if (has_areas) wait_in_areas(*this);
+    auto after_common = in_task([=](elector& self, const result<void>& outcome) {
+        end_part(self, outcome);
+        if (!has_areas) wait_in_areas(self);
+    });
+    const auto asked = of_.with_open_core([&](core& c) -> result<void> {
+        c.wait_for_peer({c.links.peers.named(what.name), what.name}, what.what, of_.now(),
+                        what.until, after_common);
+        return {};
+    });
+    if (!asked) after_common(asked);
 }
 
 void elector::perform(poll_operation&) {

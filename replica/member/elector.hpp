@@ -7,6 +7,7 @@
 #include "replica/types/primary_status.hpp"
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -45,6 +46,10 @@ public:
     // As replica::note_runbook.
     void note(std::string text, bool in_progress, answer done);
 
+    // Who judges this member's fitness. The worst verdict counts.
+    enum class judge : std::uint8_t { disk, health, application };
+    void note_fitness(judge by, own_fitness verdict);
+
     [[nodiscard]] primary_jobs& jobs() { return jobs_; }
     // Called before and after a job is added or ends, so that the jobs learn whether they may run.
     void jobs_changed();
@@ -59,12 +64,14 @@ private:
     // Steps the election with the event, and performs the effects.
     void happened(decltype(election_event::what) what);
     [[nodiscard]] election_readings take_readings() const;
+    void begin_wait(const await_member& what);
     [[nodiscard]] bool is_running() const { return timer_ != nullptr; }
 
     void perform(log_event& what);
     void perform(send_raft& what);
     void perform(store_votes& what);
     void perform(write_request& what);
+    void perform(await_member& what);
     void perform(allow_jobs& what);
     void perform(forbid_jobs& what);
     void perform(renew_jobs& what);
@@ -87,6 +94,7 @@ private:
     std::unique_ptr<timer> timer_; // from the start until the stop
     primary_jobs jobs_;
     published_primary published_;
+    std::map<judge, own_fitness> verdicts_;
 };
 
 } // namespace weft

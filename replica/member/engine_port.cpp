@@ -4,6 +4,8 @@
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
 #include "replica/member/area_host.hpp"
+#include "replica/member/elector.hpp"
+#include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 
 #include <utility>
@@ -279,6 +281,11 @@ bool engine_port::take_archive_listing(const std::string& area,
 
 void engine_port::adopt(std::unique_ptr<link> accepted) {
     driver_.links().adopt(std::move(accepted), std::nullopt);
+}
+
+void engine_port::note_fitness(fitness level, std::string why) {
+    local_member_of(driver_).election().note_fitness(elector::judge::health,
+                                                     {level, std::move(why)});
 }
 
 void engine_port::set_backup(std::optional<backup_status> status) {

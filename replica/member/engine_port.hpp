@@ -31,6 +31,7 @@ class driver;
 class link;
 class replica;
 class transport_registry;
+enum class fitness : std::uint8_t;   // election/hard_state.hpp
 enum class log_hold : std::uint64_t; // replica/history/retention.hpp
 
 // How far the history of an area has come, at one moment.
@@ -260,6 +261,8 @@ public:
     }
     // True if the archive has more than the open area.
     bool take_archive_listing(const std::string& area, const std::optional<version_vector>& newest);
+    // What `health` finds of this member as a primary.
+    void note_fitness(fitness level, std::string why);
     // The newest backup of this area. From any thread.
     void set_backup(std::optional<backup_status> status);
     [[nodiscard]] std::optional<backup_status> backup() const;

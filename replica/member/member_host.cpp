@@ -84,6 +84,11 @@ void member_host::after_effects() {
         member_.detours().on_links_changed();
         member_.election().refresh_cluster();
     }
+    if (const bool takes = last_glance().takes_changes;
+        std::exchange(took_changes_, takes) != takes)
+        member_.election().note_fitness(elector::judge::disk,
+                                        takes ? own_fitness{}
+                                              : own_fitness{fitness::unfit, "its disk is full"});
     if (engine().options().checks_steps) member_.check_invariants();
 }
 

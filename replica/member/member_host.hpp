@@ -39,6 +39,7 @@ private:
     std::unique_ptr<vote_store> votes_; // until `attach`
     hard_state voted_;                  // the same
     std::uint64_t polled_news_ = 0;     // membership::news when the elector polled last
+    bool took_changes_ = true;
 };
 
 } // namespace weft

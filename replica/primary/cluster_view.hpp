@@ -1,16 +1,20 @@
 #pragma once
+#include "base/env.hpp"
 #include "election/bootstrap.hpp"
 #include "election/primary_record.hpp"
 #include "election/voters.hpp"
 #include "replica/primary/linked_member.hpp"
 #include "replica/state/primary_copy.hpp"
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace weft {
+
+enum class member_kind : std::uint8_t { full, metered, partial };
 
 // What the election knows of the cluster. The elector reads it from the replica's core whenever the links,
 // the list of members or the replicated data about the primary may have changed.
@@ -28,6 +32,9 @@ struct cluster_view {
     std::vector<std::string> electorate; // the members whose consent counts
     // As in member_reach. It decides what is shown and who is waited for, and nothing about votes.
     std::map<std::string, bool> distant;
+    std::map<std::string, member_kind> listed; // all members
+    // When the newest question was sent that a member has answered, over a link or a detour.
+    std::map<std::string, instant> answered;
 
     // Null if there is no link with that member.
     [[nodiscard]] const linked_member* link_with(const std::string& member) const;

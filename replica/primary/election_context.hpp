@@ -14,6 +14,8 @@ struct election_context {
     const replica_options& options;
     election_readings readings = {};
     std::vector<election_effect> effects = {};
+    own_fitness fitness = {};
+    std::uint64_t waits = 0; // counts await_member
 
     // The name of this member.
     [[nodiscard]] const std::string& self() const { return options.name; }
@@ -25,6 +27,11 @@ struct election_context {
     }
     void log(severity level, std::string what, std::string text) {
         add(log_event{level, std::move(what), std::move(text)});
+    }
+    // Gives the number that member_awaited will have.
+    std::uint64_t await(std::string name, peer_wait what, std::int64_t timeout_ms) {
+        add(await_member{++waits, std::move(name), what, now().after_ms(timeout_ms)});
+        return waits;
     }
     void reply(election_callback callback, result<void> outcome) {
         add(answer_caller{std::move(callback), std::move(outcome)});

@@ -70,6 +70,20 @@ void election_core::on(jobs_updated&) {
     begin_round();
 }
 
+void election_core::on(member_awaited& what) {
+    if (stopped_) return;
+    catch_up_.on_answer(what);
+    handover_.on_answer(what);
+    leader_.review_soon();
+    begin_round();
+}
+
+void election_core::on(own_fitness& what) {
+    context_.fitness = std::move(what);
+    leader_.review_soon();
+    begin_round();
+}
+
 // ---- calls
 
 void election_core::on(enable_called& what) {
@@ -103,6 +117,7 @@ void election_core::on(number_drawn& what) { bootstrap_.on_drawn(what.number); }
 void election_core::on(links_polled& what) {
     cluster_.links = std::move(what.links);
     cluster_.applied = std::move(what.applied);
+    cluster_.answered = std::move(what.answered);
 }
 
 void election_core::on(operation_polled& what) {
@@ -118,7 +133,8 @@ void election_core::on(consent_written& what) {
 
 void election_core::on(record_copied& what) {
     record_.on_copied(what);
-    bootstrap_.on_copied(what.outcome);
+    if (election_callback caller = bootstrap_.on_copied(what.outcome))
+        callers_.wait_for_catch_up(std::move(caller));
 }
 
 void election_core::on(request_submitted& what) {
@@ -150,7 +166,7 @@ election_core::stage election_core::perform(stage current) {
             return stage::tick;
         case stage::tick:
             if (!is_passive()) raft_.tick(context_.now());
-            votes_.watch_disk(record_.newest().settings.times, leader_.is_handing_over());
+            votes_.watch_disk(record_.newest().settings.times, handover_.stops_work());
             return stage::flush;
         case stage::flush: flush(); return stage::lead;
         case stage::lead: return lead();
@@ -159,10 +175,14 @@ election_core::stage election_core::perform(stage current) {
             if (!raft_.leads()) leader_.end_term();
             record_.copy_if_due();
             return stage::allow;
-        case stage::allow: jobs_.allow_or_forbid(leader_.is_handing_over()); return stage::renew;
-        case stage::renew: jobs_.renew_if_due(leader_.is_handing_over()); return stage::publish;
+        case stage::allow:
+            jobs_.allow_or_forbid(handover_.stops_work() || catch_up_.is_pending());
+            return stage::renew;
+        case stage::renew: jobs_.renew_if_due(handover_.stops_work()); return stage::publish;
         case stage::publish: reporter_.publish_if_changed(); return stage::reply;
-        case stage::reply: callers_.answer_due(leader_.is_handing_over()); return stage::sleep;
+        case stage::reply:
+            callers_.answer_due(handover_.stops_work(), catch_up_.is_pending());
+            return stage::sleep;
         case stage::sleep: set_timer(); break;
     }
     return stage::idle;
@@ -170,6 +190,7 @@ election_core::stage election_core::perform(stage current) {
 
 election_core::stage election_core::lead() {
     refresh_record();
+    if (raft_.leads()) catch_up_.advance();
     if (!raft_.may_propose()) return stage::copy;
     if (raft_.state().newest.at.term != raft_.state().term) {
         leader_.begin_term(bootstrap_.initial_record());

@@ -45,7 +45,7 @@ private:
         bootstrap, // go on with an attempt, or consent to one
         tick,      // give the voter the time, and watch the disk
         flush,     // send and store the voter's output
-        lead,      // begin a term, or poll the links for a review
+        lead,      // begin a term, catch up, or poll the links for a review
         review,    // propose what has to change
         copy,      // write the record into the replicated data
         allow,     // start or stop the jobs
@@ -62,6 +62,8 @@ private:
     void on(raft_received& what);
     void on(votes_stored& what);
     void on(jobs_updated& what);
+    void on(member_awaited& what);
+    void on(own_fitness& what);
     void on(enable_called& what);
     void on(request_called& what);
     void on(leave_called& what);
@@ -93,9 +95,11 @@ private:
     vote_writer votes_{context_, raft_};
     group_bootstrap bootstrap_{context_, cluster_, raft_, record_};
     job_lease jobs_{context_, raft_, record_};
-    leadership leader_{context_, cluster_, raft_, record_, links_, jobs_};
+    catch_up catch_up_{context_, cluster_, raft_};
+    handover handover_{context_, raft_, record_, jobs_};
+    leadership leader_{context_, cluster_, raft_, record_, links_, jobs_, catch_up_, handover_};
     primary_callers callers_{context_, cluster_, raft_, record_};
-    primary_reporter reporter_{context_, cluster_, raft_, record_};
+    primary_reporter reporter_{context_, cluster_, raft_, record_, catch_up_};
 
     stage next_stage_ = stage::idle;
     raft::output output_; // taken from the voter; it waits for operation_polled

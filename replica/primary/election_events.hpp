@@ -2,11 +2,13 @@
 #include "base/env.hpp"
 #include "base/ids.hpp"
 #include "replica/primary/cluster_view.hpp"
+#include "replica/types/peer_progress.hpp"
 #include "replica/types/primary_status.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -23,6 +25,7 @@ struct pending_request {
     primary_request what;
     instant until; // when it times out
     election_callback callback;
+    std::uint64_t failed_before = 0; // primary_record::failed when it was made
 };
 
 // ---- events
@@ -49,6 +52,18 @@ struct votes_stored {
 };
 // A job is about to be added, or was added or removed, or has ended.
 struct jobs_updated {};
+// The wait of await_member has ended.
+struct member_awaited {
+    std::uint64_t number = 0;
+    result<void> outcome;
+};
+// Whether this member can do the work of the primary.
+struct own_fitness {
+    fitness level = fitness::fit;
+    std::string why = {};
+
+    bool operator==(const own_fitness&) const = default;
+};
 
 // These four are the calls of the same names in replica/member/elector.hpp.
 struct enable_called {
@@ -79,6 +94,7 @@ struct number_drawn {
 struct links_polled {
     std::vector<linked_member> links;
     version_vector applied;
+    std::map<std::string, instant> answered = {}; // as in cluster_view
 };
 struct operation_polled {
     dot last_operation;
@@ -114,9 +130,10 @@ struct election_readings {
 struct election_event {
     election_readings readings;
     std::variant<election_started, election_stopped, election_due, cluster_changed, raft_received,
-                 votes_stored, jobs_updated, enable_called, request_called, leave_called,
-                 note_called, election_resumed, number_drawn, links_polled, operation_polled,
-                 registration_polled, consent_written, record_copied, request_submitted>
+                 votes_stored, jobs_updated, member_awaited, own_fitness, enable_called,
+                 request_called, leave_called, note_called, election_resumed, number_drawn,
+                 links_polled, operation_polled, registration_polled, consent_written,
+                 record_copied, request_submitted>
         what;
 };
 
@@ -135,6 +152,13 @@ struct store_votes {
 struct write_request {
     std::string member;
     std::optional<primary_request> what;
+};
+// Waits for a member in all areas. member_awaited comes later.
+struct await_member {
+    std::uint64_t number = 0;
+    std::string name;
+    peer_wait what{};
+    instant until;
 };
 // These three are the calls of primary_jobs.
 struct allow_jobs {
@@ -193,9 +217,9 @@ struct submit_request {
 };
 
 using election_effect =
-    std::variant<log_event, send_raft, store_votes, write_request, allow_jobs, forbid_jobs,
-                 renew_jobs, publish_lease, publish_primary, answer_caller, set_election_timer,
-                 resume_election, draw_number, poll_links, poll_operation, poll_registration,
-                 write_consent, copy_record, submit_request>;
+    std::variant<log_event, send_raft, store_votes, write_request, await_member, allow_jobs,
+                 forbid_jobs, renew_jobs, publish_lease, publish_primary, answer_caller,
+                 set_election_timer, resume_election, draw_number, poll_links, poll_operation,
+                 poll_registration, write_consent, copy_record, submit_request>;
 
 } // namespace weft

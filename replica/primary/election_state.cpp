@@ -36,6 +36,18 @@ std::vector<linked_member> election_state::linked(instant now) const {
     return out;
 }
 
+std::map<std::string, instant> election_state::answered() const {
+    std::map<std::string, instant> out;
+    auto add = [&](const auto& all) {
+        for (const auto& [id, s] : all) {
+            if (s.open) out[s.name] = std::max(out[s.name], s.beats.stated);
+        }
+    };
+    add(sessions_);
+    add(sessions_.detours());
+    return out;
+}
+
 primary_record election_state::primary() const { return read_primary(history_.objects()); }
 
 result<void> election_state::write_primary(const primary_record& what, std::uint64_t wall_ms) {

@@ -11,6 +11,7 @@
 #include "replica/state/primary_copy.hpp"
 #include "replica/types/options.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,6 +28,8 @@ public:
 
     // The members that this replica has a session with.
     [[nodiscard]] std::vector<linked_member> linked(instant now) const;
+    // As cluster_view::answered.
+    [[nodiscard]] std::map<std::string, instant> answered() const;
     // The record of the primary, as it is replicated.
     [[nodiscard]] primary_record primary() const;
     // Writes the record as a change of its own, unless the state has one that is as new.

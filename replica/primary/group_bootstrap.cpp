@@ -205,9 +205,10 @@ void group_bootstrap::create_group(std::uint64_t term_offset) {
     raft_.bootstrap(term, context_.self(), context_.now());
 }
 
-void group_bootstrap::on_copied(const result<void>& outcome) {
-    if (outcome && has_created_group()) end({});
+election_callback group_bootstrap::on_copied(const result<void>& outcome) {
+    if (outcome && has_created_group()) return std::exchange(attempt_, std::nullopt)->callback;
     if (!outcome && attempt_) attempt_->obstacle = to_string(outcome.error());
+    return nullptr;
 }
 
 // Takes this replica's consent to itself back, and gives it to the next attempt of another member.

@@ -35,8 +35,9 @@ public:
     void on_polled(const registration_polled& polled);
     // True if this was the consent with which an attempt of this replica begins.
     [[nodiscard]] bool on_written(const consent_written& written);
-    // The leader has tried to write the record into the replicated data.
-    void on_copied(const result<void>& outcome);
+    // The leader has tried to write the record into the replicated data. If that ends the attempt well, this
+    // gives the callback of its caller, who is not answered yet.
+    [[nodiscard]] election_callback on_copied(const result<void>& outcome);
 
     // Whether this replica has consented to a bootstrap that replaces a lost group. Then it takes no part in
     // that group, which could otherwise elect a second primary.

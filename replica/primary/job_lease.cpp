@@ -14,10 +14,10 @@ void job_lease::begin_term(const primary_record& last) {
     starts_at_ = last.released ? context_.now() : context_.now().after_ms(wait_ms);
 }
 
-void job_lease::allow_or_forbid(bool handing_over) {
+void job_lease::allow_or_forbid(bool must_wait) {
     const primary_record& newest = record_.newest();
     if (!holds_role()) return forbid(newest.settings.stop_ms);
-    if (handing_over || context_.readings.jobs_allowed) return;
+    if (must_wait || context_.readings.jobs_allowed) return;
     if (context_.now() < starts_at_ || newest.released || !raft_.committed()) return;
     context_.add(allow_jobs{newest.token});
     renew_soon();

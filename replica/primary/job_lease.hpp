@@ -18,7 +18,8 @@ public:
     void begin_term(const primary_record& last);
     void end_term() { starts_at_ = instant::never(); }
 
-    void allow_or_forbid(bool handing_over);
+    // With `must_wait`, no job starts: this member is catching up, or hands the role over.
+    void allow_or_forbid(bool must_wait);
     // Called once the effects of allow_or_forbid are performed, so that the jobs that it started count.
     void renew_if_due(bool handing_over);
     // Makes the next renewal due at once.

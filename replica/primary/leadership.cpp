@@ -10,16 +10,6 @@ namespace {
 
 constexpr std::int64_t review_ms = 1'000;
 constexpr std::int64_t quick_review_ms = 20; // while the leader catches up or hands over
-// Changes that have not come after this time count as lost with the old primary.
-constexpr std::int64_t catch_up_ms = 60'000;
-
-// The first successor in the order, if it is ready. Otherwise null.
-const successor* first_if_ready(const std::vector<successor>& others,
-                                const std::vector<voter_id>& in_order) {
-    if (in_order.empty()) return nullptr;
-    auto first = std::ranges::find(others, in_order.front(), &successor::id);
-    return first != others.end() && first->ready ? &*first : nullptr;
-}
 
 } // namespace
 
@@ -32,24 +22,29 @@ void leadership::begin_term(const primary_record& initial) {
     instant now = context_.now();
     std::uint64_t wall_ms = context_.readings.wall_ms;
     auto missed_ms = static_cast<std::uint64_t>(now.ms_since(raft_.missed_since()));
-    primary_record next =
-        take_office(last, {context_.self(), context_.options.region, mine.term, wall_ms,
-                           is_new_group ? wall_ms : wall_ms - std::min(missed_ms, wall_ms)});
+    primary_record next = last;
+    take_role(next, {context_.self(), context_.options.region, mine.term, wall_ms,
+                     is_new_group ? wall_ms : wall_ms - std::min(missed_ms, wall_ms)});
     next.group = mine.group;
     next.runs_on_ms = std::max(last.runs_on_ms, next.settings.runs_on_ms());
     jobs_.begin_term(last);
     elected_at_ = now;
     review_at_ = now;
     old_operation_ = raft_.last_operation();
-    catch_up_until_ = now.after_ms(catch_up_ms);
-    catch_up_target_.emplace();
-    for (const linked_member& one : cluster_.links) catch_up_target_->join(one.applied);
     raft_.propose(encode_record(next), mine.newest.voters, now);
 }
 
+void leadership::take_role(primary_record& next, const new_leader& who) {
+    const bool is_handed_over = next.next == who.name;
+    std::string predecessor = next.holder;
+    next = take_office(std::move(next), who);
+    if (next.holder == who.name)
+        catch_up_.begin(std::move(predecessor), is_handed_over, next.settings.times);
+}
+
 void leadership::end_term() {
-    handover_.reset();
-    catch_up_target_.reset();
+    handover_.end();
+    catch_up_.end();
     review_at_ = instant::never();
     jobs_.end_term();
 }
@@ -64,9 +59,7 @@ instant leadership::deadline() const {
             next = std::min(next, now.after_ms(newest.settings.times.silence_ms / 4));
         if (jobs_.starts_at() > now) next = std::min(next, jobs_.starts_at());
     }
-    if (!handover_) return next;
-    return std::min(next,
-                    now < handover_->drained_by ? handover_->drained_by : handover_->give_up_at);
+    return next;
 }
 
 // ---- reviews
@@ -79,11 +72,10 @@ void leadership::review_soon() { review_at_ = std::min(review_at_, context_.now(
 
 bool leadership::review(const std::optional<note_called>& note) {
     instant now = context_.now();
-    review_at_ = now.after_ms(catch_up_target_ ? quick_review_ms : review_ms);
+    review_at_ = now.after_ms(review_ms);
     measure_load();
     const hard_state& mine = raft_.state();
     std::vector<successor> others = successors();
-    std::vector<voter_id> in_order = order_of(record_.newest(), others);
     primary_record next = record_.newest();
     take_requests(next);
     note_runs_on(next);
@@ -93,11 +85,16 @@ bool leadership::review(const std::optional<note_called>& note) {
         next.runbook_runs = note->in_progress;
     }
     next.wanted = chosen_voters();
-    if (!handover_) consider_handover(next, others, in_order);
-    if (handover_) continue_handover(next);
-    raft_.name_successors(std::move(in_order));
+    if (handover_.may_begin()) consider_handover(next, others);
+    handover_.advance(next, others);
+    if (catch_up_.is_pending() || handover_.is_under_way())
+        review_at_ = now.after_ms(quick_review_ms);
+    raft_.name_successors(order_of(next, others));
     if (!raft_.may_propose()) return false; // the heir was asked
-    auto voters = next_voters(mine.newest.voters, mine.self, next.wanted, links_.available());
+    // The changes are awaited from a majority of the voters that have elected.
+    auto voters = catch_up_.is_pending()
+                      ? std::nullopt
+                      : next_voters(mine.newest.voters, mine.self, next.wanted, links_.available());
     if (next == record_.newest() && !voters) return false;
     review_at_ = now; // review again once this record is committed
     raft_.propose(encode_record(next), voters ? *voters : mine.newest.voters, now);
@@ -128,11 +125,15 @@ std::vector<successor> leadership::successors() const {
         }
         for (const linked_member& link : cluster_.links) {
             if (link.name != one.member) continue;
-            next.ready = link.caught_up && known->second.has == raft_.state().newest.at;
+            next.is_heard = context_.now() < known->second.heard.after_ms(
+                                                 record_.newest().settings.times.lease_ms());
+            next.ready =
+                next.is_heard && link.caught_up && known->second.has.term == raft_.state().term;
             next.lag_ms = link.lag_ms;
             next.linked_ms = context_.now().ms_since(known->second.linked);
         }
         next.load = known->second.load;
+        next.fitness = known->second.fitness;
         out.push_back(std::move(next));
     }
     return out;
@@ -166,10 +167,10 @@ void leadership::take_requests(primary_record& next) {
             std::uint64_t wall_ms = context_.readings.wall_ms;
             next.next = request.to;
             next.why = why;
-            next = take_office(next, {context_.self(), context_.options.region, raft_.state().term,
-                                      wall_ms, wall_ms});
+            take_role(next, {context_.self(), context_.options.region, raft_.state().term, wall_ms,
+                             wall_ms});
         } else {
-            begin_handover(request.to, std::move(why), request.drain_ms);
+            handover_.begin(request.to, std::move(why), handover::cause::request, request.drain_ms);
         }
     }
 }
@@ -186,11 +187,14 @@ void leadership::note_runs_on(primary_record& next) const {
 }
 
 void leadership::note_caught_up(primary_record& next) {
-    if (!catch_up_target_ || next.past.empty()) return;
-    if (!cluster_.applied.covers(*catch_up_target_) && context_.now() < catch_up_until_) return;
+    if (catch_up_.is_pending() || next.holder != context_.self() || next.past.empty()) return;
     failover& how = next.past.front();
+    if (how.caught_up_ms != 0) return;
     how.caught_up_ms = context_.readings.wall_ms;
     std::uint64_t here = cluster_.applied.at(old_operation_.replica);
+    for (const linked_member& one : cluster_.links) {
+        if (one.name != how.from) here = std::max(here, one.applied.at(old_operation_.replica));
+    }
     if (old_operation_.replica != replica_id{} && old_operation_.counter > here) {
         how.missing_first = {old_operation_.replica, here + 1};
         how.missing = old_operation_.counter - here;
@@ -198,82 +202,61 @@ void leadership::note_caught_up(primary_record& next) {
                      std::to_string(how.missing) + " operations of '" + how.from + "' from " +
                          to_string(how.missing_first) + " on are at no reachable member");
     }
-    catch_up_target_.reset();
 }
 
 // ---- handovers
 
 // Begins a handover that nobody requested, if another voter should be the primary.
-void leadership::consider_handover(const primary_record& next, const std::vector<successor>& others,
-                                   const std::vector<voter_id>& in_order) {
+void leadership::consider_handover(const primary_record& next,
+                                   const std::vector<successor>& others) {
     const std::string& self = context_.self();
-    // This replica leads the voters, but may not be the primary: that is for a member of the old region.
-    if (next.holder.empty() && next.settings.by != promotion::hand) {
-        const successor* heir = first_if_ready(others, in_order);
-        if (heir != nullptr && heir->region == next.region)
-            begin_handover(heir->member, "it is in region '" + next.region + "', as the last one",
-                           0);
-    }
-    if (next.holder != self || catch_up_target_) return;
-    auto name_of = [&](voter_id id) {
-        return std::ranges::find(others, id, &successor::id)->member;
+    const successor* first = next_in_line(next, others);
+    auto hand_to = [&](const successor& heir, std::string why, handover::cause because) {
+        handover_.begin(heir.member, std::move(why), because,
+                        next.holder.empty() ? 0 : next.settings.stop_ms);
     };
+    auto with_id = [&](voter_id id) { return *std::ranges::find(others, id, &successor::id); };
+    // This replica leads the voters, but may not be the primary: that is for a member of the old region.
+    if (next.holder.empty() && first != nullptr)
+        hand_to(*first, "it is in region '" + next.region + "', as the last one",
+                handover::cause::need);
+    if (next.holder != self) return;
+    // If no other voter is fit, the cause is probably shared, and the role would move in circles.
+    const bool is_unfit = context_.fitness.level == fitness::unfit;
+    if ((is_unfit || catch_up_.is_overdue()) && first != nullptr &&
+        first->fitness == fitness::fit) {
+        return hand_to(*first,
+                       "'" + self + "' cannot serve: " +
+                           (is_unfit ? context_.fitness.why : "it does not catch up"),
+                       handover::cause::need);
+    }
+    if (catch_up_.is_pending()) return;
     if (auto own = cluster_.members.find(self); own != cluster_.members.end()) {
         auto heir = heir_of(next, own->second.priority, load_, context_.now().ms_since(elected_at_),
                             others);
         if (heir)
-            begin_handover(name_of(*heir), "'" + self + "' handed the role to a preferred member",
-                           next.settings.stop_ms);
-    } else if (!cluster_.members.empty() && !in_order.empty()) {
-        begin_handover(name_of(in_order.front()), "'" + self + "' is an observer",
-                       next.settings.stop_ms);
+            hand_to(with_id(*heir), "'" + self + "' handed the role to a preferred member",
+                    handover::cause::preference);
+    } else if (!cluster_.members.empty() && !others.empty()) {
+        hand_to(with_id(order_of(next, others).front()), "'" + self + "' is an observer",
+                handover::cause::need);
     }
 }
 
 bool leadership::step_down() {
-    std::vector<successor> others = successors();
-    const successor* heir = first_if_ready(others, order_of(record_.newest(), others));
-    if (!record_.is_primary() || heir == nullptr) return false;
-    if (!handover_)
-        begin_handover(heir->member, "'" + context_.self() + "' stops",
-                       record_.newest().settings.stop_ms);
+    if (!record_.is_primary()) return false;
+    if (handover_.stops_work()) {
+        handover_.insist();
+        return true;
+    }
+    const std::vector<successor> others = successors();
+    const successor* heir = next_in_line(record_.newest(), others);
+    if (heir == nullptr) return false;
+    handover_.begin(heir->member, "'" + context_.self() + "' stops", handover::cause::need,
+                    record_.newest().settings.stop_ms);
+    handover_.stop_work();
+    review_soon();
     return true;
-}
-
-void leadership::begin_handover(const std::string& to, std::string why, std::int64_t drain_ms) {
-    context_.log(severity::info, "primary.hands_over", "to '" + to + "': " + why);
-    handover_ = handover{to, std::move(why), context_.now().after_ms(drain_ms), false,
-                         context_.now().after_ms(drain_ms + catch_up_ms)};
-    jobs_.forbid(std::max(drain_ms, record_.newest().settings.stop_ms));
-}
-
-// Once the jobs here have ended, all voters learn who the next primary is. Then that member is asked to start
-// an election.
-void leadership::continue_handover(primary_record& next) {
-    instant now = context_.now();
-    const std::vector<voter>& voters = raft_.state().newest.voters;
-    auto heir = std::ranges::find(voters, handover_->to, &voter::member);
-    if (now >= handover_->give_up_at || heir == voters.end()) {
-        context_.log(severity::warning, "primary.not_handed_over",
-                     "'" + handover_->to + "' was not elected: this replica stays the primary");
-        next.next.clear();
-        next.released = false;
-        handover_.reset();
-        return;
-    }
-    review_at_ = std::min(review_at_, now.after_ms(quick_review_ms));
-    bool drained = context_.readings.jobs_running == 0;
-    if (!drained && now < handover_->drained_by) return;
-    if (next.next != handover_->to) {
-        next.next = handover_->to;
-        next.why = handover_->why;
-        // What ran on an earlier primary may not have ended yet.
-        next.released = drained && now >= jobs_.starts_at();
-        return;
-    }
-    raft_.hand_over(heir->id, now);
-    if (!std::exchange(handover_->asked, true))
-        handover_->give_up_at = now.after_ms(3 * next.settings.times.silence_ms);
 }
 
 } // namespace weft

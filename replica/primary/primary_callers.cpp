@@ -14,7 +14,7 @@ void primary_callers::request(request_called& call) {
         return context_.reply(std::move(call.callback), std::move(valid));
     call.what.token = current.token;
     context_.add(submit_request{{std::move(call.what), context_.now().after_ms(call.timeout_ms),
-                                 std::move(call.callback)}});
+                                 std::move(call.callback), current.failed.number}});
 }
 
 result<void> primary_callers::check_request(const primary_request& what) const {
@@ -74,7 +74,11 @@ void primary_callers::wait_for_handover(election_callback callback) {
     handover_waiters_.push_back(std::move(callback));
 }
 
-void primary_callers::answer_due(bool handing_over) {
+void primary_callers::wait_for_catch_up(election_callback callback) {
+    catch_up_waiters_.push_back(std::move(callback));
+}
+
+void primary_callers::answer_due(bool handing_over, bool catching_up) {
     bool is_primary = record_.is_primary();
     const primary_record& committed = record_.committed();
     if (note_ && (!is_primary || (committed.runbook == note_->text &&
@@ -85,6 +89,10 @@ void primary_callers::answer_due(bool handing_over) {
     }
     if (!is_primary || !handing_over) {
         for (election_callback& one : std::exchange(handover_waiters_, {}))
+            context_.reply(std::move(one), {});
+    }
+    if (!catching_up) {
+        for (election_callback& one : std::exchange(catch_up_waiters_, {}))
             context_.reply(std::move(one), {});
     }
     std::vector<answer_caller> answers; // they follow all requests that are written again
@@ -103,8 +111,15 @@ std::optional<result<void>> primary_callers::poll(pending_request& one) {
                 (!what.settings || *what.settings == current.settings) &&
                 (!what.off || current.off) &&
                 (what.runbook.empty() || current.runbook.starts_with(what.runbook));
-    if (done) return result<void>{};
     bool late = context_.now() >= one.until;
+    if (done) {
+        const bool serves =
+            what.to.empty() || current.past.empty() || current.past.front().caught_up_ms != 0;
+        return serves || late ? std::optional(result<void>{}) : std::nullopt;
+    }
+    if (!what.to.empty() && current.failed.to == what.to &&
+        current.failed.number != one.failed_before)
+        return result<void>(fail(errc::unreachable, current.failed.why));
     if (current.token != what.token && !current.holder.empty()) { // there is another primary
         if (late || what.to.empty()) {
             return result<void>(
@@ -126,8 +141,10 @@ std::optional<result<void>> primary_callers::poll(pending_request& one) {
 void primary_callers::close_requests() {
     for (pending_request& one : std::exchange(requests_, {}))
         context_.reply_closed(std::move(one.callback));
-    for (election_callback& one : std::exchange(handover_waiters_, {}))
-        context_.reply_closed(std::move(one));
+    for (auto* waiters : {&handover_waiters_, &catch_up_waiters_}) {
+        for (election_callback& one : std::exchange(*waiters, {}))
+            context_.reply_closed(std::move(one));
+    }
 }
 
 void primary_callers::close_note() {

@@ -25,9 +25,10 @@ public:
     // True if the caller waits now. A note that still waits is replaced, and counts as recorded.
     [[nodiscard]] bool add_note(note_called& call, bool stopped);
     void wait_for_handover(election_callback callback);
+    void wait_for_catch_up(election_callback callback);
 
     // Answers all callers whose wait is over.
-    void answer_due(bool handing_over);
+    void answer_due(bool handing_over, bool catching_up);
     // These answer with `closed`: the callers of requests and handovers, and the caller of the note.
     void close_requests();
     void close_note();
@@ -48,6 +49,7 @@ private:
     const known_record& record_;
     std::vector<pending_request> requests_;
     std::vector<election_callback> handover_waiters_;
+    std::vector<election_callback> catch_up_waiters_;
     std::optional<note_called> note_;
 };
 

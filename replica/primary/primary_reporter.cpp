@@ -7,7 +7,8 @@
 namespace weft {
 
 void primary_reporter::publish_if_changed() {
-    bool here = record_.is_primary();
+    bool here = record_.is_primary() && !catch_up_.is_pending();
+    if (record_.is_primary() && !here && catch_up_.why() != published_.why) outdated_ = true;
     instant lease_end = here ? raft_.lease_end() : instant{};
     if (std::exchange(published_lease_end_, lease_end) != lease_end)
         context_.add(publish_lease{lease_end});
@@ -55,6 +56,9 @@ void primary_reporter::name_primary(primary_status& status) const {
         status.why =
             "this voter's directory is new or a copy, and it hears no primary. If that is so "
             "for most voters, run 'weft primary enable --again'";
+    } else if (record_.is_primary() && !status.here) {
+        status.name.clear();
+        status.why = catch_up_.why();
     } else if (status.name == context_.self() && !status.here) {
         status.name.clear();
         status.why =

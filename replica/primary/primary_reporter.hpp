@@ -1,5 +1,6 @@
 #pragma once
 #include "election/raft.hpp"
+#include "replica/primary/catch_up.hpp"
 #include "replica/primary/election_context.hpp"
 #include "replica/primary/known_record.hpp"
 
@@ -14,8 +15,9 @@ namespace weft {
 class primary_reporter {
 public:
     primary_reporter(election_context& context, const cluster_view& cluster, const raft& own_voter,
-                     const known_record& record)
-        : context_(context), cluster_(cluster), raft_(own_voter), record_(record) {}
+                     const known_record& record, const catch_up& catching_up)
+        : context_(context), cluster_(cluster), raft_(own_voter), record_(record),
+          catch_up_(catching_up) {}
 
     // The cluster or the committed record has changed.
     void invalidate() { outdated_ = true; }
@@ -32,6 +34,7 @@ private:
     const cluster_view& cluster_;
     const raft& raft_;
     const known_record& record_;
+    const catch_up& catch_up_;
     primary_status published_;
     instant published_lease_end_;
     bool outdated_ = true;

@@ -10,6 +10,8 @@ namespace {
 constexpr std::int64_t vote_retry_ms = 500; // after the vote file could not be written
 // How often a leader probes its disk while nothing needs the disk. Each probe is a write.
 constexpr std::int64_t idle_disk_ms = 60'000;
+// A healthy disk under load is often slower than a network.
+constexpr std::int64_t disk_silence_ms_min = 1'000;
 
 } // namespace
 
@@ -48,8 +50,8 @@ void vote_writer::retry_if_due() {
 void vote_writer::watch_disk(const raft_times& times, bool handing_over) {
     if (!raft_.leads() || raft_.followers().empty()) return;
     instant now = context_.now();
-    std::int64_t patience_ms =
-        std::clamp(3 * longest_store_ms_, times.silence_ms, 3 * times.silence_ms);
+    const std::int64_t silence_ms = std::max(times.silence_ms, disk_silence_ms_min);
+    std::int64_t patience_ms = std::clamp(3 * longest_store_ms_, silence_ms, 3 * silence_ms);
     if (storing_since_ && now.ms_since(*storing_since_) >= patience_ms) {
         context_.log(severity::warning, "primary.disk_hangs",
                      "the disk has not answered for " +
@@ -57,7 +59,7 @@ void vote_writer::watch_disk(const raft_times& times, bool handing_over) {
                          " ms: another member is to be the primary");
         return raft_.resign(now);
     }
-    std::int64_t every_ms = needs_disk(handing_over) ? times.silence_ms / 2 : idle_disk_ms;
+    std::int64_t every_ms = needs_disk(handing_over) ? silence_ms / 2 : idle_disk_ms;
     if (storing_since_ || now.ms_since(stored_at_) < every_ms) return;
     probed_at_ = context_.readings.log_end;
     raft_.probe();

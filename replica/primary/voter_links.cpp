@@ -53,6 +53,7 @@ void voter_links::send(std::vector<raft_message> messages, std::uint32_t load) {
         if (link == nullptr) continue;
         one.operation = cluster_.last_operation;
         one.load = load;
+        one.fitness = context_.fitness.level;
         context_.add(send_raft{link->session, std::move(one)});
     }
 }

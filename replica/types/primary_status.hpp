@@ -22,7 +22,8 @@ struct voter_status {
 struct primary_status {
     bool enabled = false; // the cluster wants one: replica::enable_primary
     std::string name;     // empty: nobody is the primary now
-    // This replica is the primary, and a majority of the voters confirmed that just now.
+    // This replica is the primary, has caught up with the other members, and a majority of the voters
+    // confirmed it just now.
     bool here = false;
     bool heard = false; // this replica is a voter, and hears the primary
     // The fencing token: the highest term in which somebody was the primary.

@@ -186,9 +186,8 @@ void api::run_named_job(const http_request& request, const reply_function& reply
         next.status = *asked->status;
     } else {
         bool interrupted = job && !ended && !runs;
-        bool caught_up = !now.past.empty() && now.past.front().caught_up_ms != 0;
         if (asked->fencing_token == 0 || ended || (runs && !own) || (interrupted && asked->once) ||
-            !now.here || now.token != asked->fencing_token || !caught_up)
+            !now.here || now.token != asked->fencing_token)
             return reply(ok(answer));
         next.tries += mine ? 0 : 1;
         next.member = node_.name();

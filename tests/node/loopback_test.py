@@ -3,8 +3,11 @@
 
 usage: tests/node/loopback_test.py PATH_TO_WEFT [unittest arguments]"""
 import base64
+import codecs
 import contextlib
 import http.client
+import importlib
+import io
 import json
 import os
 import pathlib
@@ -15,8 +18,8 @@ import signal
 import socket
 import struct
 import subprocess
-import sys
 import unittest
+import unittest.mock
 
 from program import DONE, PATIENCE_S, WEFT, Case, Node, clean_environment, eventually, main, needs, reserve_port
 from redis_wire import Client, request
@@ -30,6 +33,7 @@ BOTH_WAYS = "weft token create.*--trust-local-users"
 @contextlib.contextmanager
 def sockets_of(user):
     """A socket belongs to the effective user that makes it."""
+    codecs.lookup("idna")  # another user may be unable to read Python's modules
     os.seteuid(pwd.getpwnam(user).pw_uid)
     try:
         yield
@@ -233,10 +237,12 @@ class Loopback(Case):
 
     def test_a_web_worker_of_another_user(self):
         node = self.service()
+        importlib.import_module("urllib.request")
         program = block_of("details/python.md", "python", "urllib").replace("7480", str(self.http))
-        done = subprocess.run([*as_user(STRANGER), sys.executable, "-I", "-c", program], capture_output=True,
-                              text=True, timeout=PATIENCE_S, env={"WEFT_ACCESS_TOKEN": self.token(node, "write")})
-        self.assertEqual(done.stdout, "[['task:7', 'Charge']]\n", done.stderr)
+        with (unittest.mock.patch.dict(os.environ, WEFT_ACCESS_TOKEN=self.token(node, "write"), no_proxy="*"),
+              contextlib.redirect_stdout(io.StringIO()) as printed, sockets_of(STRANGER)):
+            exec(program, {})
+        self.assertEqual(printed.getvalue(), "[['task:7', 'Charge']]\n")
 
     def test_a_proxy_gives_its_users_the_rights_of_its_token(self):
         needs("nginx")

@@ -14,11 +14,13 @@ namespace weft::sim {
 // it; and a register outside of the cluster that remembers the highest token it took.
 struct electing : member_story {
     explicit electing(std::uint64_t seed = seeds::unit) : random(seed) {}
+    electing(std::uint64_t seed, sim_network_options lines, bool blocking_calls)
+        : member_story(lines, blocking_calls), random(seed) {}
 
     void enable(host& at, const primary_settings& how = {}) {
         std::optional<result<void>> answer;
         at->enable_primary(how, false, [&](result<void> done) { answer = std::move(done); });
-        wait_until([&] { return answer.has_value(); }, 5'000);
+        wait_until([&] { return answer.has_value(); }, 10'000);
         BOOST_REQUIRE_MESSAGE(*answer, to_string(*answer ? error{} : answer->error()));
     }
     // Enables it at the first, and waits until so many elect.

@@ -65,7 +65,7 @@ BOOST_AUTO_TEST_CASE(a_primary_whose_disk_hangs_gives_up_its_role) { // etcd 135
     s.run_ms(10'000);
     BOOST_TEST(s.programs["a"].runs);
     s.at("a").set_sync_ms(10'000, 10'000);
-    BOOST_TEST(s.wait_for_next(s.at("a")) < 2 * primary_settings().times.silence_ms);
+    BOOST_TEST(s.wait_for_next(s.at("a")) < 2'000);
     BOOST_TEST(!s.at("a")->primary().here);
     BOOST_TEST(!s.programs["a"].runs);
     s.run_ms(20'000);
@@ -81,8 +81,7 @@ BOOST_AUTO_TEST_CASE(a_disk_that_hangs_ends_the_role_also_where_no_program_runs)
         s.at("a").set_sync_ms(200'000, 200'000);
         if (written) (void)add_to(s.at("b"), "n");
         std::int64_t asked_ms = written ? 0 : 60'000; // an idle disk is asked so seldom
-        BOOST_TEST(s.wait_for_next(s.at("a"), 100'000) <
-                   asked_ms + 2 * primary_settings().times.silence_ms);
+        BOOST_TEST(s.wait_for_next(s.at("a"), 100'000) < asked_ms + 2'000);
     }
 }
 
