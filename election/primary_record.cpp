@@ -116,8 +116,8 @@ std::string encode_record(const primary_record& what) {
     out.varint(what.elections);
     out.text(what.runbook);
     out.u8(what.runbook_runs ? 1 : 0);
+    out.varint(what.failed.number);
     if (what.failed.number != 0) {
-        out.varint(what.failed.number);
         out.text(what.failed.to);
         out.text(whole_characters(what.failed.why, why_bytes_max));
     }
@@ -149,7 +149,7 @@ result<primary_record> decode_record(std::string_view from) {
     out.elections = in.varint();
     out.runbook = in.text(limits::raft_content_bytes_max);
     out.runbook_runs = in.u8() != 0;
-    if (in.left() > 0) out.failed.number = in.varint();
+    if (in.left() > 0) out.failed.number = in.varint(); // releases up to 0.6.0 end before it
     if (out.failed.number != 0) {
         out.failed.to = in.text(limits::name_bytes_max);
         out.failed.why = in.text(why_bytes_max);

@@ -174,7 +174,7 @@ void raft::on_pre_vote(const raft_message& received, instant now) {
 
 // For a pre-vote that could be granted.
 bool raft::gives_way(const raft_message& rival, instant now) {
-    if (role_ == role::candidate || leads() || !order_.enter_first_round(now, times_.silence_ms))
+    if (role_ == role::candidate || leads() || !order_.enter_first_round(now, times_.lease_ms()))
         return true;
     if (rival.newest > mine_.newest.at || order_.precedes(rival.from, mine_.self)) {
         role_ = role::follower;
@@ -234,7 +234,7 @@ void raft::begin_pre_vote(instant now) {
     if (leader_ != voter_id{})
         missed_at_ = is_linked(leader_) ? detector_.heard() : detector_.link_lost();
     // Over a long distance, grants come after the question was repeated. Those of the first round add up.
-    if (!order_.enter_first_round(now, times_.silence_ms) || role_ != role::pre_candidate)
+    if (!order_.enter_first_round(now, times_.lease_ms()) || role_ != role::pre_candidate)
         granted_.clear();
     role_ = role::pre_candidate;
     asked_at_ = now;

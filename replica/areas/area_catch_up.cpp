@@ -15,8 +15,8 @@ bool is_reopening(session_id /*over*/, const std::string& /*area*/, unsigned fai
 }
 
 template <class Test>
-bool has_session(driver& member, const std::string& peer, Test holds) {
-    return member.with_core([&](core& c) {
+bool has_session(driver& area, const std::string& peer, Test holds) {
+    return area.with_core([&](core& c) {
         return std::ranges::any_of(c.links.sessions, [&](const auto& e) {
             return e.second.open && e.second.name == peer && holds(e.second);
         });
@@ -36,13 +36,20 @@ bool area_links::awaits_first_offers(const std::string& peer) {
     });
 }
 
+// Only the channels of this link count, so a slow or hung third member holds nothing up.
 bool area_links::has_caught_up(session_id id) const {
-    if (!offers_.links().at(id).named_all || !offers_.coming(id).empty() ||
-        offers_.has_unopened(id, is_reopening))
+    const area_offers::peer& peer = offers_.links().at(id);
+    auto has_channel = [&](const std::string& name) { return channels_->has(id, name); };
+    if (!peer.named_all || offers_.has_unopened(id, is_reopening) ||
+        !std::ranges::all_of(offers_.coming(id), has_channel))
         return false;
     return std::ranges::all_of(areas_.open_names(), [&](const std::string& name) {
         const held_area::in_memory& open = *areas_.find(name)->open;
-        return !channels_->has(id, name) || (open.channels_to_come == 0 && open.last.caught_up);
+        if (!has_channel(name)) return true;
+        return open.channels_to_come == 0 &&
+               (open.last.caught_up || has_session(*open.engine, peer.name, [](const session& s) {
+                    return s.caught_up || s.blocked;
+                }));
     });
 }
 

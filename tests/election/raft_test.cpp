@@ -50,8 +50,8 @@ BOOST_AUTO_TEST_CASE(a_leader_that_falls_silent_is_replaced_after_the_time_of_si
     std::size_t first = *g.leader();
     g.pause(first, true);
     std::int64_t took_ms = g.wait_for_other(first);
-    BOOST_TEST(took_ms > 800);
-    BOOST_TEST(took_ms < 1'500);
+    BOOST_TEST(took_ms > 400);
+    BOOST_TEST(took_ms < 750);
     g.pause(first, false);
     g.run_ms(1'000);
     BOOST_TEST(!g.at(first).leads());

@@ -109,6 +109,10 @@ BOOST_AUTO_TEST_CASE(a_record_is_read_as_it_was_written) {
     BOOST_TEST((*read == now));
     BOOST_TEST(decode_record(encode_record(now) + "what a later release adds").has_value());
     std::string whole = encode_record(now);
+    whole.pop_back(); // as 0.6.0 writes it
+    BOOST_TEST((decode_record(whole) == now));
+    now.failed = {1, "b", "it is not heard"};
+    BOOST_TEST((decode_record(encode_record(now)) == now));
     for (std::size_t size = 0; size < whole.size(); ++size)
         BOOST_TEST(!decode_record(std::string_view(whole).substr(0, size)).has_value());
 }

@@ -138,6 +138,7 @@ BOOST_DATA_TEST_CASE(an_heir_has_all_writes_of_its_predecessor, common_and_named
     s.at("a")->transfer_primary("b", 0, [&](result<void> done) { answer = std::move(done); });
     std::int64_t sold = 1;
     for (; s.at("a")->primary().here; ++sold) {
+        BOOST_REQUIRE_MESSAGE(!answer, (answer && !*answer ? answer->error().detail : ""));
         s.sell(s.at("a"), area, 0, ack_level::disk());
         s.run_ms(5);
     }
