@@ -43,7 +43,10 @@ version_vector stability::frontier() const {
     return out;
 }
 
-std::size_t stability::members_with(dot d) const {
+std::size_t stability::members_with(dot d, const std::vector<std::string>& among) const {
+    if (!among.empty())
+        return static_cast<std::size_t>(std::ranges::count_if(
+            among, [&](const std::string& name) { return seen_by(name).covers(d); }));
     return static_cast<std::size_t>(std::count_if(
         seen_.begin(), seen_.end(), [d](const auto& member) { return member.second.covers(d); }));
 }

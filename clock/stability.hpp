@@ -30,8 +30,8 @@ public:
     [[nodiscard]] const version_vector& seen_by(const std::string& name) const;
     // The entry-wise minimum over the members; empty if there are none.
     [[nodiscard]] version_vector frontier() const;
-    // How many members durably have `d`.
-    [[nodiscard]] std::size_t members_with(dot d) const;
+    // How many members durably have `d`. Unless `among` is empty, only those members count.
+    [[nodiscard]] std::size_t members_with(dot d, const std::vector<std::string>& among = {}) const;
     // The members that are not known to have `d` durably, in order.
     [[nodiscard]] std::vector<std::string> members_without(dot d) const;
     // How many members there are.

@@ -36,7 +36,7 @@ enum class promotion : std::uint8_t {
 
 // How a cluster elects its primary, and how the role moves. The voters agree on one set of them.
 struct primary_settings {
-    raft_times times;
+    raft_times times = {};
     promotion by = promotion::priority;
     // A member of a higher priority takes the role back after it was linked for this long; below 0: never.
     std::int64_t failback_ms = 60'000;

@@ -374,7 +374,6 @@ void raft::commit(instant now) {
     beat(now);
 }
 
-// A majority of the voters, with this one, was heard at that time or later.
 instant raft::majority_heard() const {
     std::vector<instant> heard{now_};
     for (const auto& [target, one] : followers_) heard.push_back(one.heard);

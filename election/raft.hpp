@@ -6,6 +6,7 @@
 #include "election/hard_state.hpp"
 #include "election/primary_settings.hpp"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
@@ -57,6 +58,10 @@ public:
     void probe() {
         if (stored_ == version_) changed();
     }
+    // Makes a leader's next heartbeat due at once.
+    void beat_soon(instant now) {
+        if (has_lease()) next_beat_ = std::min(next_beat_, now);
+    }
     // When to call tick if nothing else happens.
     [[nodiscard]] instant deadline() const;
 
@@ -98,6 +103,9 @@ public:
     [[nodiscard]] bool has_lease() const { return leads() && committed_.term == mine_.term; }
     // The end of the leader's lease. Before this time no other voter can be elected for the leader's silence.
     [[nodiscard]] instant lease_end() const;
+    // On the leader: a majority of the voters has answered a heartbeat of that time, or a later one. So no
+    // other leader was elected before it.
+    [[nodiscard]] instant majority_heard() const;
     // The leader as far as this voter knows; 0 if there is none.
     [[nodiscard]] voter_id leader() const { return leader_; }
     // Whether this voter has heard the leader lately. On the leader: whether it has heard a majority.
@@ -144,7 +152,6 @@ private:
     void to_others(const raft_message& what);
     [[nodiscard]] bool is_linked(voter_id target) const { return linked_.contains(target); }
     [[nodiscard]] instant campaigns_at() const;
-    [[nodiscard]] instant majority_heard() const;
     [[nodiscard]] instant leads_until() const;
     [[nodiscard]] std::int64_t retry_ms() {
         return times_.heartbeat_ms + draw(2 * times_.heartbeat_ms);

@@ -25,9 +25,9 @@ std::vector<voter_id> order_of(const primary_record& now, std::vector<successor>
         std::int64_t first = 0;
         if (now.settings.by == promotion::lag) first = one.lag_ms / lag_step_ms;
         if (now.settings.by == promotion::load) first = one.load / load_step;
-        return std::tuple(!one.ready, !may_follow(now, one), one.fitness, first,
-                          -static_cast<std::int64_t>(one.priority), one.lag_ms / lag_step_ms,
-                          std::string_view(one.member));
+        return std::tuple(!one.ready && !one.is_heard, !may_follow(now, one), one.fitness,
+                          !one.ready, first, -static_cast<std::int64_t>(one.priority),
+                          one.lag_ms / lag_step_ms, std::string_view(one.member));
     };
     std::sort(all.begin(), all.end(),
               [&](const successor& x, const successor& y) { return rank(x) < rank(y); });
@@ -40,7 +40,8 @@ std::vector<voter_id> order_of(const primary_record& now, std::vector<successor>
 const successor* next_in_line(const primary_record& now, const std::vector<successor>& all) {
     if (all.empty() || now.settings.by == promotion::hand) return nullptr;
     const successor& first = *std::ranges::find(all, order_of(now, all).front(), &successor::id);
-    return first.ready && may_follow(now, first) ? &first : nullptr;
+    // It need not have caught up: the leader may be the one that lags.
+    return first.is_heard && may_follow(now, first) ? &first : nullptr;
 }
 
 std::optional<voter_id> heir_of(const primary_record& now, std::uint32_t priority,

@@ -25,7 +25,7 @@ struct successor {
 // The order in which these voters are to follow the leader.
 [[nodiscard]] std::vector<voter_id> order_of(const primary_record& now, std::vector<successor> all);
 
-// The voter that takes the role if the primary cannot go on: the first in the order, if it is ready and the
+// The voter that takes the role if the primary cannot go on: the first in the order, if it is heard and the
 // settings let the role move there by itself. It may be unfit. Null if there is none.
 [[nodiscard]] const successor* next_in_line(const primary_record& now,
                                             const std::vector<successor>& all);

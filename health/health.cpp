@@ -9,6 +9,7 @@
 #include <condition_variable>
 #include <filesystem>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 namespace weft {
@@ -72,18 +73,19 @@ struct health::watch : std::enable_shared_from_this<watch> {
         if (of.primary().enabled) now.status = into->last;
         std::vector<health_finding> all = findings_of(now);
         for (health_finding& one : into->checks->findings()) all.push_back(std::move(one));
-        const std::int64_t settles_ms =
-            into->checks->longest_interval().count() + 2 * health_poll_ms;
+        const auto period = into->checks->longest_period();
         const std::string draining = into->draining;
         hold.unlock();
         const auto failed = std::ranges::find_if(all, &health_finding::makes_unready);
-        const bool is_ready = failed == all.end();
-        if (std::exchange(was_ready, is_ready) != is_ready)
-            settled_at = engine.now().after_ms(settles_ms);
+        std::string why;
+        if (now.status.areas.stopped > 0) why = "one of its areas has stopped";
+        if (failed != all.end()) why = "the check '" + failed->name + "' fails";
+        if (std::exchange(was_ready, why.empty()) != why.empty()) changed_at = engine.now();
         if (!draining.empty()) return engine.note_fitness(fitness::unfit, draining);
-        if (engine.now() < settled_at) return engine.note_fitness(fitness::doubtful, {});
-        if (is_ready) return engine.note_fitness(fitness::fit, {});
-        engine.note_fitness(fitness::unfit, "the check '" + failed->name + "' fails");
+        const bool is_settled = period && (!changed_at || engine.now().ms_since(*changed_at) >=
+                                                              period->count() + 2 * health_poll_ms);
+        if (!is_settled) return engine.note_fitness(fitness::doubtful, {});
+        engine.note_fitness(why.empty() ? fitness::fit : fitness::unfit, why);
     }
 
     engine_port& engine;
@@ -91,7 +93,7 @@ struct health::watch : std::enable_shared_from_this<watch> {
     std::shared_ptr<notes> into;
     std::unique_ptr<timer> alarm;
     bool was_ready = true;
-    instant settled_at;
+    std::optional<instant> changed_at;
 };
 
 health::health(replica& of) : of_(of), notes_(std::make_shared<notes>()) {
@@ -133,6 +135,11 @@ void health::poll_again() const {
 
 result<void> health::alive() const {
     if (engine_port::of(of_).closed()) return fail(engine_port::of(of_).why_closed());
+    for (const job_status& job : of_.primary().jobs) {
+        if (job.is_stuck)
+            return fail(errc::timed_out, "the job '" + job.name +
+                                             "' does not end, although its time to stop is over");
+    }
     std::int64_t still_ms = (engine_port::of(of_).now().ns - notes_->polled_ns) / 1'000'000;
     if (still_ms < stuck_ms) return {};
     if (!notes_->asked) { // the machine may have slept

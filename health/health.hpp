@@ -29,7 +29,8 @@ public:
     health(const health&) = delete;
     health& operator=(const health&) = delete;
 
-    // timed_out if the loop is stuck; if the replica is closed, the reason for that.
+    // timed_out if the loop is stuck, or a job of the primary does not end; if the replica is closed, the
+    // reason for that.
     [[nodiscard]] result<void> alive() const;
     // All findings: those about the replica, and those of the application's checks.
     [[nodiscard]] health_report report() const;

@@ -260,6 +260,14 @@ void add_devices(text_format& out, const replica_status& status) {
 }
 
 void add_primary(text_format& out, const primary_status& primary) {
+    if (!primary.jobs.empty()) {
+        out.gauge("job_running", "Whether a job of the primary runs at this node.");
+        for (const job_status& job : primary.jobs)
+            out.sample(job.is_running ? 1 : 0, {{"name", job.name}});
+        out.gauge("job_failures",
+                  "How often in a row a job of the primary has thrown an exception.");
+        for (const job_status& job : primary.jobs) out.sample(job.failures, {{"name", job.name}});
+    }
     if (!primary.enabled) return;
     out.gauge("primary", "Whether this node is the primary.", primary.here ? 1 : 0);
     out.gauge("primary_known", "Whether this node knows of a primary.",

@@ -34,6 +34,7 @@ struct own_checks::runner {
             std::unique_lock hold(lock);
             last = std::move(outcome);
             took = steady::now() - *began;
+            longest = std::max(longest, took);
             began.reset();
             wake.wait_for(hold, stop, check.every, [] { return false; });
         }
@@ -66,6 +67,7 @@ struct own_checks::runner {
     std::condition_variable_any wake;
     std::optional<steady::time_point> began; // while it looks
     steady::duration took{};
+    steady::duration longest{};
     std::optional<result<void>> last;
     std::jthread thread; // declared last, so it is joined before the other members go
 };
@@ -85,13 +87,19 @@ void own_checks::add(own_check what) {
     std::swap(state_->all[name], fresh);
 }
 
-std::chrono::milliseconds own_checks::longest_interval() const {
+std::optional<std::chrono::milliseconds> own_checks::longest_period() const {
     std::lock_guard hold(state_->lock);
-    std::chrono::milliseconds out{0};
+    steady::duration out{0};
     for (const auto& [name, one] : state_->all) {
-        if (one->check.needed) out = std::max(out, one->check.every);
+        if (!one->check.needed) continue;
+        std::lock_guard running(one->lock);
+        const auto so_far = one->began ? steady::now() - *one->began : steady::duration{0};
+        if (!one->last && so_far <= one->check.timeout) return std::nullopt;
+        const auto run =
+            std::min<steady::duration>(std::max(one->longest, so_far), one->check.timeout);
+        out = std::max(out, one->check.every + run);
     }
-    return out;
+    return std::chrono::ceil<std::chrono::milliseconds>(out);
 }
 
 std::vector<health_finding> own_checks::findings() const {

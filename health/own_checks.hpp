@@ -5,6 +5,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,8 +38,9 @@ public:
     void add(own_check what);
     // The latest outcome of each check.
     [[nodiscard]] std::vector<health_finding> findings() const;
-    // The longest `every` of the needed checks; 0 if there is none.
-    [[nodiscard]] std::chrono::milliseconds longest_interval() const;
+    // The longest time that a needed check has taken to come round: its `every`, and its longest run. Nothing
+    // while one has not answered yet.
+    [[nodiscard]] std::optional<std::chrono::milliseconds> longest_period() const;
 
 private:
     struct runner;

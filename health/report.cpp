@@ -351,6 +351,20 @@ health_finding waits_of(const own_device_status& own) {
     return out;
 }
 
+health_finding job_of(const job_status& job) {
+    health_finding out{"job:" + job.name,
+                       health_level::pass,
+                       false,
+                       job.is_running ? "it runs" : "it does not run here",
+                       job.failures,
+                       "failures"};
+    if (job.failures > 0) {
+        out.level = health_level::warn;
+        out.text += "; its last failure: " + job.failure;
+    }
+    return out;
+}
+
 health_finding primary_of(const primary_status& primary) {
     health_finding out{"primary", health_level::pass, false, primary.name, std::nullopt, ""};
     auto away = std::count_if(primary.voters.begin(), primary.voters.end(),
@@ -358,6 +372,9 @@ health_finding primary_of(const primary_status& primary) {
     if (primary.name.empty()) {
         out.level = health_level::warn;
         out.text = "nobody is the primary: " + primary.why;
+    } else if (!primary.here && !primary.past.empty() && primary.past.front().caught_up_ms == 0) {
+        out.level = health_level::warn;
+        out.text += " is elected, and does not serve until it has caught up";
     } else if (away > 0) {
         out.level = health_level::warn;
         out.text += "; of " + std::to_string(primary.voters.size()) + " voters " +
@@ -434,6 +451,7 @@ std::vector<health_finding> findings_of(const health_facts& now) {
         out.push_back({"stored_rules", health_level::warn, false, of_rules, std::nullopt, ""});
     if (auto found = rules_of(status)) out.push_back(*std::move(found));
     if (now.primary.enabled) out.push_back(primary_of(now.primary));
+    for (const job_status& job : now.primary.jobs) out.push_back(job_of(job));
     return out;
 }
 

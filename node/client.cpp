@@ -622,7 +622,9 @@ result<void> client::download(std::string_view target, std::uint64_t offset,
                    : taken;
 }
 
-void client::interrupt() { end_connection(state_->socket()); }
+void client::interrupt() { end_connection(socket()); }
+
+int client::socket() const { return state_->socket(); }
 
 void client::answers_within(std::chrono::milliseconds most) { state_->answers_within = most; }
 

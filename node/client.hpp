@@ -61,6 +61,8 @@ public:
                                         const std::function<result<void>(std::string_view)>& take);
     // Ends a call that waits for the node; from any thread.
     void interrupt();
+    // The descriptor of the connection.
+    [[nodiscard]] int socket() const;
     // Sets how long each later call may wait for its answer. By default a call that only reads has ten
     // minutes. Other calls, such as a backup, have no limit: they end only if the node hangs.
     void answers_within(std::chrono::milliseconds most);

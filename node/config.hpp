@@ -307,6 +307,7 @@ struct primary_run_command {
     bool once = false;                // exit when the node loses the role
     std::string job;                  // if not empty, it runs once in the cluster under that name
     double wait_s = 3'600;            // how long to wait for somebody to begin that job
+    bool fenced = false;              // as in job_options
 };
 
 struct keys_command {

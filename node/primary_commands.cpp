@@ -225,6 +225,9 @@ void describe_primary(CLI::App& app, const chosen_command& chosen) {
     node_options(run, args.dir);
     run.add_flag("--once", args.once,
                  "end with status 2 when the role ends; else wait for it to come back");
+    run.add_flag(
+        "--fenced", args.fenced,
+        "all that the program writes to checks WEFT_TOKEN, so it starts at once after a failover");
     CLI::Option* job =
         run.add_option("--job", args.job,
                        "run it once in the cluster under that name, which is remembered for a week")

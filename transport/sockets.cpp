@@ -81,7 +81,9 @@ result<std::unique_ptr<socket_users>> users_of_clients(int listening, const std:
 }
 
 std::string stranger_text(socket_user user) {
-    return user == socket_user::other ? "another user" : "an unknown user";
+    return user == socket_user::other
+               ? "another user"
+               : "a client whose user is unknown, as when it has closed before the answer,";
 }
 
 void refusals::add(const std::string& where, std::string_view why, std::string_view from) {

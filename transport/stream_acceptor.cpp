@@ -78,6 +78,8 @@ stream_acceptor::error_code stream_acceptor::open(const stream::endpoint& where,
 }
 
 result<void> stream_acceptor::refuse_other_users(const std::string& where) {
+    error_code ignored;
+    if (!tcp_endpoint(socket_.local_endpoint(ignored)).address().is_loopback()) return {};
     auto users = users_of_clients(descriptor_of(socket_), where);
     if (!users) return fail(users.error());
     users_ = std::move(*users);
@@ -167,7 +169,7 @@ void stream_acceptor::give(std::unique_ptr<byte_stream> over, std::string peer,
     auto made = make_stream_link(std::move(over), std::move(peer), shared_, std::move(slot));
     if (user == socket_user::own) return handler(std::move(made));
     const std::string why =
-        stranger_text(user) + " of this machine may not link at " + url_ +
+        stranger_text(user) + " may not link at " + url_ +
         ", which has no login: listen at tls: with --secret FILE ('weft secret new FILE' makes "
         "one), or give the member that listens --trust-local-users";
     refused_.add(url_, why);

@@ -33,7 +33,8 @@ public:
     // another listener at the same address does. With `early` the address may be one that this machine does
     // not have yet; events then say when it appears.
     [[nodiscard]] error_code open(const stream::endpoint& where, bool early = false);
-    // After `open`, for a listener on loopback without a login: it refuses the links of other users.
+    // After `open`, for a listener without a login. If it is on loopback, it refuses the links of other
+    // users.
     [[nodiscard]] result<void> refuse_other_users(const std::string& where);
     // `url` is for accepted links whose other end has no address: those of Unix sockets.
     void start(std::string url, link_handler on_link);

@@ -3,7 +3,6 @@
 #include "base/descriptors.hpp"
 #include "base/first_directory.hpp"
 #include "base/limits.hpp"
-#include "base/loopback.hpp"
 #include "base/system/paths.hpp"
 #include "transport/handshake_watch.hpp"
 #include "transport/http_proxy.hpp"
@@ -428,7 +427,7 @@ public:
             failure = open_all(found.at, 0, fresh, open);
         if (failure) return fail(refused(std::string(url), failure, where->port));
         std::string real = url_of(scheme_, where->host, open.front()->port());
-        if (!trusts_local_users && !has_tls(url) && names_loopback(url_rest(url))) {
+        if (!trusts_local_users && !has_tls(url)) {
             for (const auto& one : open) {
                 if (auto guarded = one->refuse_other_users("listen at " + real); !guarded)
                     return fail(guarded.error());

@@ -19,7 +19,6 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
-#include <future>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -27,16 +26,15 @@
 namespace weft {
 namespace {
 
-// Gives clients the time that was asked for. False if another signal came.
-bool wait_for_clients(const std::function<std::size_t()>& clients, const stop_request& asked) {
+// Gives clients the time that was asked for, or until another signal comes.
+void wait_for_clients(const std::function<std::size_t()>& clients, const stop_request& asked) {
     using clock = std::chrono::steady_clock;
     auto end = clock::now() + std::chrono::milliseconds(asked.after_ms);
     bool for_ever = asked.when_idle && asked.after_ms == 0;
     while (for_ever || clock::now() < end) {
-        if (asked.when_idle && clients() == 0) return true;
-        if (await_signal(std::chrono::milliseconds(100)) == process_signal::stop) return false;
+        if (asked.when_idle && clients() == 0) return;
+        if (await_signal(std::chrono::milliseconds(100)) == process_signal::stop) return;
     }
-    return true;
 }
 
 // Waits until the node is to stop. Meanwhile it reloads the configuration on SIGHUP, feeds the service
@@ -192,11 +190,10 @@ int run(const serve_command& args) {
         stop_asked = asked;
     }
     auto lives = [&how] { return how.alive().has_value(); };
-    bool hurry = false;
     {
         more_time stop_notice(service, lives, std::chrono::hours(24 * 365));
         auto clients = [&] { return server->clients(); };
-        hurry = !wait_for_clients(clients, stop_asked);
+        wait_for_clients(clients, stop_asked);
     }
     // From here on, another signal ends the process without a clean stop.
     release_stop_signals();
@@ -205,11 +202,6 @@ int run(const serve_command& args) {
                           std::chrono::minutes(5) +
                               std::chrono::milliseconds(node.primary().settings.stop_ms) +
                               std::chrono::milliseconds(options.close_ms_max));
-    if (!hurry) {
-        std::promise<void> left;
-        node.leave_primary([&left](const result<void>&) { left.set_value(); });
-        left.get_future().wait();
-    }
     server->finish();
     auto closed = node.close();
     return closed ? done : complain(closed.error());

@@ -37,6 +37,20 @@ struct order {
     bool again = false;
 };
 
+// An order as sendmsg and recvmsg take it, with room for one descriptor.
+struct order_message {
+    explicit order_message(order& what) : body{&what, sizeof what} {
+        header.msg_iov = &body;
+        header.msg_iovlen = 1;
+        header.msg_control = control.data();
+        header.msg_controllen = control.size();
+    }
+
+    iovec body;
+    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+    msghdr header{};
+};
+
 // All descendants of this process. It is a subreaper, so orphans among them became its children.
 std::vector<pid_t> descendants() {
     std::multimap<pid_t, pid_t> children;
@@ -103,9 +117,15 @@ private:
     void take_orders() {
         order received;
         for (;;) {
-            ssize_t size = ::recv(link_, &received, sizeof received, MSG_DONTWAIT);
+            order_message message(received);
+            ssize_t size = ::recvmsg(link_, &message.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
             if (size == 0) parent_gone_ = true;
             if (size != sizeof received) return;
+            if (const cmsghdr* passed = CMSG_FIRSTHDR(&message.header)) {
+                int descriptor = -1;
+                std::memcpy(&descriptor, CMSG_DATA(passed), sizeof descriptor);
+                held_.emplace(descriptor);
+            }
             milliseconds time(received.ms);
             if (received.what == order::kind::stop) {
                 end_within(time);
@@ -120,6 +140,7 @@ private:
     void start(std::uint64_t fencing_token, bool again) {
         status_.reset();
         kill_at_.reset();
+        const pid_t watcher = ::getpid();
         program_ = ::fork();
         if (program_ < 0) { // `enforce_deadlines` reports it as ended
             std::string why =
@@ -129,10 +150,12 @@ private:
         }
         if (program_ != 0) return;
         ::setpgid(0, 0);
+        ::prctl(PR_SET_PDEATHSIG, SIGKILL); // if both watchers are killed, as by their name
+        if (::getppid() != watcher) ::_exit(no_program);
         ::setenv("WEFT_TOKEN", std::to_string(fencing_token).c_str(), 1);
         ::unsetenv("WEFT_AGAIN");
         if (again) ::setenv("WEFT_AGAIN", "1", 1);
-        for (int one : {SIGPIPE, SIGHUP, SIGTERM, SIGINT}) std::signal(one, SIG_DFL);
+        std::signal(SIGPIPE, SIG_DFL); // weft itself ignores it
         ::sigprocmask(SIG_SETMASK, &signal_mask_, nullptr);
         std::vector<char*> arguments;
         for (const std::string& arg : argv_) arguments.push_back(const_cast<char*>(arg.c_str()));
@@ -172,6 +195,7 @@ private:
             return;
         }
         program_ = 0;
+        held_.reset();
         (void)::send(link_, &*status_, sizeof *status_, MSG_NOSIGNAL);
         if (!parent_gone_) ::kill(::getppid(), SIGUSR1);
     }
@@ -189,6 +213,7 @@ private:
     const sigset_t& signal_mask_;
     bool parent_gone_ = false; // the process that forked this one has ended
     pid_t program_ = 0;
+    std::optional<owned_descriptor> held_;
     std::optional<int> status_;
     boot_clock::time_point until_;
     milliseconds stop_time_{0};
@@ -207,6 +232,8 @@ guarded_program::guarded_program(const std::vector<std::string>& argv, const sig
         ::close(ends[0]);
         overseer(ends[1], argv, before).run();
     }
+    if (overseer_ > 0)
+        ::setpgid(overseer_, overseer_); // so a signal to the caller's group spares it
     ::close(ends[1]);
     link_ = ends[0];
 }
@@ -221,17 +248,24 @@ guarded_program::~guarded_program() {
 namespace {
 
 void send_order(int link, order::kind what, std::uint64_t fencing_token,
-                guarded_program::time until, milliseconds time, bool again = false) {
+                guarded_program::time until, milliseconds time, bool again = false, int held = -1) {
     auto until_ns = std::chrono::duration_cast<std::chrono::nanoseconds>(until.time_since_epoch());
     order all{what, fencing_token, until_ns.count(), time.count(), again};
-    (void)::send(link, &all, sizeof all, MSG_NOSIGNAL);
+    order_message message(all);
+    cmsghdr* passed = CMSG_FIRSTHDR(&message.header);
+    passed->cmsg_len = CMSG_LEN(sizeof held);
+    passed->cmsg_level = SOL_SOCKET;
+    passed->cmsg_type = SCM_RIGHTS;
+    std::memcpy(CMSG_DATA(passed), &held, sizeof held);
+    if (held < 0) message.header.msg_controllen = 0;
+    (void)::sendmsg(link, &message.header, MSG_NOSIGNAL);
 }
 
 } // namespace
 
-void guarded_program::start(std::uint64_t fencing_token, time until, milliseconds stop,
-                            bool again) {
-    send_order(link_, order::kind::start, fencing_token, until, stop, again);
+void guarded_program::start(std::uint64_t fencing_token, time until, milliseconds stop, bool again,
+                            int held) {
+    send_order(link_, order::kind::start, fencing_token, until, stop, again, held);
 }
 
 void guarded_program::permit(time until, milliseconds stop) {

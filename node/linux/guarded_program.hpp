@@ -12,7 +12,7 @@ namespace weft {
 
 // A program that may run only until a deadline, which its caller extends. The deadline also holds for all
 // processes that the program starts, in whatever process group or session. A separate process watches them,
-// so they end in time even if the caller is killed or stopped.
+// so they end in time even if the caller, or its whole process group, is killed or stopped.
 class guarded_program {
 public:
     using time = boot_clock::time_point;
@@ -25,8 +25,10 @@ public:
     guarded_program& operator=(const guarded_program&) = delete;
 
     // Starts the program; an earlier program must have ended. WEFT_TOKEN holds `fencing_token`. WEFT_AGAIN is
-    // 1 if `again`, and unset otherwise.
-    void start(std::uint64_t fencing_token, time until, std::chrono::milliseconds stop, bool again);
+    // 1 if `again`, and unset otherwise. The descriptor `held` stays open until the program has ended, also
+    // if the caller is killed.
+    void start(std::uint64_t fencing_token, time until, std::chrono::milliseconds stop, bool again,
+               int held);
     // Moves the deadline to `until`. If no later call moves it again, the program then has `stop` to end.
     void permit(time until, std::chrono::milliseconds stop);
     // SIGTERM at once, and SIGKILL for what is left after three quarters of the time.

@@ -44,6 +44,11 @@ public:
         std::lock_guard hold(lock_);
         return now_;
     }
+    // Null while there is no connection.
+    [[nodiscard]] std::shared_ptr<client> node() {
+        std::lock_guard hold(lock_);
+        return node_;
+    }
     // The program has ended: the node is asked anew.
     void ended() {
         std::lock_guard hold(lock_);
@@ -52,11 +57,7 @@ public:
     }
     void listen(const std::string& directory, const std::string& target) {
         for (;;) {
-            std::shared_ptr<client> node;
-            {
-                std::lock_guard hold(lock_);
-                node = node_;
-            }
+            const std::shared_ptr<client> node = this->node();
             if (node)
                 (void)node->stream(target, [this](std::string_view line) {
                     take(line);
@@ -115,9 +116,7 @@ public:
         id_ = std::to_string((std::uint64_t{chance()} << 32U) | chance());
     }
 
-    [[nodiscard]] std::string target() const {
-        return target_of({"primary", "jobs"}, {{"job", args_.job}, {"run", id_}});
-    }
+    [[nodiscard]] const std::string& id() const { return id_; }
 
     struct decision {
         bool begins = false; // start the program now
@@ -236,7 +235,13 @@ int run(const primary_run_command& args) {
     sigset_t awaited;
     sigset_t before;
     sigemptyset(&awaited);
-    for (int one : {SIGTERM, SIGINT, SIGHUP, SIGCHLD, SIGUSR1}) sigaddset(&awaited, one);
+    for (int one : {SIGCHLD, SIGUSR1}) sigaddset(&awaited, one);
+    for (int one :
+         {SIGTERM, SIGINT, SIGHUP}) { // one that is blocked would come although it is ignored
+        struct sigaction now{};
+        if (::sigaction(one, nullptr, &now) != 0 || now.sa_handler != SIG_IGN)
+            sigaddset(&awaited, one);
+    }
     ::pthread_sigmask(SIG_BLOCK, &awaited, &before);
     guarded_program program(args.program, before);
     auto node = client::connect(args.dir);
@@ -262,10 +267,11 @@ int run(const primary_run_command& args) {
     auto allowed = std::make_shared<permission>(std::move(node));
     std::optional<cluster_job> job;
     if (!args.job.empty()) job.emplace(args);
-    std::thread([allowed, dir = args.dir,
-                 target = job ? job->target() : target_of({"primary", "jobs"})] {
-        allowed->listen(dir, target);
-    }).detach();
+    std::string target =
+        job ? target_of({"primary", "jobs"}, {{"job", args.job}, {"run", job->id()}})
+            : target_of({"primary", "jobs"});
+    if (args.fenced) target += job ? "&fenced=true" : "?fenced=true";
+    std::thread([allowed, dir = args.dir, target] { allowed->listen(dir, target); }).detach();
 
     // The fencing token that the program was started with; 0 while it does not run.
     std::uint64_t running_fencing_token = 0;
@@ -306,10 +312,11 @@ int run(const primary_run_command& args) {
                 now = allowed->now();
                 may_run = now.fencing_token == asked && boot_clock::now() < now.until;
             }
-            if (decision.begins && may_run) {
+            if (const auto link = allowed->node(); decision.begins && may_run && link) {
                 running_fencing_token = now.fencing_token;
                 stop_requested = false;
-                program.start(running_fencing_token, now.until, now.stop, decision.again);
+                program.start(running_fencing_token, now.until, now.stop, decision.again,
+                              link->socket());
             }
         }
         // Waits for news, but only briefly, because the node may fall silent. Then takes all pending signals:

@@ -396,10 +396,12 @@ void runbook_worker::poll(const std::stop_token& stop) {
         primary_status now = node_.primary();
         if (over.exchange(false)) work.reset();
         if (!work && now.runbook_runs) {
-            auto begun = node_.while_primary([&](std::uint64_t, const std::stop_token& ends) {
-                work_as_primary(node_, dir_, ends);
-                over = !ends.stop_requested();
-            });
+            auto begun = node_.while_primary(
+                [&](std::uint64_t, const std::stop_token& ends) {
+                    work_as_primary(node_, dir_, ends);
+                    over = !ends.stop_requested();
+                },
+                {.name = "runbook"});
             if (begun) work = std::move(*begun);
         }
         // Without a primary there is no runbook.

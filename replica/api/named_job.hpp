@@ -29,9 +29,9 @@ inline constexpr std::size_t job_names_max = 10'000;
 // The record of that job; nothing if the name is not remembered.
 [[nodiscard]] result<std::optional<named_job>> find_named_job(const replica& at,
                                                               const std::string& name);
-// Replicates the job's record, and removes outdated names. The next primary knows the record once as many
-// members have acknowledged this change as an election needs votes. invalid_argument unless the name is UTF-8
-// of 1 to limits::field_bytes_max bytes.
+// Replicates the job's record, and removes outdated names. The next primary knows the record once
+// replica::confirm_primary has succeeded. invalid_argument unless the name is UTF-8 of 1 to
+// limits::field_bytes_max bytes.
 result<commit> note_named_job(replica& at, const std::string& name, const named_job& what);
 
 } // namespace weft

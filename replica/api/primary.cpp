@@ -1,14 +1,13 @@
 #include "base/limits.hpp"
 #include "base/thread_safety.hpp"
-#include "replica/api/named_job.hpp"
-#include "replica/core.hpp"
+#include "base/thrown_text.hpp"
+#include "replica/api/replica.hpp"
 #include "replica/member/elector.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
-#include "replica/state/object_content.hpp"
+#include "replica/runtime/waited_for.hpp"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <future>
 #include <thread>
@@ -42,8 +41,10 @@ struct primary_task::state : std::enable_shared_from_this<state> {
         mutex_lock hold(lock);
         if (over) return;
         thread = std::jthread([self = shared_from_this(), token](const std::stop_token& stop) {
-            self->job(token, stop);
-            post_to_elector(self->engine, [id = self->id](elector& all) { all.jobs().ended(id); });
+            const auto thrown = thrown_by([&] { self->job(token, stop); });
+            post_to_elector(self->engine, [id = self->id, thrown](elector& all) {
+                thrown ? all.jobs().failed(id, *thrown) : all.jobs().ended(id);
+            });
         });
     }
     void stop() {
@@ -86,7 +87,7 @@ void primary_task::end() {
     state_.reset();
 }
 
-result<primary_task> replica::while_primary(primary_task::function job) {
+result<primary_task> replica::while_primary(primary_task::function job, job_options how) {
     if (member()->closed()) return fail(member()->why_closed());
     const result<loop*> to_run = member()->may_wait();
     if (!to_run) return fail(to_run.error());
@@ -98,13 +99,15 @@ result<primary_task> replica::while_primary(primary_task::function job) {
     std::promise<void> added;
     member()->run().post([&] {
         local_member_of(*member()).election().jobs_changed();
-        kept->id = local_member_of(*member()).election().jobs().add(
-            {[weak = std::weak_ptr(kept)](std::uint64_t token) {
-                 if (auto self = weak.lock()) self->start(token);
-             },
-             [weak = std::weak_ptr(kept)](std::int64_t) {
-                 if (auto self = weak.lock()) self->stop();
-             }});
+        primary_jobs& jobs = local_member_of(*member()).election().jobs();
+        kept->id = jobs.next_id(); // the job may start and end before `add` returns
+        jobs.add({[weak = std::weak_ptr(kept)](std::uint64_t token) {
+                      if (auto self = weak.lock()) self->start(token);
+                  },
+                  [weak = std::weak_ptr(kept)](std::int64_t) {
+                      if (auto self = weak.lock()) self->stop();
+                  }},
+                 std::move(how), true);
         local_member_of(*member()).election().jobs_changed();
         added.set_value();
     });
@@ -120,9 +123,9 @@ namespace {
 //   a start  that is still queued when the role ends is dropped, and so is its stop. The job has ended then
 class queued_job : public std::enable_shared_from_this<queued_job> {
 public:
-    // `unstarted` is called on the loop.
+    // `unstarted` is called if a start is dropped, or throws; then with the text of the exception.
     queued_job(const std::shared_ptr<driver>& engine, primary_job what,
-               std::function<void()> unstarted)
+               std::function<void(std::optional<std::string>)> unstarted)
         : engine_(engine), what_(std::move(what)), unstarted_(std::move(unstarted)) {}
 
     // For primary_jobs.
@@ -150,12 +153,14 @@ private:
         deliver([self = shared_from_this(), token, of = turn_] {
             auto expected = stage::asked;
             if (self->ended_) return;
-            if (of->now.compare_exchange_strong(expected, stage::begun)) self->what_.start(token);
+            if (!of->now.compare_exchange_strong(expected, stage::begun)) return;
+            if (auto thrown = thrown_by([&] { self->what_.start(token); }))
+                self->unstarted_(std::move(thrown));
         });
     }
     void stop(std::int64_t ms) {
         auto expected = stage::asked;
-        if (turn_->now.compare_exchange_strong(expected, stage::dropped)) return unstarted_();
+        if (turn_->now.compare_exchange_strong(expected, stage::dropped)) return unstarted_({});
         deliver([self = shared_from_this(), end = end_of(ms)] {
             self->what_.stop(self->left_ms(end));
         });
@@ -184,14 +189,14 @@ private:
 
     std::weak_ptr<driver> engine_;
     primary_job what_;
-    std::function<void()> unstarted_;
+    std::function<void(std::optional<std::string>)> unstarted_;
     std::shared_ptr<turn> turn_; // the newest; on the loop
     std::atomic<bool> ended_{false};
 };
 
 } // namespace
 
-std::function<void()> replica::add_primary_job(primary_job what) {
+std::function<void()> replica::add_primary_job(primary_job what, job_options how) {
     auto id = std::make_shared<primary_jobs::job_id>(0); // the loop's
     auto on_loop = [weak = std::weak_ptr(member())](std::function<void(elector&)> then) {
         post_to_elector(weak, [then = std::move(then)](elector& all) {
@@ -199,10 +204,15 @@ std::function<void()> replica::add_primary_job(primary_job what) {
             then(all);
         });
     };
-    auto queued = std::make_shared<queued_job>(member(), std::move(what), [id, on_loop] {
-        on_loop([id](elector& all) { all.jobs().ended(*id); });
+    auto queued = std::make_shared<queued_job>(
+        member(), std::move(what), [id, on_loop](const std::optional<std::string>& thrown) {
+            on_loop([id, thrown](elector& all) {
+                thrown ? all.jobs().failed(*id, *thrown) : all.jobs().ended(*id);
+            });
+        });
+    on_loop([id, queued, how = std::move(how)](elector& all) {
+        *id = all.jobs().add(queued->callbacks(), how);
     });
-    on_loop([id, queued](elector& all) { *id = all.jobs().add(queued->callbacks()); });
     return [id, on_loop, weak = std::weak_ptr(queued)] { // the job's functions may hold this one
         if (auto job = weak.lock()) job->end();
         on_loop([id](elector& all) { all.jobs().remove(*id); });
@@ -227,6 +237,18 @@ result<void> replica::check_fencing_token(std::uint64_t token) const {
     return fail(errc::stale_token, "fencing token " + std::to_string(token) +
                                        " is of an earlier primary: the newest known one is " +
                                        std::to_string(newest));
+}
+
+result<void> replica::confirm_primary(std::uint64_t token, std::int64_t timeout_ms) {
+    return blocking_call<void>(
+        *member(), [&](auto answer) { confirm_primary(token, timeout_ms, std::move(answer)); });
+}
+
+void replica::confirm_primary(std::uint64_t token, std::int64_t timeout_ms,
+                              std::function<void(result<void>)> done) {
+    ask_primary(
+        [=](elector& all, elector::answer to) { all.confirm(token, timeout_ms, std::move(to)); },
+        std::move(done));
 }
 
 void replica::ask_primary(const std::function<void(elector&, elector::answer)>& what,
@@ -301,102 +323,6 @@ void replica::request_primary(primary_request what, std::function<void(result<vo
             all.request(what, what.drain_ms + patience_ms, std::move(to));
         },
         std::move(done));
-}
-
-// Named jobs are registers of the map `jobs_key`, in its field `names`.
-namespace {
-
-constexpr std::string_view jobs_key{"\0weft-jobs", 10};
-constexpr const char* names_field = "names";
-
-const map_store* all_named_jobs(const keyspace& state) {
-    std::array<std::string_view, 2> path = {jobs_key, names_field};
-    const object* there = state.find(path, {type_kind::map});
-    return there == nullptr ? nullptr : &there->as<map_store>();
-}
-
-bytes encode_named_job(const named_job& what) {
-    byte_writer out;
-    out.text(what.member);
-    out.u64(what.token);
-    out.text(what.run);
-    out.varint(what.tries);
-    out.u64(what.begun_ms);
-    out.u64(what.ended_ms);
-    out.u64(static_cast<std::uint32_t>(what.status));
-    return out.take();
-}
-
-// Later releases may add fields at the end.
-std::optional<named_job> read_named_job(const object& from) {
-    auto content = newest_bytes_in(&from);
-    if (!content) return std::nullopt;
-    byte_reader in(*content);
-    named_job out;
-    out.member = in.text(limits::name_bytes_max);
-    out.token = in.u64();
-    out.run = in.text(limits::name_bytes_max);
-    out.tries = static_cast<std::uint32_t>(in.varint());
-    out.begun_ms = in.u64();
-    out.ended_ms = in.u64();
-    out.status = static_cast<std::int32_t>(static_cast<std::uint32_t>(in.u64()));
-    if (!in.good()) return std::nullopt;
-    return out;
-}
-
-// The names that make room for one more.
-std::vector<std::string> outdated_jobs(const keyspace& state, std::uint64_t now_ms) {
-    std::vector<std::pair<std::uint64_t, std::string>> all;
-    const map_store* there = all_named_jobs(state);
-    if (there == nullptr) return {};
-    for (const auto& one : there->children()) {
-        if (!one.value.live()) continue;
-        auto job = read_named_job(one.value);
-        if (job)
-            all.emplace_back(std::max(job->begun_ms, job->ended_ms), std::string(one.key.name()));
-    }
-    std::sort(all.begin(), all.end());
-    std::vector<std::string> out;
-    for (auto& [at_ms, name] : all) {
-        bool is_old = at_ms + job_name_ms_max < now_ms;
-        if (!is_old && all.size() - out.size() < job_names_max) break;
-        out.push_back(std::move(name));
-    }
-    return out;
-}
-
-} // namespace
-
-result<std::optional<named_job>> find_named_job(const replica& at, const std::string& name) {
-    std::optional<named_job> out;
-    auto looked = at.read([&](const keyspace& state) {
-        const map_store* all = all_named_jobs(state);
-        const object* there =
-            all == nullptr ? nullptr : all->find({name, {type_kind::lww_register}});
-        if (there != nullptr && there->live()) out = read_named_job(*there);
-    });
-    if (!looked) return fail(looked.error());
-    return out;
-}
-
-result<commit> note_named_job(replica& at, const std::string& name, const named_job& what) {
-    if (name.empty() || name.size() > limits::field_bytes_max || !is_utf8(name))
-        return fail(errc::invalid_argument, "the name of a job must be text of 1 to " +
-                                                std::to_string(limits::field_bytes_max) + " bytes");
-    return at.transact([&](transaction&) -> result<void> {
-        core& open = at.engine().unlocked_core();
-        if (!open.common)
-            return fail(errc::invalid_argument,
-                        "jobs are noted in the common area, not in another one");
-        for (const std::string& old : outdated_jobs(open.state(), at.wall_ms())) {
-            if (old == name) continue;
-            auto done =
-                open.data.changes.write_reserved(jobs_key, {{names_field, old}, std::nullopt});
-            if (!done) return done;
-        }
-        return open.data.changes.write_reserved(
-            jobs_key, {{names_field, name}, value::of_bytes(encode_named_job(what))});
-    });
 }
 
 } // namespace weft

@@ -480,7 +480,7 @@ public:
     void change_primary(const primary_settings& how, std::function<void(result<void>)> done);
     void disable_primary(std::function<void(result<void>)> done);
     // Hands the role to the voter `to`, once the primary's jobs have ended and `to` has all changes. The jobs
-    // get `drain_ms`. unreachable: `to` is away, unfit or too far behind, and the role has stayed.
+    // get `drain_ms`. aborted: `to` is away, unfit or too far behind, and the role has stayed.
     void transfer_primary(std::string to, std::int64_t drain_ms,
                           std::function<void(result<void>)> done);
     template <class Rep, class Period>
@@ -517,18 +517,33 @@ public:
     // nothing more as the primary. Success proves nothing, because a newer primary may be unknown here. So a
     // guarded resource remembers the highest token that it has accepted.
     [[nodiscard]] result<void> check_fencing_token(std::uint64_t token) const;
-    // Runs `job` in a thread of its own whenever this replica is the primary. The job starts only when no
-    // such job of an earlier primary can still run. When the role ends, the job is asked to stop, and has
-    // primary_settings::stop_ms to return.
+    // Proves that this replica is still the primary of `token`, and that every later primary will have all
+    // that it has written in this term. Call it before you answer a client. It takes two round trips.
+    // After stale_token or timed_out, the writes stay, but a successor may have acted without them.
+    [[nodiscard]] result<void> confirm_primary(std::uint64_t token,
+                                               std::int64_t timeout_ms = 5'000);
+    // The same with a callback.
+    void confirm_primary(std::uint64_t token, std::int64_t timeout_ms,
+                         std::function<void(result<void>)> done);
+    // Runs `job` in a thread of its own whenever this replica is the primary. Unless it is `fenced`, it
+    // starts only when the jobs of earlier primaries have had their time to end. When the role ends, the job
+    // is asked to stop. If it has not returned after primary_settings::stop_ms, health::alive fails.
     //
     //   auto nightly = r.while_primary([&](std::uint64_t token, std::stop_token stop) {
     //       while (!stop.stop_requested()) pay_next(token);
     //   });
-    [[nodiscard]] result<primary_task> while_primary(primary_task::function job);
+    [[nodiscard]] result<primary_task> while_primary(primary_task::function job,
+                                                     job_options how = {});
     // The same with callbacks on the loop. The returned function ends the job. Call it once, from any thread:
     // when the job has stopped as it was asked to, or when it is to run no more. A slow callback of another
     // kind delays `stop`. If the role ends before `start` could be called, neither is called.
-    [[nodiscard]] std::function<void()> add_primary_job(primary_job what);
+    [[nodiscard]] std::function<void()> add_primary_job(primary_job what, job_options how = {});
+    // Call it at every member: the primary runs `job` once for this name, and all calls wait for its end.
+    //
+    //   aborted     it was interrupted, and `at_most_once` is set
+    //   timed_out   no primary has begun it within `wait_ms`; not_found if the cluster elects none
+    [[nodiscard]] result<once_outcome>
+    once(const std::string& name, const primary_task::function& job, const once_options& how = {});
 
     // add_peer links with another peer, as if its URL had been among replica_options::peers from the start,
     // and remove_peer ends that. A peer that is removed may still dial this replica; to keep it out:

@@ -37,7 +37,7 @@ bool area_links::awaits_first_offers(const std::string& peer) {
 }
 
 // Only the channels of this link count, so a slow or hung third member holds nothing up.
-bool area_links::has_caught_up(session_id id) const {
+bool area_links::have_channels_reached(session_id id, channel_stage stage) const {
     const area_offers::peer& peer = offers_.links().at(id);
     auto has_channel = [&](const std::string& name) { return channels_->has(id, name); };
     if (!peer.named_all || offers_.has_unopened(id, is_reopening) ||
@@ -47,15 +47,18 @@ bool area_links::has_caught_up(session_id id) const {
         const held_area::in_memory& open = *areas_.find(name)->open;
         if (!has_channel(name)) return true;
         return open.channels_to_come == 0 &&
-               (open.last.caught_up || has_session(*open.engine, peer.name, [](const session& s) {
-                    return s.caught_up || s.blocked;
+               (open.last.caught_up ||
+                has_session(*open.engine, peer.name, [stage](const session& s) {
+                    return stage == channel_stage::open || s.caught_up || s.blocked;
                 }));
     });
 }
 
 void area_links::tick_comparisons() {
     for (auto& [id, peer] : offers_.links()) {
-        if (!peer.full || peer.has_caught_up || !is_compared(id) || !has_caught_up(id)) continue;
+        if (!peer.full || peer.has_caught_up || !is_compared(id) ||
+            !have_channels_reached(id, channel_stage::caught_up))
+            continue;
         peer.has_caught_up = true;
         caught_up_at_ = areas_.now();
     }
@@ -80,7 +83,8 @@ std::optional<std::pair<instant, instant>> area_links::catching_up_after(instant
     return std::pair(since < known_since_ ? since : *first, goes_on ? areas_.now() : caught_up_at_);
 }
 
-// First every area that differs gets its channel and catches up. Then each channel is asked as a link is.
+// First every area that differs gets its channel. Then each channel is asked as a link is. Only the direction
+// that the caller waits for counts, because a peer with a full disk still gives.
 void area_links::when_peer(const std::string& peer, peer_wait what, instant until, area_answer done,
                            const std::function<void()>& unlinked) {
     if (unlinked && areas_.is_running() &&
@@ -108,7 +112,7 @@ void area_links::when_peer(const std::string& peer, peer_wait what, instant unti
     auto have_caught_up = [this, link_of, asked, unlinked, number = question.number] {
         const auto id = link_of();
         if (!id && unlinked) return true;
-        return id && has_caught_up(*id) &&
+        return id && have_channels_reached(*id, channel_stage::open) &&
                offers_.find(*id)->compared.is_done(id == asked ? number : 0);
     };
     auto ask_channels = [this, link_of, peer, what, until, unlinked,

@@ -25,6 +25,14 @@ bool is_brought(const std::string& area, area_offers& offers, const area_channel
     });
 }
 
+// On a full disk an area that is new here cannot be stored, so its channel would stay silent. A peer that
+// waits for this member's changes could not tell that there are none.
+bool cannot_begin(area_set& areas, held_area& area) {
+    return !area.open->durable && summary_now(areas, area).hash == 0 &&
+           (areas.is_disk_full() ||
+            areas.member().with_core([](core& c) { return c.data.durability.disk_full(); }));
+}
+
 } // namespace
 
 area_channels::listener area_links::channel_listener() {
@@ -474,7 +482,8 @@ void area_links::on_asked(session_id from, const area_standing& theirs) {
 // lack it.
 void area_links::open_channel(session_id over, held_area& area) {
     held_area::in_memory& open = *area.open;
-    if (open.closing || (ties_of(*open.engine).releasing && !offers_.find(over)->full)) {
+    if (open.closing || cannot_begin(areas_, area) ||
+        (ties_of(*open.engine).releasing && !offers_.find(over)->full)) {
         offers_.caught_up(over, area.name);
         return offers_.want_again(over, area.name, areas_.now());
     }

@@ -112,7 +112,8 @@ private:
     void open_channel(session_id over, held_area& area);
     void send_parts(session_id to, std::uint64_t number);
     [[nodiscard]] bool is_linked(held_area& area);
-    [[nodiscard]] bool has_caught_up(session_id id) const;
+    enum class channel_stage : std::uint8_t { open, caught_up };
+    [[nodiscard]] bool have_channels_reached(session_id id, channel_stage stage) const;
     void tick_comparisons();
     void note_full_link();
 

@@ -18,10 +18,12 @@ std::string advice_about_unconfirmed(std::vector<std::string> members) {
 
 } // namespace
 
-void acknowledgements::wait(dot last, std::size_t members, instant deadline, callback done) {
-    waiting_[members].emplace(last, waiter{deadline, std::move(done)});
+void acknowledgements::wait(dot last, std::size_t members, instant deadline, callback done,
+                            std::vector<std::string> among) {
+    quorum of{members, std::move(among)};
+    waiting_[of].emplace(last, waiter{deadline, std::move(done)});
     ++size_;
-    if (deadline != instant::never()) deadlines_.emplace(deadline, std::pair(members, last));
+    if (deadline != instant::never()) deadlines_.emplace(deadline, std::pair(std::move(of), last));
 }
 
 std::vector<acknowledgements::due> acknowledgements::collect(const version_vector& own_durable,
@@ -36,11 +38,12 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
         if (count != majority) return std::to_string(count) + " members yet";
         return std::string("a majority, because the list of members is not here yet");
     };
-    for (auto& [members, queue] : waiting_) {
+    for (auto& [of, queue] : waiting_) {
         for (auto at = queue.begin(); at != queue.end();) {
-            if (own_durable.covers(at->first) && seen.members_with(at->first) >= needed(members)) {
+            if (own_durable.covers(at->first) &&
+                seen.members_with(at->first, of.among) >= needed(of.members)) {
                 out.push_back({std::move(at->second.done), {}});
-                forget_deadline(at->second.deadline, {members, at->first});
+                forget_deadline(at->second.deadline, {of, at->first});
                 at = queue.erase(at);
             } else {
                 // No later change of that replica is durable either: on to the next replica's.
@@ -50,11 +53,12 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
     }
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
         auto [deadline, what] = *deadlines_.begin();
-        auto [members, last] = what;
+        const auto& [of, last] = what;
+        const std::size_t members = of.members;
         deadlines_.erase(deadlines_.begin());
         const std::string advice =
             members > 1 ? advice_about_unconfirmed(seen.members_without(last)) : "";
-        auto [at, end] = waiting_[members].equal_range(last);
+        auto [at, end] = waiting_[of].equal_range(last);
         while (at != end) {
             if (at->second.deadline != deadline) {
                 ++at;
@@ -65,14 +69,14 @@ std::vector<acknowledgements::due> acknowledgements::collect(const version_vecto
                  fail(errc::timed_out, "change " + to_string(last) +
                                            " is not known to be durable at " + where(members) +
                                            "; outcome unknown, not rolled back" + advice)});
-            at = waiting_[members].erase(at);
+            at = waiting_[of].erase(at);
         }
     }
     size_ -= out.size();
     return out;
 }
 
-void acknowledgements::forget_deadline(instant when, std::pair<std::size_t, dot> whose) {
+void acknowledgements::forget_deadline(instant when, const std::pair<quorum, dot>& whose) {
     auto [at, end] = deadlines_.equal_range(when);
     at = std::find_if(at, end, [&](const auto& e) { return e.second == whose; });
     if (at != end) deadlines_.erase(at);
@@ -83,10 +87,10 @@ acknowledgements::redirect(const std::function<result<dot>(dot)>& to) {
     std::vector<due> out;
     deadlines_.clear();
     size_ = 0;
-    for (auto& [members, queue] : std::exchange(waiting_, {})) {
+    for (auto& [of, queue] : std::exchange(waiting_, {})) {
         for (auto& [last, w] : queue) {
             if (auto instead = to(last)) {
-                wait(*instead, members, w.deadline, std::move(w.done));
+                wait(*instead, of.members, w.deadline, std::move(w.done), of.among);
             } else {
                 out.push_back({std::move(w.done), fail(instead.error())});
             }
@@ -97,7 +101,7 @@ acknowledgements::redirect(const std::function<result<dot>(dot)>& to) {
 
 std::vector<acknowledgements::due> acknowledgements::cancel(const error& why) {
     std::vector<due> out;
-    for (auto& [members, queue] : waiting_) {
+    for (auto& [of, queue] : waiting_) {
         for (auto& [last, w] : queue) out.push_back({std::move(w.done), fail(why)});
     }
     waiting_.clear();
@@ -107,7 +111,7 @@ std::vector<acknowledgements::due> acknowledgements::cancel(const error& why) {
 }
 
 bool acknowledgements::for_others() const {
-    return std::any_of(waiting_.upper_bound(1), waiting_.end(),
+    return std::any_of(waiting_.lower_bound({2}), waiting_.end(),
                        [](const auto& queue) { return !queue.second.empty(); });
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <string>
 #include <vector>
 
 namespace weft {
@@ -23,7 +24,9 @@ public:
     static constexpr std::size_t majority = SIZE_MAX;
     // Waits until `members` members have `last`, the last dot of a change, on their disks. This replica must
     // be one of them. So every level except `memory` also means that the change survives here.
-    void wait(dot last, std::size_t members, instant deadline, callback done);
+    // Unless `among` is empty, only those members count.
+    void wait(dot last, std::size_t members, instant deadline, callback done,
+              std::vector<std::string> among = {});
 
     // Says whether all members are known. Until they are, the size of a majority is unknown, and callers that
     // asked for a majority wait.
@@ -44,14 +47,20 @@ public:
     [[nodiscard]] std::size_t size() const { return size_; }
 
 private:
-    void forget_deadline(instant when, std::pair<std::size_t, dot> whose);
+    struct quorum {
+        std::size_t members = 0;
+        std::vector<std::string> among = {};
+
+        auto operator<=>(const quorum&) const = default;
+    };
+    void forget_deadline(instant when, const std::pair<quorum, dot>& whose);
 
     struct waiter {
         instant deadline;
         callback done;
     };
-    std::map<std::size_t, std::multimap<dot, waiter>> waiting_; // by number of members
-    std::multimap<instant, std::pair<std::size_t, dot>> deadlines_;
+    std::map<quorum, std::multimap<dot, waiter>> waiting_;
+    std::multimap<instant, std::pair<quorum, dot>> deadlines_;
     std::size_t size_ = 0;
     bool all_known_ = true;
 };

@@ -166,6 +166,21 @@ void durability::wait(const open_change::made& change, ack_level level, bool kno
     waiting_.wait(last, members, deadline, std::move(done));
 }
 
+bool durability::is_at_most_of(std::vector<std::string> members, dot last) const {
+    std::ranges::replace(members, options_.name, self_member);
+    return last.counter == 0 ||
+           (durable_.covers(last) && 2 * of_members_.members_with(last, members) > members.size());
+}
+
+void durability::wait_for_most_of(std::vector<std::string> members, dot last, instant deadline,
+                                  acknowledgements::callback done) {
+    std::ranges::replace(members, options_.name, self_member);
+    const std::size_t most = members.size() / 2 + 1;
+    sync_asked_ = true;
+    step_.again();
+    waiting_.wait(last, most, deadline, std::move(done), std::move(members));
+}
+
 void durability::answer_callers(bool knows_members) {
     waiting_.knows_members(knows_members);
     for (auto& over : waiting_.collect(durable_, of_members_, step_.now)) {

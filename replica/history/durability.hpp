@@ -98,6 +98,11 @@ public:
     // Calls back, through an effect, when the change is acknowledged at that level.
     void wait(const open_change::made& change, ack_level level, bool knows_members,
               instant deadline, acknowledgements::callback done);
+    // Whether a majority of these members has the own change that ends with `last` on their disks.
+    [[nodiscard]] bool is_at_most_of(std::vector<std::string> members, dot last) const;
+    // Calls back, through an effect, once that is so.
+    void wait_for_most_of(std::vector<std::string> members, dot last, instant deadline,
+                          acknowledgements::callback done);
     // Answers the callers whose wait is over.
     void answer_callers(bool knows_members);
     [[nodiscard]] bool has_callers() const { return waiting_.size() > 0; }

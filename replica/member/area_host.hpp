@@ -46,6 +46,7 @@ public:
     [[nodiscard]] result<void> check_grant_to_write() const override;
     [[nodiscard]] std::uint64_t confirmed_bytes_max() const override;
     void on_unreadable() override;
+    void hand_over(std::function<void()> then) override { then(); }
     void resign(bool /*cleanly*/) override {}
     [[nodiscard]] bool before_close() override;
     void after_close(result<void>& outcome) override { all->after_close(*engine_, outcome); }

@@ -1,10 +1,6 @@
 #include "replica/member/elector.hpp"
 
-#include "replica/areas/area_set.hpp"
-#include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
-#include "replica/detours/areas_wait.hpp"
-#include "replica/member/local_member.hpp"
 #include "replica/primary/election_core.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/storage/log.hpp"
@@ -52,7 +48,8 @@ cluster_view view_of_cluster(core& c, instant now) {
 elector::elector(driver& of, std::unique_ptr<vote_store> votes, hard_state on_disk)
     : of_(of), votes_(std::move(votes)),
       election_(std::make_unique<election_core>(of.options(), of.environment().random.draw(),
-                                                std::move(on_disk), of.now())) {}
+                                                std::move(on_disk), of.now())),
+      jobs_(of.environment().time, of.environment().events) {}
 
 elector::~elector() = default;
 
@@ -62,6 +59,12 @@ void elector::start() {
     timer_ = of_.run().make_timer([weak = weak_from_this()] {
         if (auto self = weak.lock(); self && self->is_running()) self->happened(election_due{});
     });
+    jobs_timer_ = of_.run().make_timer([weak = weak_from_this()] {
+        auto self = weak.lock();
+        if (!self || !self->is_running()) return;
+        self->jobs_.tick();
+        self->jobs_changed();
+    });
     happened(election_started{});
     refresh_cluster();
 }
@@ -69,6 +72,7 @@ void elector::start() {
 void elector::stop(bool cleanly) {
     if (election_->stopped()) return;
     timer_.reset();
+    jobs_timer_.reset();
     happened(election_stopped{cleanly});
 }
 
@@ -95,13 +99,37 @@ void elector::request(primary_request what, std::int64_t timeout_ms, answer done
     happened(request_called{std::move(what), timeout_ms, std::move(done)});
 }
 
-void elector::leave(answer done) { happened(leave_called{std::move(done)}); }
+void elector::leave(answer done, bool closes) { happened(leave_called{std::move(done), closes}); }
+
+void elector::confirm(std::uint64_t fencing_token, std::int64_t timeout_ms, answer done) {
+    happened(confirm_called{fencing_token, timeout_ms, std::move(done)});
+}
+
+void elector::on_area_closes(driver& area) {
+    const primary_status status = now();
+    std::vector<std::string> voters;
+    for (const voter_status& one : status.voters) {
+        if (status.here) voters.push_back(one.name);
+    }
+    waits_.on_area_closes(area, voters);
+}
 
 void elector::note(std::string text, bool in_progress, answer done) {
     happened(note_called{std::move(text), in_progress, std::move(done)});
 }
 
-void elector::jobs_changed() { happened(jobs_updated{}); }
+void elector::jobs_changed() {
+    happened(jobs_updated{});
+    follow_jobs();
+}
+
+void elector::follow_jobs() {
+    published_.publish_jobs(jobs_.status());
+    if (!is_running()) return;
+    const instant next = jobs_.deadline();
+    next == instant::never() ? jobs_timer_->cancel() : jobs_timer_->set(next);
+    note_fitness(judge::jobs, jobs_.verdict());
+}
 
 void elector::note_fitness(judge by, own_fitness verdict) {
     if (!is_running() || std::exchange(verdicts_[by], verdict) == verdict) return;
@@ -120,7 +148,7 @@ election_readings elector::take_readings() const {
                           .wall_ms = of_.wall_ms(),
                           .busy_us = of_.pacer().busy_us(),
                           .jobs_running = jobs_.running(),
-                          .jobs_allowed = jobs_.allowed()};
+                          .jobs = jobs_.allowed()};
     if (!is_running()) return out; // the log may be closed
     out.log_end = of_.log().end();
     out.durable_end = of_.log().durable_end();
@@ -142,9 +170,15 @@ void elector::perform(store_votes& what) {
     });
 }
 
-void elector::perform(allow_jobs& what) { jobs_.allow(what.fencing_token); }
+void elector::perform(allow_jobs& what) {
+    jobs_.allow(what.fencing_token, what.which);
+    follow_jobs();
+}
 
-void elector::perform(forbid_jobs& what) { jobs_.forbid(what.within_ms); }
+void elector::perform(forbid_jobs& what) {
+    jobs_.forbid(what.within_ms);
+    follow_jobs();
+}
 
 void elector::perform(renew_jobs& what) { jobs_.renew(what.lease_end.ms_since(of_.now())); }
 
@@ -179,50 +213,21 @@ void elector::perform(poll_links&) {
     }));
 }
 
-// No area may open inside of a step, so the wait begins and ends in tasks of their own.
-void elector::perform(await_member& what) {
+template <class Wait>
+void elector::begin_wait(const Wait& what) {
     of_.run().post([weak = weak_from_this(), what] {
-        if (auto self = weak.lock(); self && self->is_running()) self->begin_wait(what);
+        const auto self = weak.lock();
+        if (!self || !self->is_running()) return;
+        self->waits_.wait(what, [weak, number = what.number](const result<void>& outcome) {
+            if (auto still = weak.lock(); still && still->is_running())
+                still->happened(member_awaited{number, outcome});
+        });
     });
 }
 
-// The wait for the common area brings the news of a member's first named area. Once there are some, both
-// waits run together, which saves a round trip.
-void elector::begin_wait(const await_member& what) {
-    struct wait {
-        member_awaited answer;
-        int parts = 2;
-    };
-    auto in_task = [weak = weak_from_this(), &run = of_.run()](auto then) {
-        return [weak, &run, then](const result<void>& outcome) {
-            run.post([weak, then, outcome] {
-                if (auto self = weak.lock(); self && self->is_running()) then(*self, outcome);
-            });
-        };
-    };
-    auto end_part = [both = std::make_shared<wait>(wait{{what.number, {}}})](
-                        elector& self, const result<void>& outcome) {
-        if (!outcome) both->answer.outcome = outcome;
-        if (--both->parts == 0) self.happened(both->answer);
-    };
-    auto wait_in_areas = [what, done = in_task(end_part)](elector& self) {
-        local_member& member = local_member_of(self.of_);
-        when_peer_in_areas(member.areas(), member.detours(), what.name, what.what, what.until,
-                           done);
-    };
-    const bool has_areas = local_member_of(of_).areas().in_use();
-    if (has_areas) wait_in_areas(*this);
-    auto after_common = in_task([=](elector& self, const result<void>& outcome) {
-        end_part(self, outcome);
-        if (!has_areas) wait_in_areas(self);
-    });
-    const auto asked = of_.with_open_core([&](core& c) -> result<void> {
-        c.wait_for_peer({c.links.peers.named(what.name), what.name}, what.what, of_.now(),
-                        what.until, after_common);
-        return {};
-    });
-    if (!asked) after_common(asked);
-}
+void elector::perform(await_member& what) { begin_wait(what); }
+
+void elector::perform(await_voters& what) { begin_wait(what); }
 
 void elector::perform(poll_operation&) {
     happened(operation_polled{

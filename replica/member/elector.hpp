@@ -1,5 +1,7 @@
 #pragma once
+#include "replica/member/election_waits.hpp"
 #include "replica/primary/election_events.hpp"
+#include "replica/primary/job_runners.hpp"
 #include "replica/primary/primary_jobs.hpp"
 #include "replica/primary/published_primary.hpp"
 #include "replica/state/primary_copy.hpp"
@@ -41,20 +43,25 @@ public:
     void enable(const primary_settings& how, bool again, answer done);
     // Sends a request to the primary, whichever member that is, and answers when it was done.
     void request(primary_request what, std::int64_t timeout_ms, answer done);
-    // As replica::leave_primary.
-    void leave(answer done);
+    // As replica::leave_primary. With `closes`, no job starts any more.
+    void leave(answer done, bool closes = false);
+    // As replica::confirm_primary.
+    void confirm(std::uint64_t fencing_token, std::int64_t timeout_ms, answer done);
+    void on_area_opened(driver& area) { waits_.on_area_opened(area); }
+    void on_area_closes(driver& area);
     // As replica::note_runbook.
     void note(std::string text, bool in_progress, answer done);
 
     // Who judges this member's fitness. The worst verdict counts.
-    enum class judge : std::uint8_t { disk, health, application };
+    enum class judge : std::uint8_t { disk, health, jobs, application };
     void note_fitness(judge by, own_fitness verdict);
 
     [[nodiscard]] primary_jobs& jobs() { return jobs_; }
     // Called before and after a job is added or ends, so that the jobs learn whether they may run.
     void jobs_changed();
 
-    // These two may be called from any thread.
+    // These three may be called from any thread.
+    [[nodiscard]] job_runners& runners() { return runners_; }
     [[nodiscard]] primary_status now() const;
     [[nodiscard]] subscription_table<primary_callback>& subscribers() {
         return published_.subscribers();
@@ -64,7 +71,9 @@ private:
     // Steps the election with the event, and performs the effects.
     void happened(decltype(election_event::what) what);
     [[nodiscard]] election_readings take_readings() const;
-    void begin_wait(const await_member& what);
+    template <class Wait>
+    void begin_wait(const Wait& what);
+    void follow_jobs();
     [[nodiscard]] bool is_running() const { return timer_ != nullptr; }
 
     void perform(log_event& what);
@@ -72,6 +81,7 @@ private:
     void perform(store_votes& what);
     void perform(write_request& what);
     void perform(await_member& what);
+    void perform(await_voters& what);
     void perform(allow_jobs& what);
     void perform(forbid_jobs& what);
     void perform(renew_jobs& what);
@@ -93,6 +103,9 @@ private:
     std::unique_ptr<election_core> election_;
     std::unique_ptr<timer> timer_; // from the start until the stop
     primary_jobs jobs_;
+    std::unique_ptr<timer> jobs_timer_;
+    job_runners runners_;
+    election_waits waits_{of_};
     published_primary published_;
     std::map<judge, own_fitness> verdicts_;
 };

@@ -114,6 +114,7 @@ void local_member::stop() {
 // ---- areas
 
 void local_member::on_opened(driver& engine) {
+    if (!engine.is_common()) election().on_area_opened(engine);
     if (door_) read_backlogs(engine);
 }
 
@@ -126,6 +127,7 @@ void local_member::configure(core& locked) {
 }
 
 void local_member::complete_summary(driver& engine, area_summary& summary) {
+    if (!areas_.finishing()) election().on_area_closes(engine);
     summary.pending = pending_->pending_at_close(engine);
     summary.attachments = attachments_->totals_of(engine);
     if (areas_.finishing() && attachments_->is_erasing(engine.area()))

@@ -99,6 +99,21 @@ void member_host::on_effect(effect& what) {
     area_host::on_effect(what);
 }
 
+// The jobs may still write while they end. The end of the election answers all who wait for the handover.
+void member_host::hand_over(std::function<void()> then) {
+    elector& election = member_.election();
+    const primary_status status = election.now();
+    if (!status.enabled || engine().options().close_ms_max == 0) return then();
+    if (!handover_limit_) {
+        handover_limit_ = engine().run().make_timer([this] { resign(true); });
+        handover_limit_->set(engine().now().after_ms(
+            status.settings.stop_ms + static_cast<std::int64_t>(engine().options().close_ms_max)));
+    }
+    election.leave(
+        [&run = engine().run(), then = std::move(then)](const result<void>&) { run.post(then); },
+        true);
+}
+
 void member_host::resign(bool cleanly) { member_.election().stop(cleanly); }
 
 bool member_host::before_close() {
@@ -109,6 +124,7 @@ bool member_host::before_close() {
 }
 
 void member_host::stop() {
+    handover_limit_.reset();
     member_.contacts().stop();
     member_.network().stop();
     area_host::stop();

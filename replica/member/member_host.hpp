@@ -27,6 +27,7 @@ public:
     void after_effects() override;
     void on_effect(effect& what) override;
     [[nodiscard]] result<void> before_runs() override { return all->joints().before_common_runs(); }
+    void hand_over(std::function<void()> then) override;
     void resign(bool cleanly) override;
     [[nodiscard]] bool before_close() override;
     void stop() override;
@@ -40,6 +41,7 @@ private:
     hard_state voted_;                  // the same
     std::uint64_t polled_news_ = 0;     // membership::news when the elector polled last
     bool took_changes_ = true;
+    std::unique_ptr<timer> handover_limit_;
 };
 
 } // namespace weft

@@ -15,7 +15,7 @@ struct election_context {
     election_readings readings = {};
     std::vector<election_effect> effects = {};
     own_fitness fitness = {};
-    std::uint64_t waits = 0; // counts await_member
+    std::uint64_t waits = 0; // counts await_member and await_voters
 
     // The name of this member.
     [[nodiscard]] const std::string& self() const { return options.name; }

@@ -30,6 +30,7 @@ void election_core::on(election_stopped& what) {
         jobs_.forbid(record_.newest().settings.stop_ms);
     }
     callers_.close_requests();
+    proofs_.close();
     bootstrap_.stop();
     callers_.close_note();
 }
@@ -74,7 +75,9 @@ void election_core::on(member_awaited& what) {
     if (stopped_) return;
     catch_up_.on_answer(what);
     handover_.on_answer(what);
-    leader_.review_soon();
+    leader_.on_answer(what);
+    proofs_.on_answer(what);
+    if (catch_up_.is_pending() || handover_.is_under_way()) leader_.review_soon();
     begin_round();
 }
 
@@ -97,9 +100,17 @@ void election_core::on(request_called& what) {
 }
 
 void election_core::on(leave_called& what) {
-    if (stopped_ || !leader_.step_down()) return context_.reply(std::move(what.callback), {});
+    closes_ = closes_ || what.closes;
+    if (stopped_ || !leader_.step_down(what.closes))
+        return context_.reply(std::move(what.callback), {});
     callers_.wait_for_handover(std::move(what.callback));
     begin_round();
+}
+
+void election_core::on(confirm_called& what) {
+    if (stopped_) return context_.reply_closed(std::move(what.callback));
+    proofs_.begin(what, serves());
+    set_timer();
 }
 
 void election_core::on(note_called& what) {
@@ -176,12 +187,13 @@ election_core::stage election_core::perform(stage current) {
             record_.copy_if_due();
             return stage::allow;
         case stage::allow:
-            jobs_.allow_or_forbid(handover_.stops_work() || catch_up_.is_pending());
+            jobs_.allow_or_forbid(closes_ || handover_.stops_work() || catch_up_.is_pending());
             return stage::renew;
         case stage::renew: jobs_.renew_if_due(handover_.stops_work()); return stage::publish;
         case stage::publish: reporter_.publish_if_changed(); return stage::reply;
         case stage::reply:
             callers_.answer_due(handover_.stops_work(), catch_up_.is_pending());
+            proofs_.answer_due(serves());
             return stage::sleep;
         case stage::sleep: set_timer(); break;
     }
@@ -229,7 +241,8 @@ bool election_core::is_passive() const {
 
 void election_core::set_timer() {
     instant next = std::min({votes_.retry_at(), is_passive() ? instant::never() : raft_.deadline(),
-                             leader_.deadline(), callers_.deadline(), bootstrap_.deadline()});
+                             leader_.deadline(), callers_.deadline(), proofs_.deadline(),
+                             bootstrap_.deadline()});
     context_.add(set_election_timer{std::max(next, instant{context_.now().ns + 1})});
 }
 

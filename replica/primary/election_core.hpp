@@ -8,6 +8,7 @@
 #include "replica/primary/leadership.hpp"
 #include "replica/primary/primary_callers.hpp"
 #include "replica/primary/primary_reporter.hpp"
+#include "replica/primary/token_proofs.hpp"
 #include "replica/primary/vote_writer.hpp"
 #include "replica/primary/voter_links.hpp"
 
@@ -67,6 +68,7 @@ private:
     void on(enable_called& what);
     void on(request_called& what);
     void on(leave_called& what);
+    void on(confirm_called& what);
     void on(note_called& what);
     void on(election_resumed& what);
     void on(number_drawn& what);
@@ -85,6 +87,7 @@ private:
     void pass_output_on();
     void refresh_record();
     [[nodiscard]] bool is_passive() const;
+    [[nodiscard]] bool serves() const { return record_.is_primary() && !catch_up_.is_pending(); }
     void set_timer();
 
     election_context context_;
@@ -99,10 +102,12 @@ private:
     handover handover_{context_, raft_, record_, jobs_};
     leadership leader_{context_, cluster_, raft_, record_, links_, jobs_, catch_up_, handover_};
     primary_callers callers_{context_, cluster_, raft_, record_};
+    token_proofs proofs_{context_, raft_};
     primary_reporter reporter_{context_, cluster_, raft_, record_, catch_up_};
 
     stage next_stage_ = stage::idle;
     raft::output output_; // taken from the voter; it waits for operation_polled
+    bool closes_ = false; // no job starts any more
     bool stopped_ = false;
 };
 

@@ -28,6 +28,9 @@ struct pending_request {
     std::uint64_t failed_before = 0; // primary_record::failed when it was made
 };
 
+// Which jobs of the primary may run. Each value includes those before it.
+enum class jobs_allowed : std::uint8_t { none, fenced, all };
+
 // ---- events
 
 struct election_started {};
@@ -52,7 +55,7 @@ struct votes_stored {
 };
 // A job is about to be added, or was added or removed, or has ended.
 struct jobs_updated {};
-// The wait of await_member has ended.
+// The wait of await_member or await_voters has ended.
 struct member_awaited {
     std::uint64_t number = 0;
     result<void> outcome;
@@ -65,7 +68,7 @@ struct own_fitness {
     bool operator==(const own_fitness&) const = default;
 };
 
-// These four are the calls of the same names in replica/member/elector.hpp.
+// These five are the calls of the same names in replica/member/elector.hpp.
 struct enable_called {
     primary_settings settings;
     bool again = false;
@@ -78,6 +81,12 @@ struct request_called {
     election_callback callback;
 };
 struct leave_called {
+    election_callback callback;
+    bool closes = false; // the replica is about to close
+};
+struct confirm_called {
+    std::uint64_t fencing_token = 0;
+    std::int64_t timeout_ms = 0;
     election_callback callback;
 };
 struct note_called {
@@ -124,15 +133,15 @@ struct election_readings {
     log_index log_end{};
     log_index durable_end{};
     std::size_t jobs_running = 0;
-    bool jobs_allowed = false;
+    jobs_allowed jobs = jobs_allowed::none;
 };
 
 struct election_event {
     election_readings readings;
     std::variant<election_started, election_stopped, election_due, cluster_changed, raft_received,
                  votes_stored, jobs_updated, member_awaited, own_fitness, enable_called,
-                 request_called, leave_called, note_called, election_resumed, number_drawn,
-                 links_polled, operation_polled, registration_polled, consent_written,
+                 request_called, leave_called, confirm_called, note_called, election_resumed,
+                 number_drawn, links_polled, operation_polled, registration_polled, consent_written,
                  record_copied, request_submitted>
         what;
 };
@@ -160,9 +169,17 @@ struct await_member {
     peer_wait what{};
     instant until;
 };
+// Waits until a majority of these voters has this member's changes on disk, in all areas. member_awaited
+// comes later.
+struct await_voters {
+    std::uint64_t number = 0;
+    std::vector<std::string> names;
+    instant until;
+};
 // These three are the calls of primary_jobs.
 struct allow_jobs {
     std::uint64_t fencing_token = 0;
+    jobs_allowed which = jobs_allowed::all;
 };
 struct forbid_jobs {
     std::int64_t within_ms = 0;
@@ -217,8 +234,8 @@ struct submit_request {
 };
 
 using election_effect =
-    std::variant<log_event, send_raft, store_votes, write_request, await_member, allow_jobs,
-                 forbid_jobs, renew_jobs, publish_lease, publish_primary, answer_caller,
+    std::variant<log_event, send_raft, store_votes, write_request, await_member, await_voters,
+                 allow_jobs, forbid_jobs, renew_jobs, publish_lease, publish_primary, answer_caller,
                  set_election_timer, resume_election, draw_number, poll_links, poll_operation,
                  poll_registration, write_consent, copy_record, submit_request>;
 

@@ -26,7 +26,8 @@ void handover::begin(std::string to, std::string why, cause because, std::int64_
 }
 
 void handover::stop_work() {
-    context_.log(severity::info, "primary.hands_over", "to '" + now_->to + "': " + now_->why);
+    if (!now_->to.empty())
+        context_.log(severity::info, "primary.hands_over", "to '" + now_->to + "': " + now_->why);
     enter(phase::draining, now_->drain_ms);
     jobs_.forbid(std::max(now_->drain_ms, record_.newest().settings.stop_ms));
 }
@@ -42,6 +43,7 @@ void handover::on_answer(const member_awaited& answer) {
 
 void handover::advance(primary_record& next, const std::vector<successor>& others) {
     if (!now_) return;
+    if (now_->to.empty()) return release(next);
     const auto heir = std::ranges::find(others, now_->to, &successor::member);
     if (heir == others.end()) return give_up(next, "it does not vote");
     if (now_->reached == phase::checking) return check_heir(next, *heir);
@@ -65,8 +67,7 @@ void handover::advance(primary_record& next, const std::vector<successor>& other
             }
             next.next = now_->to;
             next.why = now_->why;
-            // What ran on an earlier primary may not have ended yet.
-            next.released = drained && context_.now() >= jobs_.starts_at();
+            next.released = has_released();
             return enter(phase::naming, 0);
         case phase::naming:
             enter(phase::electing,
@@ -76,6 +77,18 @@ void handover::advance(primary_record& next, const std::vector<successor>& other
             if (is_late) return give_up(next, "it was not elected");
             return raft_.hand_over(heir->id, context_.now());
     }
+}
+
+// What ran on an earlier primary may not have ended yet.
+bool handover::has_released() const {
+    return context_.readings.jobs_running == 0 && context_.now() >= jobs_.starts_at();
+}
+
+// A review comes only once the last record is committed.
+void handover::release(primary_record& next) {
+    if (context_.readings.jobs_running > 0 && context_.now() < now_->until) return;
+    if (next.released || !has_released()) return now_.reset();
+    next.released = true;
 }
 
 void handover::check_heir(primary_record& next, const successor& heir) {

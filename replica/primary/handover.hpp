@@ -25,7 +25,8 @@ public:
         preference, // the heir is better suited
         need,       // this member cannot go on, so a slow heir gets the role, too
     };
-    // Replaces a handover that is under way. The jobs get `drain_ms` to end.
+    // Replaces a handover that is under way. The jobs get `drain_ms` to end. If `to` is empty, the voters
+    // only learn that the jobs have ended, so that those of the next primary need not wait.
     void begin(std::string to, std::string why, cause because, std::int64_t drain_ms);
     // Leaves out the check of the heir.
     void stop_work();
@@ -63,6 +64,8 @@ private:
     };
 
     void enter(phase next, std::int64_t ms_max);
+    [[nodiscard]] bool has_released() const;
+    void release(primary_record& next);
     void check_heir(primary_record& next, const successor& heir);
     void give_up(primary_record& next, const std::string& why);
 

@@ -17,15 +17,17 @@ void job_lease::begin_term(const primary_record& last) {
 void job_lease::allow_or_forbid(bool must_wait) {
     const primary_record& newest = record_.newest();
     if (!holds_role()) return forbid(newest.settings.stop_ms);
-    if (must_wait || context_.readings.jobs_allowed) return;
-    if (context_.now() < starts_at_ || newest.released || !raft_.committed()) return;
-    context_.add(allow_jobs{newest.token});
+    if (must_wait || newest.released || !raft_.committed()) return;
+    const jobs_allowed which =
+        context_.now() < starts_at_ ? jobs_allowed::fenced : jobs_allowed::all;
+    if (context_.readings.jobs >= which) return;
+    context_.add(allow_jobs{newest.token, which});
     renew_soon();
 }
 
 void job_lease::renew_if_due(bool handing_over) {
     const election_readings& read = context_.readings;
-    if (!holds_role() || !(handing_over || read.jobs_allowed)) return;
+    if (!holds_role() || !(handing_over || read.jobs != jobs_allowed::none)) return;
     std::int64_t every_ms = record_.newest().settings.times.silence_ms / 4;
     if (read.jobs_running == 0 || read.now < renewed_at_.after_ms(every_ms)) return;
     renewed_at_ = read.now;
@@ -33,7 +35,7 @@ void job_lease::renew_if_due(bool handing_over) {
 }
 
 void job_lease::forbid(std::int64_t within_ms) {
-    if (context_.readings.jobs_allowed) context_.add(forbid_jobs{within_ms});
+    if (context_.readings.jobs != jobs_allowed::none) context_.add(forbid_jobs{within_ms});
 }
 
 } // namespace weft

@@ -8,7 +8,8 @@
 namespace weft {
 
 // Owns the times of the jobs that run only on the primary. Decides when they may start, when their lease is
-// renewed, and when they must stop. They start only once no job of an earlier primary can still run.
+// renewed, and when they must stop. Unless they are fenced, they start only once no job of an earlier primary
+// can still run.
 class job_lease {
 public:
     job_lease(election_context& context, const raft& own_voter, const known_record& record)

@@ -45,6 +45,7 @@ void leadership::take_role(primary_record& next, const new_leader& who) {
 void leadership::end_term() {
     handover_.end();
     catch_up_.end();
+    newcomer_ = {};
     review_at_ = instant::never();
     jobs_.end_term();
 }
@@ -91,14 +92,39 @@ bool leadership::review(const std::optional<note_called>& note) {
         review_at_ = now.after_ms(quick_review_ms);
     raft_.name_successors(order_of(next, others));
     if (!raft_.may_propose()) return false; // the heir was asked
-    // The changes are awaited from a majority of the voters that have elected.
-    auto voters = catch_up_.is_pending()
-                      ? std::nullopt
-                      : next_voters(mine.newest.voters, mine.self, next.wanted, links_.available());
+    auto voters = change_voters(next);
     if (next == record_.newest() && !voters) return false;
     review_at_ = now; // review again once this record is committed
     raft_.propose(encode_record(next), voters ? *voters : mine.newest.voters, now);
     return true;
+}
+
+// What a majority has confirmed must be at a voter of each later majority. So voters do not change while this
+// member catches up, and a new one must have all changes first.
+std::optional<std::vector<voter>> leadership::change_voters(const primary_record& next) {
+    constexpr std::int64_t newcomer_ms_max = 60'000;
+    const hard_state& mine = raft_.state();
+    if (catch_up_.is_pending()) return std::nullopt;
+    auto out = next_voters(mine.newest.voters, mine.self, next.wanted, links_.available());
+    for (const voter& one : out.value_or(std::vector<voter>())) {
+        if (mine.newest.has(one.id)) continue;
+        if (newcomer_.id != one.id)
+            newcomer_ = {one.id,
+                         context_.await(one.member, peer_wait::until_it_has_all, newcomer_ms_max)};
+        if (!newcomer_.has_all) return std::nullopt;
+    }
+    newcomer_ = {};
+    return out;
+}
+
+void leadership::on_answer(const member_awaited& answer) {
+    if (answer.number != newcomer_.wait) return;
+    if (!answer.outcome) {
+        newcomer_ = {};
+        return;
+    }
+    newcomer_.has_all = true;
+    review_soon();
 }
 
 void leadership::measure_load() {
@@ -243,7 +269,7 @@ void leadership::consider_handover(const primary_record& next,
     }
 }
 
-bool leadership::step_down() {
+bool leadership::step_down(bool closes) {
     if (!record_.is_primary()) return false;
     if (handover_.stops_work()) {
         handover_.insist();
@@ -251,9 +277,11 @@ bool leadership::step_down() {
     }
     const std::vector<successor> others = successors();
     const successor* heir = next_in_line(record_.newest(), others);
-    if (heir == nullptr) return false;
-    handover_.begin(heir->member, "'" + context_.self() + "' stops", handover::cause::need,
-                    record_.newest().settings.stop_ms);
+    const auto heard =
+        static_cast<std::size_t>(std::ranges::count(others, true, &successor::is_heard));
+    if (heard + 1 < raft_.state().newest.majority() || (heir == nullptr && !closes)) return false;
+    handover_.begin(heir != nullptr ? heir->member : "", "'" + context_.self() + "' stops",
+                    handover::cause::need, record_.newest().settings.stop_ms);
     handover_.stop_work();
     review_soon();
     return true;

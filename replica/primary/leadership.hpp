@@ -38,9 +38,11 @@ public:
     // is the runbook's progress that a caller wants recorded, if any.
     [[nodiscard]] bool review(const std::optional<note_called>& note);
 
-    // Begins to hand the role over because this replica stops, unless a handover is in progress. False if
-    // this replica is not the primary, or nobody is next in line.
-    [[nodiscard]] bool step_down();
+    // Begins to hand the role over because this replica stops, unless a handover is in progress. If nobody is
+    // next in line and the replica `closes`, it only records that the jobs have ended. False if there is
+    // nothing to wait for.
+    [[nodiscard]] bool step_down(bool closes);
+    void on_answer(const member_awaited& answer);
 
     // The share of its time that the loop was busy between the last reviews, in thousandths.
     [[nodiscard]] std::uint32_t load() const { return load_; }
@@ -50,6 +52,7 @@ private:
     void measure_load();
     [[nodiscard]] std::vector<successor> successors() const;
     [[nodiscard]] std::vector<std::string> chosen_voters() const;
+    [[nodiscard]] std::optional<std::vector<voter>> change_voters(const primary_record& next);
     void take_requests(primary_record& next);
     void note_runs_on(primary_record& next) const;
     void note_caught_up(primary_record& next);
@@ -68,6 +71,13 @@ private:
     instant elected_at_;
     instant review_at_ = instant::never();
     dot old_operation_; // the newest operation of the primary before
+
+    // The voter that is to be added next, and the wait until it has all changes.
+    struct newcomer {
+        voter_id id{};
+        std::uint64_t wait = 0;
+        bool has_all = false;
+    } newcomer_;
 
     std::uint64_t busy_us_ = 0; // the reading at measured_at_
     instant measured_at_;

@@ -115,11 +115,16 @@ std::optional<result<void>> primary_callers::poll(pending_request& one) {
     if (done) {
         const bool serves =
             what.to.empty() || current.past.empty() || current.past.front().caught_up_ms != 0;
-        return serves || late ? std::optional(result<void>{}) : std::nullopt;
+        if (serves) return result<void>{};
+        if (!late) return std::nullopt;
+        return result<void>(
+            fail(errc::timed_out,
+                 "'" + what.to +
+                     "' is elected, and has not caught up yet: 'weft primary' there says why"));
     }
     if (!what.to.empty() && current.failed.to == what.to &&
         current.failed.number != one.failed_before)
-        return result<void>(fail(errc::unreachable, current.failed.why));
+        return result<void>(fail(errc::aborted, current.failed.why));
     if (current.token != what.token && !current.holder.empty()) { // there is another primary
         if (late || what.to.empty()) {
             return result<void>(

@@ -1,6 +1,7 @@
 #include "replica/runtime/callbacks.hpp"
 
 #include "base/limits.hpp"
+#include "base/thrown_text.hpp"
 
 #include <exception>
 #include <utility>
@@ -115,13 +116,7 @@ void callbacks::check_drained() {
 }
 
 void callbacks::run(const task& callback) const {
-    try {
-        callback();
-    } catch (const std::exception& why) {
-        listener_.threw(why.what());
-    } catch (...) {
-        listener_.threw("something that is no std::exception");
-    }
+    if (const auto thrown = thrown_by([&] { callback(); })) listener_.threw(*thrown);
 }
 
 } // namespace weft

@@ -283,6 +283,7 @@ private:
     void perform(effect& what);
     void pass_events_on();
     void on_writes_tried(bool runs); // write_order has tried to write what waited
+    void finish_now(std::function<void(result<void>)> done);
     void close_in_time();
     [[nodiscard]] result<void> end();
     [[nodiscard]] std::vector<effect> close_core();

@@ -68,6 +68,12 @@ result<void> driver::close() {
 }
 
 void driver::finish(std::function<void(result<void>)> done) {
+    if (finishing() || has_failed()) return finish_now(std::move(done));
+    host_->hand_over(
+        [self = shared_from_this(), done = std::move(done)] { self->finish_now(done); });
+}
+
+void driver::finish_now(std::function<void(result<void>)> done) {
     if (shutdown_.closed()) return done({});
     if (has_failed()) return done(close());
     if (!shutdown_.request(std::move(done))) return;

@@ -56,6 +56,9 @@ public:
 
     // A read of a packed key has failed. The driver stops in a later task.
     virtual void on_unreadable() = 0;
+    // A clean close is about to begin. Calls `then` once the role of the primary is handed over, or cannot
+    // be.
+    virtual void hand_over(std::function<void()> then) = 0;
     // The replica takes no more writes, so it cannot be the primary. `cleanly`: a successor is asked at once.
     virtual void resign(bool cleanly) = 0;
     // False if the clean close has to wait for a later task.

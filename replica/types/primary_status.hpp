@@ -18,6 +18,18 @@ struct voter_status {
     std::string via = {}; // the first relay, if votes pass through others
 };
 
+// The jobs of one name at this replica: replica::while_primary.
+struct job_status {
+    std::string name;
+    bool is_running = false;
+    std::uint32_t failures = 0; // in a row
+    std::string failure = {};   // the text of the last one
+    bool is_stuck = false;      // its thread still runs, although its time to stop is over
+
+    // Compares all fields.
+    bool operator==(const job_status&) const = default;
+};
+
 // The primary of the cluster, as this replica knows it.
 struct primary_status {
     bool enabled = false; // the cluster wants one: replica::enable_primary
@@ -38,6 +50,7 @@ struct primary_status {
     // These two are as in primary_record.
     std::string runbook;
     bool runbook_runs = false;
+    std::vector<job_status> jobs = {}; // of this replica, by name
 };
 
 // The callback of replica::on_primary_change.

@@ -5,7 +5,6 @@
 #include "replica/api/replica.hpp"
 #include "replica/runtime/call_gate.hpp"
 #include "server/http/change_feed.hpp"
-#include "server/http/job_processes.hpp"
 #include "server/http/presence_expiries.hpp"
 #include "server/http/query_memory.hpp"
 #include "server/http/request.hpp"
@@ -215,7 +214,6 @@ private:
     [[nodiscard]] std::function<void()>
     run_on_primary(const http_request& request,
                    const std::function<void(std::string line)>& on_line);
-    void abandon_job(const std::string& job, const std::string& process_id);
     void run_named_job(const http_request& request, const reply_function& reply);
     void answer_with_members(const result<commit>& done, const reply_function& reply);
     void change_member(const http_request& request, const reply_function& reply);
@@ -245,7 +243,6 @@ private:
         limits::http_readers, addresses_for_requests().value_or(SIZE_MAX), memory_for_queries);
     // Each SQL watch holds a copy, so the use count gives their number.
     std::shared_ptr<void> sql_watches_ = std::make_shared<bool>();
-    std::shared_ptr<job_processes> job_processes_ = std::make_shared<job_processes>();
     std::shared_ptr<write_history> history_ = std::make_shared<write_history>(node_);
     // The newest change made here in the common area. Once it is safe, all earlier ones are. Changes of other
     // areas are not kept, because they would keep their areas in memory.

@@ -146,7 +146,7 @@ const std::vector<route>& routes() {
         {"GET", "primary", 2, as::read},
         {"POST", "primary", 2, as::operate, about::cluster, {}, true},
         {"DELETE", "primary", 2, as::operate},
-        {"GET", "primary", 3, as::operate, about::cluster, {"job", "run"}},
+        {"GET", "primary", 3, as::operate, about::cluster, {"job", "run", "fenced"}},
         {"POST", "primary", 3, as::operate, about::cluster, {}, true},
         {"GET", "health", 2, as::read},
         {"GET", "rights", 2, as::read, about::operations},

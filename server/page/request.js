@@ -45,7 +45,7 @@ export async function request(path, how = {}) {
         if (answer.ok) return answer;
         const error = await answer.json().then(body => body.error, () => null);
         if (answer.status !== 401) throw new Refusal(answer.status, error);
-        if (used === token) await admitted(used === null ? "" : `The node refuses this token: ${error?.detail ?? ""}`);
+        if (used === token) await admitted(used === null ? error?.detail ?? "" : `The node refuses this token: ${error?.detail ?? ""}`);
     }
 }
 

@@ -20,7 +20,7 @@ namespace weft {
 inline constexpr std::string_view how_to_log_in =
     "The password is an access token, which 'weft token create NAME' makes. On loopback, other "
     "users need "
-    "none if the node has --trust-local-users";
+    "none if the node has --trust-local-users.";
 
 // What commands know of one client of the Redis server, and may change.
 struct redis_client {

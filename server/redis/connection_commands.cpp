@@ -28,8 +28,11 @@ void log_in(redis_call& c, std::string_view password) {
     const auto admitted = c.hub.admit(c.client, hash_of_access_token(password));
     if (!admitted && admitted.error().code == errc::forbidden)
         throw redis_error{"WRONGPASS " + admitted.error().detail};
-    if (!admitted)
-        throw redis_error{"WRONGPASS invalid username-password pair or user is disabled."};
+    if (!admitted) {
+        throw redis_error{
+            "WRONGPASS invalid username-password pair or user is disabled." +
+            (hash_of_access_token(password).empty() ? " " + std::string(how_to_log_in) : "")};
+    }
     if (!c.client.prefix.empty()) c.hub.channels.unsubscribe_all(c.client);
 }
 

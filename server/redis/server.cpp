@@ -106,7 +106,7 @@ public:
 
     void close() {
         if (std::exchange(is_closed_, true)) return;
-        if (has_sent_ && !session_->client.is_admitted() && !server_.gate.open)
+        if (has_sent_ && !was_admitted_ && !server_.gate.open)
             server_.refused.add("--redis", needs_token_);
         session_->end();
         error_code ignored;
@@ -159,6 +159,7 @@ private:
     // had their shares. A program with many connections is then woken once, and not for each answer.
     void go_on() try {
         has_more_work_ = is_held_up() || session_->work();
+        was_admitted_ = was_admitted_ || session_->client.is_admitted();
         if (std::exchange(answers_soon_, true)) return;
         net::post(server_.context, [self = shared_from_this()] {
             self->answers_soon_ = false;
@@ -244,6 +245,7 @@ private:
     bool is_secured_ = false;
     bool may_hold_more_ = false;
     bool has_sent_ = false;
+    bool was_admitted_ = needs_token_.empty();
     bool input_ended_ = false; // the client sends nothing more
     bool waits_to_read_ = false;
     bool waits_to_write_ = false;

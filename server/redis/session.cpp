@@ -107,7 +107,8 @@ bool redis_session::read_requests() {
                              std::span(args_).subspan(first, ends[at] - first)});
     }
     if (count == 0 && !reader_.problem().empty()) {
-        client.out.error(reader_.problem());
+        client.out.error(reader_.problem() +
+                         (client.is_admitted() ? "" : ". " + std::string(how_to_log_in)));
         client.leaves = true;
     }
     return count > 0;

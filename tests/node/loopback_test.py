@@ -137,7 +137,8 @@ class Loopback(Case):
         client = self.redis_client(STRANGER)
         self.assertRegex(client("set", "x", "1"), "^NOAUTH.*" + BOTH_WAYS)
         self.assertRegex(client("hello", "3"), "^NOAUTH.*" + BOTH_WAYS)
-        self.assertRegex(client("auth", "default", "any"), "^WRONGPASS")
+        self.assertRegex(client("auth", "default", "any"), "^WRONGPASS.*" + BOTH_WAYS)
+        self.assertRegex(self.redis_client(STRANGER)("del", *range(20)), BOTH_WAYS)
         self.assertEqual([client("auth", self.token(node, "write")), client("set", "x", "1")], ["OK", "OK"])
 
     def test_another_user_needs_a_token_to_edit(self):
@@ -148,8 +149,8 @@ class Loopback(Case):
         self.assertEqual(first_frame_for_editor(STRANGER, self.editors, "?token=" + self.token(node, "write"))[0], 2)
 
     def test_a_member_of_another_user_is_refused_and_learns_why(self):
-        for scheme in ("tcp", "ws"):
-            node = self.node(scheme, listen=f"{scheme}://localhost:0")
+        for scheme, host in (("tcp", "LOCALHOST"), ("ws", "localhost")):
+            node = self.node(scheme, "--insecure-listen", listen=f"{scheme}://{host}:0")
             node.do("set", "salary", "5000")
             other = self.node(f"other-{scheme}", "--peer", node.url, user=STRANGER)
             for one in (node, other):
@@ -182,7 +183,7 @@ class Loopback(Case):
                     client.sendall(sent)
         node.process.send_signal(signal.SIGCONT)
         for option in ("--http", "--redis"):
-            eventually("it is refused", lambda option=option: re.search(option + ".*an unknown user", node.events()))
+            eventually("it is refused", lambda option=option: re.search(option + ".*has closed before", node.events()))
         self.assertIn("5000", ask("root", self.http, "/v1/objects/salary")[1])
         self.assertIsNone(self.redis_client("root")("get", "x"))
 

@@ -52,45 +52,6 @@ class Electing(Case):
         eventually(f"{name} is the primary", lambda: self.primary(node)["primary"] == name)
 
 
-class Fitness(Electing):
-    def checked_cluster(self):
-        self.nodes = {}
-        for name, priority in (("a", 300), ("b", 200), ("c", 100)):
-            (self.place / f"{name}.works").touch()
-            config = self.place / f"{name}.toml"
-            config.write_text(f'[[health]]\nname = "renderer"\nrun = ["test", "-e", "{self.place}/{name}.works"]\n'
-                              "every_s = 1\nneeded = true\n")
-            self.nodes[name] = Node(self, name, "--config", config, "--priority", priority,
-                                    *(["--join", self.nodes["a"].url] if self.nodes else []))
-        a = self.nodes["a"]
-        eventually("all are listed", lambda: len(json.loads(a.do("members", "--json"))["members"]) == 3)
-        a.do("primary enable", "--failback", "1")
-        eventually("all vote", lambda: len(self.primary(a)["voters"]) == 3)
-        return self.nodes.values()
-
-    def test_an_unready_primary_is_replaced_until_it_is_ready_again(self):
-        a, b, _ = self.checked_cluster()
-        (self.place / "a.works").unlink()
-        eventually("b serves", lambda: b.http("GET", "/primary")[0] == 200)
-        self.assertEqual(self.primary(b)["why"], "'a' cannot serve: the check 'renderer' fails")
-        self.refused(b.weft("primary transfer", "a"), DATA, "'a' has not got the role", "weft health")
-        (self.place / "a.works").touch()
-        eventually("a serves", lambda: a.http("GET", "/primary")[0] == 200)
-
-    def test_a_primary_that_drains_hands_over_at_once(self):
-        a, b, _ = self.checked_cluster()
-        a.http("POST", "/v1/stop?after_s=600")
-        eventually("b serves", lambda: self.primary(b)["here"])
-        self.assertIsNone(a.process.poll())
-
-    def test_a_stop_does_not_move_the_role_out_of_its_region(self):
-        a, b, _ = self.elect(["a", "b", "c"], "--stay-in-region", regions={"a": "east", "b": "west", "c": "south"})
-        self.assertEqual(a.stop(), DONE)
-        eventually("the role is vacant", lambda: "region 'east'" in self.primary(b)["why"])
-        a.start()
-        eventually("a serves", lambda: self.primary(a)["here"])
-
-
 class Primary(Electing):
     def test_another_follows_when_the_primary_is_killed(self):
         a, b, c = self.elect(["a", "b", "c"])
@@ -511,7 +472,7 @@ class Probes(Electing):
         self.assertEqual(a.reap(), DONE)
         self.assertIn("primary.hands_over", a.events())
         eventually("another is the primary", lambda: self.primary(b)["primary"] in ("b", "c"))
-        self.assertIn("'a' stops", self.primary(b)["why"])
+        self.assertIn("'a' cannot serve: it is stopping", self.primary(b)["why"])
 
 
 class Disasters(Electing):

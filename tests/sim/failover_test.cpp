@@ -1,4 +1,4 @@
-#include "tests/sim/electing_story.hpp"
+#include "tests/sim/distant_voters.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -8,53 +8,6 @@
 
 // How soon the next primary serves, and that it can: it has the acknowledged writes, and is fit.
 namespace weft::sim {
-namespace {
-
-struct distant_voters : electing {
-    explicit distant_voters(std::int64_t round_trip_ms, std::uint64_t seed = seeds::unit)
-        : electing(seed,
-                   {.latency_us_min = round_trip_ms * 490, .latency_us_max = round_trip_ms * 500},
-                   true) {}
-
-    // Each of these has a lower priority than the one before.
-    void elect_of(std::size_t members, std::size_t voters, const primary_settings& how = {}) {
-        for (std::size_t at = 0; at < members; ++at) {
-            host& fresh = add(std::string(1, static_cast<char>('a' + at)), {});
-            if (at > 0) fresh.options().join = {"sim:a"};
-            fresh.options().priority = static_cast<std::uint32_t>(100 - at);
-            fresh.options().observer = at >= voters;
-            start(fresh);
-        }
-        wait_until([&] { return lists_all(members); });
-        enable(at("a"), how);
-        wait_until([&] { return at("a")->primary().voters.size() == voters; }, 60'000);
-        run_ms(5'000 + random.between(0, 1'000));
-    }
-
-    // The sale is behind `tiles` times 100 KB in the log.
-    void sell(host& one, const std::string& area, int tiles, ack_level level,
-              const std::string& key = "sold") {
-        replica in = one->area(area);
-        for (std::string noise(100'000, ' '); tiles > 0; --tiles) {
-            for (char& letter : noise) letter = static_cast<char>('0' + random.below(64));
-            in.map("tile:" + std::to_string(tiles)).put("data", noise).value();
-        }
-        in.counter(key).increment().value();
-        in.last_commit()->wait(level).value();
-    }
-    static std::int64_t sold_at(host& one, const std::string& area) {
-        return one->area(area).counter("sold").read().value();
-    }
-    void slow_down_ways_to(const std::string& name, std::int64_t bytes_per_ms) {
-        for (const auto& other : all()) {
-            if (other->name() != name) network().slow(other->name(), name, bytes_per_ms);
-        }
-    }
-};
-
-const auto common_and_named = boost::unit_test::data::make(std::vector<std::string>{"", "shop"});
-
-} // namespace
 
 BOOST_AUTO_TEST_SUITE(simulated_election)
 
@@ -63,7 +16,7 @@ BOOST_DATA_TEST_CASE(a_kill_costs_at_most_five_round_trips,
                          boost::unit_test::data::make({3U, 5U}) * common_and_named,
                      round_trip_ms, voters, area) {
     distant_voters s(round_trip_ms);
-    s.elect_of(voters, voters, {.times = {}, .failback_ms = -1});
+    s.elect_of(voters, voters, {.failback_ms = -1});
     for (int kills = 0; kills < 3; ++kills) {
         host& old = *s.primary();
         s.sell(old, area, 0, ack_level::majority());
@@ -130,7 +83,7 @@ BOOST_DATA_TEST_CASE(the_next_primary_serves_once_it_has_what_a_majority_acknowl
 
 BOOST_DATA_TEST_CASE(an_heir_has_all_writes_of_its_predecessor, common_and_named, area) {
     distant_voters s(30);
-    s.elect_of(3, 3, {.times = {}, .failback_ms = -1});
+    s.elect_of(3, 3, {.failback_ms = -1});
     s.slow_down_ways_to("b", 1'000);
     s.network().slow("a", "c", 10);
     s.sell(s.at("a"), area, 20, ack_level::disk());
@@ -173,7 +126,7 @@ BOOST_DATA_TEST_CASE(a_transfer_to_a_voter_that_cannot_serve_stops_nothing,
     const std::int64_t asked_ms = s.now_ms();
     const auto moved = s.transfer(s.at(caller), "c");
     BOOST_REQUIRE(!moved.has_value());
-    BOOST_TEST((moved.error().code == errc::unreachable));
+    BOOST_TEST((moved.error().code == errc::aborted));
     BOOST_TEST(moved.error().detail.starts_with("'c' has not got the role"), moved.error().detail);
     BOOST_TEST(s.now_ms() - asked_ms < 3'000);
     BOOST_TEST(s.programs["a"].runs);
@@ -183,7 +136,7 @@ BOOST_DATA_TEST_CASE(a_transfer_to_a_voter_that_cannot_serve_stops_nothing,
 
 BOOST_AUTO_TEST_CASE(an_unfit_primary_gives_the_role_to_a_fit_voter_and_gets_it_back_once_fit) {
     distant_voters s(30);
-    s.elect_of(3, 3, {.times = {}, .failback_ms = 2'000});
+    s.elect_of(3, 3, {.failback_ms = 2'000});
     s.at("b")->set_fit_for_primary(false);
     s.run_ms(200);
     s.at("a")->set_fit_for_primary(false, "its renderer is away");
@@ -199,7 +152,7 @@ BOOST_AUTO_TEST_CASE(an_unfit_primary_gives_the_role_to_a_fit_voter_and_gets_it_
 BOOST_AUTO_TEST_CASE(the_role_stays_if_nobody_is_fit_or_it_moves_only_by_hand) {
     for (const bool by_hand : {false, true}) {
         distant_voters s(30);
-        s.elect_of(3, 3, {.times = {}, .by = by_hand ? promotion::hand : promotion::priority});
+        s.elect_of(3, 3, {.by = by_hand ? promotion::hand : promotion::priority});
         for (const char* name : {"b", "c"}) s.at(name)->set_fit_for_primary(by_hand);
         s.run_ms(200);
         s.at("a")->set_fit_for_primary(false);
@@ -211,7 +164,7 @@ BOOST_AUTO_TEST_CASE(the_role_stays_if_nobody_is_fit_or_it_moves_only_by_hand) {
 
 BOOST_AUTO_TEST_CASE(a_primary_with_a_full_disk_gives_its_role_away) {
     distant_voters s(30);
-    s.elect_of(3, 3, {.times = {}, .failback_ms = 2'000});
+    s.elect_of(3, 3, {.failback_ms = 2'000});
     s.at("a").set_disk_fault(sim_fault{0, errc::disk_full, true, sim_operations::growth});
     (void)add_to(s.at("b"), "n");
     BOOST_TEST(s.wait_for_next(s.at("a")) < 2'000);
@@ -220,6 +173,20 @@ BOOST_AUTO_TEST_CASE(a_primary_with_a_full_disk_gives_its_role_away) {
     BOOST_TEST(s.at("b")->primary().elections == 2U);
     s.at("a").set_disk_fault(std::nullopt);
     s.wait_until([&] { return s.primary() == &s.at("a"); });
+}
+
+BOOST_DATA_TEST_CASE(a_voter_with_a_full_disk_holds_no_failover_up,
+                     boost::unit_test::data::make({"b", "c"}) * common_and_named, full, area) {
+    distant_voters s(30);
+    s.elect_of(3, 3, {.failback_ms = -1});
+    s.at(full).set_disk_fault(sim_fault{0, errc::disk_full, true, sim_operations::growth});
+    s.sell(s.at("a"), "", 1, ack_level::majority(), "before");
+    s.sell(s.at("a"), area, 1, ack_level::majority());
+    s.run_ms(2'000);
+    s.at("a").kill(false);
+    BOOST_TEST(s.wait_for_next(s.at("a")) < 1'000);
+    BOOST_TEST(s.primary() != &s.at(full));
+    BOOST_TEST(s.sold_at(*s.primary(), area) == 1);
 }
 
 BOOST_AUTO_TEST_CASE(a_hub_with_a_full_disk_does_not_split_its_star) {
@@ -247,7 +214,7 @@ BOOST_DATA_TEST_CASE(a_primary_begins_with_all_that_a_majority_acknowledged_befo
                      boost::unit_test::data::xrange(1U, 21U), seed) {
     distant_voters s(2 + 8 * seed, seed);
     const std::size_t members = seed % 2 == 0 ? 3 : 5;
-    s.elect_of(members, members, {.times = {}, .failback_ms = 3'000, .stop_ms = 0});
+    s.elect_of(members, members, {.failback_ms = 3'000, .stop_ms = 0});
     struct sale {
         std::string area;
         std::string key;

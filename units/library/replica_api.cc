@@ -17,6 +17,8 @@
 #include "replica/api/missed_changes.cpp"
 #include "replica/api/pending_calls.cpp"
 #include "replica/api/presence_calls.cpp"
+#include "replica/api/named_job.cpp"
+#include "replica/api/once.cpp"
 #include "replica/api/primary.cpp"
 #include "replica/api/peer_waits.cpp"
 #include "replica/api/relayed_members.cpp"

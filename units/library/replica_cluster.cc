@@ -24,5 +24,6 @@
 #include "replica/primary/primary_jobs.cpp"
 #include "replica/primary/primary_reporter.cpp"
 #include "replica/primary/published_primary.cpp"
+#include "replica/primary/token_proofs.cpp"
 #include "replica/primary/vote_writer.cpp"
 #include "replica/primary/voter_links.cpp"

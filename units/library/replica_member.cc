@@ -5,6 +5,7 @@
 #include "replica/member/compaction.cpp"
 #include "replica/member/contact_file.cpp"
 #include "replica/member/disk_guard.cpp"
+#include "replica/member/election_waits.cpp"
 #include "replica/member/elector.cpp"
 #include "replica/member/endpoints.cpp"
 #include "replica/member/engine_port.cpp"

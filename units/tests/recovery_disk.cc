@@ -3,6 +3,7 @@
 #include "tests/recovery/disk_test.cpp"
 #include "tests/recovery/encrypted_disk_test.cpp"
 #include "tests/recovery/identity_test.cpp"
+#include "tests/recovery/primary_jobs_test.cpp"
 #include "tests/recovery/reserved_space_test.cpp"
 #include "tests/recovery/short_runs_test.cpp"
 #include "tests/recovery/slow_callbacks_test.cpp"

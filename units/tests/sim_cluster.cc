@@ -4,6 +4,7 @@
 #include "tests/sim/differences_test.cpp"
 #include "tests/sim/election_test.cpp"
 #include "tests/sim/failover_test.cpp"
+#include "tests/sim/jobs_test.cpp"
 #include "tests/sim/joining_test.cpp"
 #include "tests/sim/link_map_test.cpp"
 #include "tests/sim/links_test.cpp"

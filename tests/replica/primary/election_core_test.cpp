@@ -40,8 +40,8 @@ struct elected_member {
         if (auto* store = std::get_if<store_votes>(&one)) unwritten = *store;
         if (auto* due = std::get_if<set_election_timer>(&one)) timer_at = due->when;
         if (auto* caller = std::get_if<answer_caller>(&one)) caller->callback(caller->outcome);
-        if (std::holds_alternative<allow_jobs>(one)) readings.jobs_allowed = true;
-        if (std::holds_alternative<forbid_jobs>(one)) readings.jobs_allowed = false;
+        if (auto* allow = std::get_if<allow_jobs>(&one)) readings.jobs = allow->which;
+        if (std::holds_alternative<forbid_jobs>(one)) readings.jobs = jobs_allowed::none;
         if (std::holds_alternative<resume_election>(one)) return election_resumed{};
         if (std::holds_alternative<draw_number>(one)) return number_drawn{drawn};
         if (std::holds_alternative<poll_links>(one)) return links_polled{view.links, view.applied};

@@ -37,6 +37,7 @@ struct stub_host final : driver_host {
     result<void> check_grant_to_write() const override { return {}; }
     std::uint64_t confirmed_bytes_max() const override { return UINT64_MAX; }
     void on_unreadable() override {}
+    void hand_over(std::function<void()> then) override { then(); }
     void resign(bool /*cleanly*/) override {}
     bool before_close() override { return note("before_close") && std::exchange(may_close, true); }
     void after_close(result<void>& /*outcome*/) override { calls.emplace_back("after_close"); }
