@@ -61,11 +61,11 @@ struct box_office : distant_voters {
     void sell_at(host& one) {
         if (!one.active()) return;
         if (const primary_status now = one->primary(); now.here) tokens[one.name()] = now.token;
-        const auto token = tokens.find(one.name());
-        if (token == tokens.end()) return;
+        if (!tokens.contains(one.name())) return;
+        const std::uint64_t token = tokens.at(one.name());
         for (int number = 0; number < seats; ++number) {
             const std::string key = "seat:" + std::to_string(number);
-            const std::string sale = fmt::format("{:020} sale {}", token->second, ++sales);
+            const std::string sale = fmt::format("{:020} sale {}", token, ++sales);
             bool is_free = false;
             const auto done = one->area(area).transact([&](transaction& t) {
                 auto seat = t.lww_register<std::string>(key);
@@ -75,11 +75,10 @@ struct box_office : distant_voters {
             });
             if (!done) return;
             if (!is_free) continue;
-            one->confirm_primary(
-                token->second, 5'000, [this, &one, key, sale](const result<void>& proof) {
-                    if (!proof) return (void)tokens.erase(one.name());
-                    BOOST_TEST(confirmed.emplace(key, sale).second, key << " is confirmed twice");
-                });
+            one->confirm_primary(token, 5'000, [this, &one, key, sale](const result<void>& proof) {
+                if (!proof) return (void)tokens.erase(one.name());
+                BOOST_TEST(confirmed.emplace(key, sale).second, key << " is confirmed twice");
+            });
             return;
         }
     }
