@@ -19,6 +19,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <future>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -202,6 +203,11 @@ int run(const serve_command& args) {
                           std::chrono::minutes(5) +
                               std::chrono::milliseconds(node.primary().settings.stop_ms) +
                               std::chrono::milliseconds(options.close_ms_max));
+    if (options.close_ms_max == 0) { // such a close does not hand the role over
+        std::promise<void> left;
+        node.leave_primary([&left](const result<void>&) { left.set_value(); });
+        left.get_future().wait();
+    }
     server->finish();
     auto closed = node.close();
     return closed ? done : complain(closed.error());

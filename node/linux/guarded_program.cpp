@@ -27,7 +27,7 @@ using std::chrono::milliseconds;
 
 constexpr int no_program = 127;
 
-// A message to the watching process. The only message back is an exit status.
+// A message to the watching process. The only message back is an outcome.
 struct order {
     enum class kind : std::uint8_t { start, permit, stop };
     kind what{};
@@ -140,6 +140,7 @@ private:
     void start(std::uint64_t fencing_token, bool again) {
         status_.reset();
         kill_at_.reset();
+        has_lapsed_ = false;
         const pid_t watcher = ::getpid();
         program_ = ::fork();
         if (program_ < 0) { // `enforce_deadlines` reports it as ended
@@ -188,7 +189,8 @@ private:
         if (program_ == 0) return;
         bool nothing_left = status_ && descendants().empty();
         if (!nothing_left) {
-            if (parent_gone_ || status_ || boot_clock::now() >= until_) end_within(stop_time_);
+            has_lapsed_ = has_lapsed_ || (!status_ && boot_clock::now() >= until_);
+            if (parent_gone_ || status_ || has_lapsed_) end_within(stop_time_);
             // A longer time to end counts only as long as the primary is confirmed.
             if (kill_at_ && boot_clock::now() >= std::min(*kill_at_, until_ + stop_time_ * 3 / 4))
                 signal_all(SIGKILL, group());
@@ -196,7 +198,8 @@ private:
         }
         program_ = 0;
         held_.reset();
-        (void)::send(link_, &*status_, sizeof *status_, MSG_NOSIGNAL);
+        const guarded_program::outcome end{*status_, has_lapsed_};
+        (void)::send(link_, &end, sizeof end, MSG_NOSIGNAL);
         if (!parent_gone_) ::kill(::getppid(), SIGUSR1);
     }
     [[nodiscard]] int patience_ms() const {
@@ -215,6 +218,7 @@ private:
     pid_t program_ = 0;
     std::optional<owned_descriptor> held_;
     std::optional<int> status_;
+    bool has_lapsed_ = false;
     boot_clock::time_point until_;
     milliseconds stop_time_{0};
     std::optional<boot_clock::time_point> kill_at_;
@@ -276,13 +280,13 @@ void guarded_program::stop(milliseconds within) {
     send_order(link_, order::kind::stop, 0, {}, within);
 }
 
-std::optional<int> guarded_program::ended() {
-    int status = 0;
-    ssize_t size = ::recv(link_, &status, sizeof status, MSG_DONTWAIT);
-    if (size == sizeof status) return status;
+std::optional<guarded_program::outcome> guarded_program::ended() {
+    outcome end;
+    ssize_t size = ::recv(link_, &end, sizeof end, MSG_DONTWAIT);
+    if (size == sizeof end) return end;
     if (size != 0) return std::nullopt;
     signal_all(SIGKILL); // the watching process was killed
-    return 128 + SIGKILL;
+    return outcome{128 + SIGKILL};
 }
 
 } // namespace weft

@@ -34,9 +34,12 @@ public:
     // SIGTERM at once, and SIGKILL for what is left after three quarters of the time.
     void stop(std::chrono::milliseconds within);
 
-    // The program's exit status, as a shell gives it, once all its processes have ended. The caller gets
-    // SIGUSR1 at that moment.
-    [[nodiscard]] std::optional<int> ended();
+    struct outcome {
+        int status = 0;          // as a shell gives it
+        bool has_lapsed = false; // it was ended because its deadline had passed
+    };
+    // How the program has ended, once all its processes have. The caller gets SIGUSR1 at that moment.
+    [[nodiscard]] std::optional<outcome> ended();
 
 private:
     int link_ = -1;

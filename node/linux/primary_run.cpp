@@ -39,6 +39,7 @@ public:
         boot_clock::time_point until;
         std::chrono::milliseconds stop{0};   // the time to end once `until` has passed
         std::chrono::milliseconds within{0}; // the time to end after a request to stop
+        std::optional<error> refusal = {};   // the node does not take the request
     };
     [[nodiscard]] state now() {
         std::lock_guard hold(lock_);
@@ -58,13 +59,16 @@ public:
     void listen(const std::string& directory, const std::string& target) {
         for (;;) {
             const std::shared_ptr<client> node = this->node();
+            result<void> heard;
             if (node)
-                (void)node->stream(target, [this](std::string_view line) {
+                heard = node->stream(target, [this](std::string_view line) {
                     take(line);
                     return true;
                 });
             {
                 std::lock_guard hold(lock_);
+                if (!heard && heard.error().code == errc::invalid_argument)
+                    now_.refusal = heard.error();
                 now_.fencing_token = 0;
                 node_.reset();
             }
@@ -287,15 +291,22 @@ int run(const primary_run_command& args) {
             if ((!may_run || now.fencing_token != running_fencing_token) &&
                 !std::exchange(stop_requested, true))
                 program.stop(now.within);
-            if (auto status = program.ended()) {
+            if (const auto end = program.ended()) {
+                stop_requested =
+                    stop_requested || end->has_lapsed; // as while this process was stopped
                 std::uint64_t ran = std::exchange(running_fencing_token, 0);
-                if (job && !stop_requested) job->ended(ran, *status);
-                if (!stop_requested || leaving) return *status;
+                if (job && !stop_requested) job->ended(ran, end->status);
+                if (!stop_requested || leaving) return end->status;
                 print_error("weft: this node is the primary no more, and the program has ended");
                 if (args.once) return data_problem;
                 allowed->ended();
                 continue;
             }
+        } else if (now.refusal) {
+            print_error(
+                "weft: the node at " + args.dir +
+                " refuses this command, and may be of an older release: " + now.refusal->detail);
+            return data_problem;
         } else if (leaving) {
             if (!job) return done;
             print_error("weft: stopped while it waited for '" + args.job +

@@ -1,6 +1,7 @@
 #include "base/limits.hpp"
 #include "base/thread_safety.hpp"
 #include "base/thrown_text.hpp"
+#include "replica/api/job_thread.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/member/elector.hpp"
 #include "replica/member/local_member.hpp"
@@ -40,7 +41,9 @@ struct primary_task::state : std::enable_shared_from_this<state> {
     void start(std::uint64_t token) {
         mutex_lock hold(lock);
         if (over) return;
-        thread = std::jthread([self = shared_from_this(), token](const std::stop_token& stop) {
+        thread = std::jthread([self = shared_from_this(), token,
+                               of = engine.lock().get()](const std::stop_token& stop) {
+            member_of_job_thread() = of;
             const auto thrown = thrown_by([&] { self->job(token, stop); });
             post_to_elector(self->engine, [id = self->id, thrown](elector& all) {
                 thrown ? all.jobs().failed(id, *thrown) : all.jobs().ended(id);

@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/api/caller_acknowledges.hpp"
+#include "replica/api/job_thread.hpp"
 #include "replica/api/link_progress.hpp"
 #include "replica/api/member_loop.hpp"
 #include "replica/api/relayed_members.hpp"
@@ -642,8 +643,12 @@ result<void> replica::close() {
     result<void> outcome;
     if (!driver_->ended()) {
         outcome = waited_for<result<void>>([&](auto answer) {
-            driver_->run().post(
-                [engine = driver_, answer = std::move(answer)] { engine->finish(answer); });
+            const bool is_job = member_of_job_thread() == driver_.get();
+            driver_->run().post([engine = driver_, is_job, answer = std::move(answer)] {
+                // A handover would wait for the job that is waiting here.
+                if (is_job && !engine->closed()) local_member_of(*engine).election().stop(true);
+                engine->finish(answer);
+            });
         });
     }
     driver_->wait_for_callbacks(last);

@@ -107,9 +107,11 @@ void elector::confirm(std::uint64_t fencing_token, std::int64_t timeout_ms, answ
 
 void elector::on_area_closes(driver& area) {
     const primary_status status = now();
+    // A primary whose lease has lapsed may yet go on in the same term.
+    const bool may_confirm = !status.past.empty() && status.past.front().to == of_.options().name;
     std::vector<std::string> voters;
     for (const voter_status& one : status.voters) {
-        if (status.here) voters.push_back(one.name);
+        if (may_confirm) voters.push_back(one.name);
     }
     waits_.on_area_closes(area, voters);
 }

@@ -28,9 +28,15 @@ struct election_context {
     void log(severity level, std::string what, std::string text) {
         add(log_event{level, std::move(what), std::move(text)});
     }
-    // Gives the number that member_awaited will have.
+    // These two give the number that member_awaited will have.
     std::uint64_t await(std::string name, peer_wait what, std::int64_t timeout_ms) {
         add(await_member{++waits, std::move(name), what, now().after_ms(timeout_ms)});
+        return waits;
+    }
+    std::uint64_t await_most_of(const std::vector<voter>& voters, instant until) {
+        await_voters ask{++waits, {}, until};
+        for (const voter& one : voters) ask.names.push_back(one.member);
+        add(std::move(ask));
         return waits;
     }
     void reply(election_callback callback, result<void> outcome) {

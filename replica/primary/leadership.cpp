@@ -45,7 +45,7 @@ void leadership::take_role(primary_record& next, const new_leader& who) {
 void leadership::end_term() {
     handover_.end();
     catch_up_.end();
-    newcomer_ = {};
+    change_ = {};
     review_at_ = instant::never();
     jobs_.end_term();
 }
@@ -100,30 +100,34 @@ bool leadership::review(const std::optional<note_called>& note) {
 }
 
 // What a majority has confirmed must be at a voter of each later majority. So voters do not change while this
-// member catches up, and a new one must have all changes first.
+// member catches up. A new voter must have all changes first, and so must most of those that a removal
+// leaves.
 std::optional<std::vector<voter>> leadership::change_voters(const primary_record& next) {
-    constexpr std::int64_t newcomer_ms_max = 60'000;
-    const hard_state& mine = raft_.state();
+    constexpr std::int64_t prepare_ms_max = 60'000;
+    const raft_entry& entry = raft_.state().newest;
     if (catch_up_.is_pending()) return std::nullopt;
-    auto out = next_voters(mine.newest.voters, mine.self, next.wanted, links_.available());
-    for (const voter& one : out.value_or(std::vector<voter>())) {
-        if (mine.newest.has(one.id)) continue;
-        if (newcomer_.id != one.id)
-            newcomer_ = {one.id,
-                         context_.await(one.member, peer_wait::until_it_has_all, newcomer_ms_max)};
-        if (!newcomer_.has_all) return std::nullopt;
+    auto out = next_voters(entry.voters, raft_.state().self, next.wanted, links_.available());
+    if (!out) {
+        change_ = {};
+    } else if (*out != change_.to) {
+        const auto added =
+            std::ranges::find_if(*out, [&](const voter& one) { return !entry.has(one.id); });
+        change_ = {*out,
+                   added != out->end()
+                       ? context_.await(added->member, peer_wait::until_it_has_all, prepare_ms_max)
+                       : context_.await_most_of(*out, context_.now().after_ms(prepare_ms_max))};
     }
-    newcomer_ = {};
-    return out;
+    if (!change_.is_prepared) return std::nullopt;
+    return std::exchange(change_, {}).to;
 }
 
 void leadership::on_answer(const member_awaited& answer) {
-    if (answer.number != newcomer_.wait) return;
+    if (answer.number != change_.wait) return;
     if (!answer.outcome) {
-        newcomer_ = {};
+        change_ = {};
         return;
     }
-    newcomer_.has_all = true;
+    change_.is_prepared = true;
     review_soon();
 }
 

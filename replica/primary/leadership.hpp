@@ -72,12 +72,12 @@ private:
     instant review_at_ = instant::never();
     dot old_operation_; // the newest operation of the primary before
 
-    // The voter that is to be added next, and the wait until it has all changes.
-    struct newcomer {
-        voter_id id{};
+    // The next set of voters, and the wait until it has the changes.
+    struct voter_change {
+        std::vector<voter> to = {};
         std::uint64_t wait = 0;
-        bool has_all = false;
-    } newcomer_;
+        bool is_prepared = false;
+    } change_;
 
     std::uint64_t busy_us_ = 0; // the reading at measured_at_
     instant measured_at_;

@@ -10,16 +10,14 @@ namespace weft {
 
 void token_proofs::begin(confirm_called& call, bool serves) {
     caller fresh{call.fencing_token, context_.now().after_ms(call.timeout_ms),
-                 std::move(call.callback), ++context_.waits};
+                 std::move(call.callback)};
     if (callers_.size() >= limits::waiters_max)
         return context_.reply(
             std::move(fresh.callback),
             fail(errc::over_limit, "too many callers wait for a confirmation already"));
     if (auto over = outcome_of(fresh, serves))
         return context_.reply(std::move(fresh.callback), *over);
-    await_voters ask{fresh.wait, {}, fresh.until};
-    for (const voter& one : raft_.state().newest.voters) ask.names.push_back(one.member);
-    context_.add(std::move(ask));
+    fresh.wait = context_.await_most_of(raft_.state().newest.voters, fresh.until);
     callers_.push_back(std::move(fresh));
 }
 

@@ -83,6 +83,26 @@ class Signals(primary_test.Electing):
         self.await_line("begins b")
         self.assertRegex((self.place / "ran").read_text(), "(?s)ends a.*begins b")
 
+    def test_a_job_that_was_ended_while_its_command_was_stopped_runs_again(self):
+        a, = self.elect(["a"], "--stop", "1")
+        one = self.supervise(a, '[ "$WEFT_AGAIN" ] && echo completes && exit; trap "echo ends; exit 9" TERM;'
+                                "echo begins; while :; do sleep 0.01; done", "--job", "nightly")
+        self.await_line("begins")
+        os.killpg(one.pid, signal.SIGSTOP)
+        self.await_line("ends")
+        os.killpg(one.pid, signal.SIGCONT)
+        self.await_line("completes")
+        self.assertEqual(one.wait(), DONE)
+
+    def test_a_stop_that_waits_for_nobody_still_hands_over(self):
+        a, b, c = self.cluster(["a", "b", "c"], "--stop-wait", "0")
+        a.do("primary enable", "--stop", "3600")
+        eventually("all vote", lambda: len(self.primary(a)["voters"]) == 3)
+        for node in (b, c):
+            self.supervise(node, "echo goes on")
+        self.assertEqual(a.stop(), DONE)
+        self.await_line("goes on")
+
     def test_ignored_signals_stay_ignored(self):
         a, = self.elect(["a"])
         one = self.supervise(a, "kill -HUP $$; kill -INT $$; echo lives; until [ -e end ]; do sleep 0.01; done; exit 7",

@@ -139,7 +139,8 @@ class Users(Case):
                 name = f"{user}{mode}"
                 self.home_of(user, name)
                 members.append(Node(self, name, "--archive", archive, "--archive-interval", "0.1",
-                                    *(["--join", members[0].url] if members else []), cluster=f"c{mode}",
+                                    "--trust-local-users", *(["--join", members[0].url] if members else []),
+                                    cluster=f"c{mode}",
                                     under=["sh", "-c", 'umask 077; exec "$0" "$@"', *as_user(user, GROUP)]))
             for number, node in enumerate(members):
                 node.do("set", f"k{number}", "1")

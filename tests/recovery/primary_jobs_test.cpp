@@ -139,6 +139,15 @@ BOOST_AUTO_TEST_CASE(a_close_lets_the_job_write_its_last_and_hands_over) {
     await([&] { return all.at("b")->primary().why == "'a' stops"; });
 }
 
+BOOST_AUTO_TEST_CASE(a_job_that_closes_its_replica_is_not_waited_for) {
+    replica& a = elect({"a"}, 3'600'000);
+    std::atomic<bool> is_closed = false;
+    const auto job = a.while_primary(
+        [&](std::uint64_t, const std::stop_token&) { is_closed = a.close().has_value(); });
+    await([&] { return is_closed.load(); });
+    BOOST_TEST(!has_reported("job.overran"));
+}
+
 BOOST_AUTO_TEST_CASE(a_named_job_runs_once_however_many_ask) {
     elect({"a", "b", "c"});
     std::atomic<int> runs = 0;

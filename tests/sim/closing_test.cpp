@@ -151,8 +151,10 @@ BOOST_AUTO_TEST_CASE(a_primary_that_closes_gives_up_the_role_first) {
     bool closed = false;
     a->close_then([&](const result<void>&) { closed = true; });
     told.run_ms(10);
-    BOOST_TEST(!a->primary().here);
+    BOOST_TEST(!told.programs["a"].runs);
+    told.wait_until([&] { return told.now_ms() >= told.programs["a"].ends_ms; });
     (void)told.wait_for_next(a, stated_ms / 2);
+    BOOST_TEST(!a->primary().here);
     BOOST_TEST(!closed);
     told.wait_until([&] { return told.started == 2; });
     told.expect_sound_election();
