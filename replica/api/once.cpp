@@ -37,7 +37,7 @@ public:
 private:
     // The source of chance belongs to the loop.
     static std::string draw_id(driver& engine) {
-        const auto drawn = waited_for<result<std::uint64_t>>([&](auto answer) {
+        const auto drawn = waited_for<result<std::uint64_t>>([&](const auto& answer) {
             engine.run().post([&engine, answer] { answer(engine.environment().random.draw()); });
         });
         return std::to_string(drawn.value_or(0));
@@ -48,7 +48,7 @@ private:
         asked.fencing_token = token;
         asked.status = status;
         return blocking_call<job_verdict>(
-            at_.engine(), [&](auto answer) { claim_named_job(at_, asked, answer); });
+            at_.engine(), [&](const auto& answer) { claim_named_job(at_, asked, answer); });
     }
 
     void work(std::uint64_t token, const std::stop_token& stop) {

@@ -131,7 +131,7 @@ void area_links::when_peer(const std::string& peer, peer_wait what, instant unti
                 auto entry = c.links.peers.named(peer);
                 if (!entry || !c.links.peers[*entry].session) return;
                 c.wait_for_peer(
-                    {*entry}, what, areas_.now(), until, [outcome, name](const result<void>& one) {
+                    {entry}, what, areas_.now(), until, [outcome, name](const result<void>& one) {
                         if (one || !*outcome) return;
                         *outcome =
                             fail(one.error().code, "area '" + name + "': " + one.error().detail);

@@ -134,7 +134,8 @@ void elector::follow_jobs() {
 }
 
 void elector::note_fitness(judge by, own_fitness verdict) {
-    if (!is_running() || std::exchange(verdicts_[by], verdict) == verdict) return;
+    if (!is_running() || verdicts_[by] == verdict) return;
+    verdicts_[by] = std::move(verdict);
     happened(std::ranges::max_element(verdicts_, {}, [](const auto& e) {
                  return e.second.level;
              })->second);
