@@ -10,7 +10,7 @@ import threading
 import time
 
 from program import DATA, DONE, NO_NODE, Case, Node, clean_environment, eventually, main, reserve_port, run
-from redis_wire import Door, Error, RealRedis, request
+from redis_wire import Door, RealRedis, request
 
 AREA = ("--area", "redis:0")
 SPRING = b"\xac\xed\x00\x05t\x00\x03key"
