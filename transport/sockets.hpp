@@ -71,6 +71,7 @@ template <class Socket>
 // Waits for a connection, and gives it to `closed`. The acceptor must outlive the wait.
 template <class Acceptor>
 [[nodiscard]] boost::asio::awaitable<boost::system::error_code>
+// NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters): callers await it at once
 accept_socket(Acceptor& from, boost::asio::generic::stream_protocol::socket& closed) {
     boost::system::error_code ignored;
     from.native_non_blocking(true, ignored); // the peer may be gone once we are woken

@@ -81,7 +81,7 @@ bool api::is_supervisor(const http_request& request) {
 // The parameter "job" is the job's name, and "run" is the id of the process that asks.
 std::function<void()> api::run_on_primary(const http_request& request,
                                           const std::function<void(std::string line)>& on_line) {
-    auto send_line = [on_line](json::object what) { on_line(to_text(what) + '\n'); };
+    auto send_line = [on_line](const json::object& what) { on_line(to_text(what) + '\n'); };
     auto stop_ms = [node = &node_] { return node->primary().settings.stop_ms; };
     const std::string name(request.parameter("job"));
     auto end = node_.add_primary_job(
