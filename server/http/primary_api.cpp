@@ -1,4 +1,3 @@
-#include "base/system/process.hpp"
 #include "json/fields.hpp"
 #include "json/text.hpp"
 #include "replica/api/job_claim.hpp"
@@ -8,7 +7,6 @@
 #include "server/http/primary_json.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
 
 // The routes of the primary.
