@@ -2,6 +2,7 @@
 #include "base/encryption_key.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace weft {
@@ -36,11 +37,13 @@ struct backup_schedule {
     std::int64_t every_ms = 0; // 0: never
     // A week. The backups between two full ones are incremental.
     std::int64_t full_every_ms = std::int64_t{604'800'000};
-    // What neither of these two keeps is deleted (recovery/archive/expiry.hpp). 0 days: nothing is ever
-    // deleted.
+    // What neither of these two keeps is deleted (recovery/archive/expiry.hpp). With `keep_full` alone, all
+    // since the oldest of these backups stays. With neither, nothing is ever deleted.
     std::uint64_t keep_days = 0;
-    std::uint64_t keep_full = 1;
+    std::optional<std::uint64_t> keep_full = {};
     store_options store = {};
+    // How often all backups are verified, as by verify_archive. That follows a backup. 0: never.
+    std::int64_t verify_every_ms = 0;
 };
 
 } // namespace weft

@@ -2,6 +2,7 @@
 
 #include "base/system/paths.hpp"
 #include "election/hard_state.hpp"
+#include "health/recovery_point.hpp"
 #include "replica/member/engine_port.hpp"
 
 #include <algorithm>
@@ -31,6 +32,8 @@ struct health::notes {
     replica_status last;
     instant noted; // when `last` was read
     std::string draining;
+    recovery_targets targets;
+    std::uint64_t rpo_ms = 0;
     const own_checks* checks = nullptr; // until the health object goes
 };
 
@@ -52,14 +55,30 @@ struct health::watch : std::enable_shared_from_this<watch> {
         into->asked = false;
         auto status = of.status();
         if (!status) return; // it closes
+        const std::uint64_t rpo_ms = measure_rpo();
         {
             std::lock_guard hold(into->lock);
+            into->rpo_ms = rpo_ms;
             into->last = std::move(*status);
             into->noted = began;
         }
         into->fresh.notify_all();
         alarm->set(engine.now().after_ms(health_poll_ms));
         judge_fitness();
+    }
+
+    // Probes poll at their own pace, so the areas are looked at only once in each period.
+    std::uint64_t measure_rpo() {
+        std::unique_lock hold(into->lock);
+        const recovery_targets targets = into->targets;
+        hold.unlock();
+        if (targets.rpo_s == 0 || !engine.is_common()) return 0;
+        if (!exposed) exposed = std::make_shared<recovery_point>(engine, targets.archive_region);
+        if (engine.now() >= next_rpo) {
+            next_rpo = engine.now().after_ms(health_poll_ms / 2);
+            exposed->refresh();
+        }
+        return exposed->age_ms();
     }
 
     // A cause that all members share must not move the role, but each member finds it at its own time. So
@@ -92,6 +111,8 @@ struct health::watch : std::enable_shared_from_this<watch> {
     replica& of;
     std::shared_ptr<notes> into;
     std::unique_ptr<timer> alarm;
+    std::shared_ptr<recovery_point> exposed;
+    instant next_rpo;
     bool was_ready = true;
     std::optional<instant> changed_at;
 };
@@ -162,6 +183,8 @@ health_facts health::facts() const {
         notes_->fresh.wait_for(hold, status_patience, [&] { return notes_->noted >= asked; });
         out.status = notes_->last;
         out.draining = notes_->draining;
+        out.targets = notes_->targets;
+        out.rpo_ms = notes_->rpo_ms;
     }
     out.primary = of_.primary();
     std::error_code unknown;
@@ -190,6 +213,16 @@ health_report health::report_of(const health_facts& now) const {
 std::string health::metrics() const {
     health_facts now = facts();
     return metrics_of(now, report_of(now), of_.wall_ms(), alive().has_value());
+}
+
+void health::expect(recovery_targets targets) {
+    std::lock_guard hold(notes_->lock);
+    notes_->targets = std::move(targets);
+}
+
+std::optional<std::uint64_t> health::rpo_ms() const {
+    std::lock_guard hold(notes_->lock);
+    return notes_->targets.rpo_s == 0 ? std::nullopt : std::optional(notes_->rpo_ms);
 }
 
 void health::drain(std::string why) {

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace weft {
@@ -39,6 +40,10 @@ public:
 
     // Adds a check of the application. It replaces a check of the same name.
     void add(own_check what) { own_.add(std::move(what)); }
+    // Sets the targets for a disaster. With an RPO, the check `rpo` warns while it is missed.
+    void expect(recovery_targets targets);
+    // The age that this check judges, in milliseconds, as of the last second. Nothing without an RPO.
+    [[nodiscard]] std::optional<std::uint64_t> rpo_ms() const;
     // From now on the replica is not ready, for the reason `why`. It goes on working.
     void drain(std::string why);
     // Ends a drain.

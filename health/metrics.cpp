@@ -196,14 +196,30 @@ void add_storage(text_format& out, const health_facts& now) {
         out.gauge("archive_failing", "Whether the last attempt to archive failed.",
                   archive.error.empty() ? 0 : 1);
     }
-    if (status.backup) {
-        const backup_status& backup = *status.backup;
-        bool good = !backup.under_way && backup.error.empty();
-        out.gauge("backup_under_way", "Whether a backup is being made.", backup.under_way ? 1 : 0);
-        out.gauge("backup_failed", "Whether the last backup failed.", backup.error.empty() ? 0 : 1);
-        if (good)
-            out.gauge("backup_last_success_timestamp_seconds", "When the last backup ended.",
-                      seconds(backup.ended_ms));
+    if (status.backup || status.backups) {
+        const backup_record record = status.backups.value_or(backup_record());
+        out.gauge("backup_under_way", "Whether a backup is being made.",
+                  status.backup && status.backup->under_way ? 1 : 0);
+        out.gauge("backup_failed", "Whether the last attempt to make a backup failed.",
+                  backup_failure(status).empty() ? 0 : 1);
+        out.gauge("backup_last_success_timestamp_seconds",
+                  "When the newest backup was made; 0 if there is none.",
+                  seconds(record.newest_ms));
+        out.gauge("backup_verified_timestamp_seconds",
+                  "When the schedule last verified the backups; 0 if it never has.",
+                  seconds(record.verified_ms));
+        out.gauge("backup_damaged", "Whether that verification failed.",
+                  record.damage.empty() ? 0 : 1);
+    }
+    if (now.targets.rto_s != 0)
+        out.gauge("rto_target_seconds", "The time that a failover may take.",
+                  whole(now.targets.rto_s));
+    if (now.targets.rpo_s != 0) {
+        out.gauge("rpo_target_seconds", "The greatest age of a change that a disaster may take.",
+                  whole(now.targets.rpo_s));
+        out.gauge("rpo_seconds",
+                  "Age of the oldest change that neither another region nor the archive has.",
+                  seconds(now.rpo_ms));
     }
 }
 

@@ -1,6 +1,7 @@
 #include "health/report.hpp"
 
 #include "base/bytes_text.hpp"
+#include "clock/time_text.hpp"
 
 #include <algorithm>
 
@@ -208,17 +209,55 @@ std::optional<health_finding> distant_of(const std::vector<distant_member>& all)
                           "members"};
 }
 
-template <class Status> // of the archive, or of the newest backup
-health_finding copies_of(const std::string& name, const Status& status) {
-    health_finding out{name, health_level::pass, false, status.place, std::nullopt, ""};
-    if (status.error.empty()) return out;
+health_finding backup_of(const replica_status& status) {
+    const backup_record record = status.backups.value_or(backup_record());
+    health_finding out{"backup",
+                       health_level::pass,
+                       false,
+                       record.newest_ms == 0
+                           ? "there is no backup yet"
+                           : "the newest backup is of " + time_text(record.newest_ms),
+                       std::nullopt,
+                       ""};
+    auto warn = [&](const std::string& text) {
+        out.level = health_level::warn;
+        out.text += "; " + text;
+    };
+    if (const std::string why = backup_failure(status); !why.empty()) {
+        warn("the last attempt failed: " + why);
+    } else if (record.late) {
+        warn("the next one is overdue. The store may hang, or this program may never run long "
+             "enough to make one");
+    }
+    if (!record.damage.empty())
+        warn("the verification of " + time_text(record.verified_ms) + " failed: " + record.damage +
+             ". See 'weft backups verify'");
+    return out;
+}
+
+health_finding rpo_of(const health_facts& now) {
+    const std::string target = "the RPO of " + std::to_string(now.targets.rpo_s) + " s";
+    health_finding out{"rpo",
+                       health_level::pass,
+                       false,
+                       target + " is kept",
+                       static_cast<double>(now.rpo_ms) / 1'000,
+                       "s"};
+    if (now.rpo_ms <= now.targets.rpo_s * 1'000) return out;
     out.level = health_level::warn;
-    out.text += ": " + status.error;
+    out.text = target + " is missed: older changes are not known to be in another region, or in an "
+                        "archive outside of this one. See 'weft dr status'";
     return out;
 }
 
 health_finding archive_of(const archive_status& status) {
-    health_finding out = copies_of("archive", status);
+    health_finding out{"archive", health_level::pass, false, status.place, std::nullopt, ""};
+    if (!status.error.empty()) {
+        out.text += ": " + status.error;
+    } else if (status.late) {
+        out.text += ": it does not advance; the store may hang, or be too slow";
+    }
+    if (!status.error.empty() || status.late) out.level = health_level::warn;
     auto add = [&](const std::vector<std::string>& all, const char* what) {
         for (std::size_t i = 0; i < all.size(); ++i) out.text += (i == 0 ? what : ", ") + all[i];
     };
@@ -408,6 +447,14 @@ bool health_report::ready(const std::vector<std::string>& without) const {
     });
 }
 
+std::string backup_failure(const replica_status& status) {
+    const backup_record record = status.backups.value_or(backup_record());
+    const auto& last = status.backup;
+    if (!record.error.empty() || !last || last->error.empty()) return record.error;
+    return last->under_way || last->ended_ms > record.newest_ms ? last->place + ": " + last->error
+                                                                : "";
+}
+
 std::vector<health_finding> findings_of(const health_facts& now) {
     const replica_status& status = now.status;
     std::vector<health_finding> out{disk_of(now), log_of(status), memory_of(status),
@@ -441,7 +488,8 @@ std::vector<health_finding> findings_of(const health_facts& now) {
                        static_cast<double>(files.stuck), "attachments"});
     }
     if (status.archive) out.push_back(archive_of(*status.archive));
-    if (status.backup) out.push_back(copies_of("backup", *status.backup));
+    if (status.backup || status.backups) out.push_back(backup_of(status));
+    if (now.targets.rpo_s != 0) out.push_back(rpo_of(now));
     out.push_back(clock_of(status));
     out.push_back(conflicts_of(status));
     std::string of_rules;

@@ -40,6 +40,13 @@ struct health_report {
     [[nodiscard]] bool ready(const std::vector<std::string>& without = {}) const;
 };
 
+// What a disaster may cost.
+struct recovery_targets {
+    std::uint64_t rto_s = 0;                        // the time until work goes on; 0: not set
+    std::uint64_t rpo_s = 0;                        // the greatest age of a lost change; 0: not set
+    std::optional<std::string> archive_region = {}; // nothing: the archive is lost with no region
+};
+
 // The facts by which a replica's health is judged, beside the application's checks.
 struct health_facts {
     replica_status status;
@@ -47,7 +54,12 @@ struct health_facts {
     std::uint64_t disk_free_bytes = 0; // free space on the directory's file system
     std::uint64_t disk_bytes = 0;      // the size of that file system; 0: not known
     std::string draining;              // why the node takes no new clients; empty: it does
+    recovery_targets targets = {};
+    // With `targets.rpo_s`: the age of the oldest change that neither another region nor the archive has.
+    std::uint64_t rpo_ms = 0;
 };
+// Why the last attempt to make a backup failed; empty if it did not, or if one was made since.
+[[nodiscard]] std::string backup_failure(const replica_status& status);
 // Pure: the same facts give the same findings.
 [[nodiscard]] std::vector<health_finding> findings_of(const health_facts& now);
 

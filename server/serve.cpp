@@ -2,6 +2,7 @@
 
 #include "base/descriptors.hpp"
 #include "recovery/accept_stream.hpp"
+#include "recovery/stores/whole_url.hpp"
 #include "replica/member/engine_port.hpp"
 #include "server/editors/server.hpp"
 #include "server/http/control_port.hpp"
@@ -9,7 +10,6 @@
 #include "server/http/server.hpp"
 #include "server/listen_places.hpp"
 #include "server/redis/server.hpp"
-#include "server/whole_url.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
@@ -81,8 +81,12 @@ http_response answer_of(const result<reloaded>& changed) {
 dr_settings with_stores(dr_settings dr, engine_port& port) {
     const replica_options& options = port.options();
     dr.stores = {options.archive, {.url = options.backups.url, .store = options.backups.store}};
-    dr.archive_is_inside =
-        whole_url(options.archive.url).starts_with(whole_url(port.files().place()));
+    for (const auto& [address, region] : dr.places) {
+        if (!options.archive.url.empty() && options.archive.url.find(address) != std::string::npos)
+            dr.archive_region = region;
+    }
+    if (whole_url(options.archive.url).starts_with(whole_url(port.files().place())))
+        dr.archive_region = options.region;
     return dr;
 }
 
@@ -120,7 +124,9 @@ result<void> servers::parts::open(const serve_options& options) {
         return there;
     for (const own_check& one : options.checks) checks.add(one);
     routes.set_health(checks);
-    routes.expects(with_stores(options.dr, port));
+    const dr_settings dr = with_stores(options.dr, port);
+    checks.expect({dr.rto_s, dr.rpo_s, dr.archive_region});
+    routes.expects(dr);
     routes.runbooks = options.runbooks;
     if (options.on_stop) {
         routes.on_stop = [&port, stop = options.on_stop](const stop_request& what) {

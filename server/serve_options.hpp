@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +22,7 @@ struct dr_settings {
     bool primary_moves = false;                     // the role may move to another region by itself
     std::map<std::string, std::string> places = {}; // the region of each address
     std::vector<archive_options> stores = {}; // of the archive and of backups; `serve` sets it
-    bool archive_is_inside = false;           // of the replica's directory; `serve` sets it
+    std::optional<std::string> archive_region = {}; // if it is known; `serve` sets it
 };
 
 // A node that was asked to stop still serves for `after_ms`. With `when_idle` it stops as soon as no client

@@ -98,7 +98,8 @@ foreach part : ['page', 'primary', 'archive', 'node', 'bounds', 'watch', 'comman
     'presence', 'together', 'memory', 'redis', 'guarantees', 'export', 'area_archive', 'text', 'values', 'transports',
     'tool_edits', 'starts', 'blocks', 'large_store', 'budget', 'disk',
     'machines', 'users', 'service', 'system', 'redis_clients', 'sql', 'lines', 'terminal', 'redis_answers',
-    'encryption', 'lan', 'devices', 'attachments', 'editors', 'tree', 'loopback', 'supervision']
+    'encryption', 'lan', 'devices', 'attachments', 'editors', 'tree', 'loopback', 'supervision',
+    'protection']
   test(part == 'node' ? 'node' : 'node_' + part, import('python').find_installation(),
     args: [files('node' / part + '_test.py'), weft_exe],
     depends: weft_exe, timeout: 1800, suite: ['node', 'early'])

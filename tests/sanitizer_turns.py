@@ -17,7 +17,7 @@ ASAN = {
     "asan-cluster": """node node_primary node_archive node_drill node_topology node_identity node_conflicts node_network
         node_members node_bundle node_areas node_released node_released_packed node_together node_guarantees
         node_area_archive node_transports node_starts node_blocks node_large_store node_machines node_users
-        node_budget node_disk node_supervision
+        node_budget node_disk node_supervision node_protection
         node_service node_system node_lines node_encryption node_lan node_devices node_attachments""",
     "asan-clients": """node_page node_page_records node_bounds node_watch node_commands node_http node_import
         node_answers node_access node_presence node_redis node_redis_clients node_redis_answers node_export node_text

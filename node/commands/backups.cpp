@@ -10,7 +10,6 @@
 #include "recovery/archive/expiry.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/verify_archive.hpp"
-#include "recovery/scratch_blocks.hpp"
 #include "recovery/stores/store_url.hpp"
 #include "server/http/archive_json.hpp"
 
@@ -201,12 +200,19 @@ progress_function shown_in(progress_line& line, wait_notice& waiting) {
     };
 }
 
+void print_foreign(const json::array& names) {
+    if (names.empty()) return;
+    print_line(counted(names.size(), "file") + " that weft has not written, and leaves alone: " +
+               plain(names.front()) + (names.size() > 1 ? ", …; --json names all" : ""));
+}
+
 int verify_fast(const backups_command& args, object_store& store, wait_notice& waiting) {
     progress_line line = progress_line::for_terminal();
     auto found = check_objects(store, shown_in(line, waiting));
     line.clear();
     if (!found) return complain(found.error());
     bool good = found->damaged.empty() && found->missing.empty();
+    const json::array foreign(found->foreign.begin(), found->foreign.end());
     if (args.json) {
         json::array damaged;
         for (const error& why : found->damaged) damaged.push_back(json::string(why.detail));
@@ -214,9 +220,11 @@ int verify_fast(const backups_command& args, object_store& store, wait_notice& w
         print_content(to_text(json::object{{"objects", found->objects},
                                            {"bytes", found->bytes},
                                            {"damaged", std::move(damaged)},
-                                           {"missing", std::move(missing)}}));
+                                           {"missing", std::move(missing)},
+                                           {"foreign", foreign}}));
         return good ? done : data_problem;
     }
+    print_foreign(foreign);
     for (const error& why : found->damaged) print_line("damaged: " + why.detail);
     for (const std::string& name : found->missing) print_line("missing: " + name);
     print_line(counted(found->objects, "object") + ", " + size_text(found->bytes) + ": " +
@@ -224,17 +232,25 @@ int verify_fast(const backups_command& args, object_store& store, wait_notice& w
     return good ? done : data_problem;
 }
 
-int verify(const backups_command& args, object_store& store, wait_notice& waiting) {
-    if (args.fast) return verify_fast(args, store, waiting);
-    system_time time;
+int verify(const backups_command& args, wait_notice& waiting) {
     progress_line line = progress_line::for_terminal();
-    auto all = verify_archive(store, time, args.name, shown_in(line, waiting),
-                              scratch_blocks("", args.cache_bytes).pages());
+    auto all = verify_archive(args.url,
+                              {args.name, args.area, args.store, args.cache_bytes,
+                               [&](const std::string& why) { waiting.is_hindered_by(why); }},
+                              shown_in(line, waiting));
     line.clear();
     if (!all) return complain(all.error());
-    auto holes = find_holes(store);
-    if (!holes) return complain(holes.error());
-    bool good = holes->missing.empty();
+    const bool good = std::ranges::none_of(
+        *all, [](const verified_moment& one) { return one.problem.has_value(); });
+    std::map<verified_kind, json::array> others;
+    for (verified_moment& one : *all) {
+        if (one.area == args.area) one.area.clear();
+        if (one.kind == verified_kind::rules)
+            one.kind = verified_kind::moment; // shown as a broken one
+        if (one.kind != verified_kind::moment) others[one.kind].emplace_back(one.name);
+    }
+    std::erase_if(*all,
+                  [](const verified_moment& one) { return one.kind != verified_kind::moment; });
     json::array listed;
     std::map<std::string, bool> areas; // whether all of each is good
     std::set<std::string> unarchived;
@@ -243,7 +259,6 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
     const bool has_broken_area = std::ranges::any_of(
         *all, [](const verified_moment& one) { return !one.area.empty() && one.problem; });
     for (const verified_moment& one : *all) {
-        good = good && !one.problem;
         for (const std::string& name : one.unarchived_attachments)
             unarchived.insert((one.area.empty() ? "" : "area " + one.area + ", ") + name);
         if (!one.area.empty()) areas.try_emplace(one.area, true).first->second &= !one.problem;
@@ -273,14 +288,11 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
                        "; readable and writable after " + std::to_string(one.readable_ms) + " ms");
         }
     }
-    json::array missing;
-    for (const missing_runs& one : holes->missing) missing.push_back(json::string(to_string(one)));
-    json::array gaps;
-    for (const missing_runs& one : holes->gaps) gaps.push_back(json::string(to_string(one)));
     if (args.json) {
         print_content(to_text(json::object{{"moments", std::move(listed)},
-                                           {"missing", std::move(missing)},
-                                           {"gaps", std::move(gaps)}}));
+                                           {"missing", others[verified_kind::hole]},
+                                           {"gaps", others[verified_kind::gap]},
+                                           {"foreign", others[verified_kind::foreign]}}));
     } else {
         auto whole =
             std::count_if(areas.begin(), areas.end(), [](const auto& a) { return a.second; });
@@ -290,15 +302,15 @@ int verify(const backups_command& args, object_store& store, wait_notice& waitin
             print_line(std::to_string(std::ssize(areas) - whole) + of_all + ": BROKEN");
         for (const std::string& name : unarchived)
             print_line("only a reference: " + name + "; a restore lacks its bytes");
-        for (const missing_runs& one : holes->gaps) {
+        print_foreign(others[verified_kind::foreign]);
+        for (const json::value& one : others[verified_kind::gap]) {
             print_line(
-                "gap: no member had " + to_string(one) +
+                "gap: no member had " + plain(one) +
                 " in its log; a backup has their result, and the moments before and after can be "
                 "restored");
         }
-        for (const missing_runs& one : holes->missing)
-            print_line("missing: " + to_string(one) +
-                       "; 'weft backups repair' has members bring them");
+        for (const json::value& one : others[verified_kind::hole])
+            print_line("missing: " + plain(one) + "; 'weft backups repair' has members bring them");
     }
     return good ? done : data_problem;
 }
@@ -371,19 +383,14 @@ int run(const backups_command& args) {
     wait_notice waiting((*store)->place());
     (*store)->set_wait_callback([&](const std::string& why) { waiting.is_hindered_by(why); });
     system_time time;
-    std::unique_ptr<object_store> area;
-    if (!args.area.empty()) {
-        auto about = read_about(**store);
-        auto all = about ? archived_areas(**store) : fail(about.error());
-        auto there = all ? check_archived(**store, *all, args.area) : fail(all.error());
-        if (!there) return complain(there.error());
-        area = open_area_objects(**store, args.area);
-    }
-    object_store& chosen = area ? *area : **store;
+    auto area = args.area.empty() ? nullptr : open_archived_area(**store, args.area);
+    if (!area) return complain(area.error());
+    object_store& chosen = *area ? **area : **store;
     switch (args.asked) {
         case what::list: return list_backups_of(args, **store, chosen);
         case what::show: return show(args, chosen);
-        case what::verify: return verify(args, chosen, waiting);
+        case what::verify:
+            return args.fast ? verify_fast(args, chosen, waiting) : verify(args, waiting);
         case what::timelines: return run_timelines(args, **store);
         case what::repair: return repair(args, **store, waiting);
         case what::remove: {

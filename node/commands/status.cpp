@@ -183,6 +183,7 @@ void add_archive(const json::object& status, std::vector<std::pair<std::string, 
                            (until.is_null() ? "nothing yet" : "complete until " + plain(until));
         if (archive.at("waiting").at("operations").to_number<std::uint64_t>() > 0)
             line += "; waiting: " + part(archive.at("waiting"));
+        if (archive.contains("late") && archive.at("late") == true) line += "; it does not advance";
         to.emplace_back("archive", line);
         if (!archive.at("error").is_null()) {
             to.emplace_back("WARNING", "the archive has failed since " +
@@ -203,6 +204,30 @@ void add_archive(const json::object& status, std::vector<std::pair<std::string, 
     to.emplace_back("only here",
                     alone ? "everything: there is neither another member nor an archive"
                           : part(only_here) + ": lost if this machine were destroyed now");
+}
+
+// A node of 0.6.0 reports neither.
+void add_protection(const json::object& status,
+                    std::vector<std::pair<std::string, std::string>>& to) {
+    if (const json::value* rpo = status.if_contains("rpo"); rpo != nullptr && rpo->is_object()) {
+        const std::string target = "the target of " + plain(rpo->at("target_s")) + " s";
+        if (rpo->at("missed") == true) {
+            to.emplace_back("WARNING", "the RPO misses " + target + ": see 'weft dr status'");
+        } else {
+            to.emplace_back("rpo", plain(rpo->at("age_ms")) + " ms, within " + target);
+        }
+    }
+    const json::value* all = status.if_contains("backups");
+    if (all == nullptr || all->is_null()) return;
+    std::string line =
+        all->at("newest").is_null() ? "none yet" : "the newest is of " + plain(all->at("newest"));
+    if (!all->at("verified").is_null()) line += "; verified at " + plain(all->at("verified"));
+    to.emplace_back("backups", line);
+    if (all->at("late") == true) to.emplace_back("WARNING", "a backup is overdue");
+    if (!all->at("error").is_null())
+        to.emplace_back("WARNING", "no backup can be made: " + plain(all->at("error")));
+    if (!all->at("damage").is_null())
+        to.emplace_back("WARNING", "the verification failed: " + plain(all->at("damage")));
 }
 
 void add_backup(const json::object& status, std::vector<std::pair<std::string, std::string>>& to) {
@@ -413,6 +438,7 @@ void print_status(const json::object& status, const json::object& checks) {
                            "'weft compact' can free up to " + bytes_of(disk.at("freeable_bytes")));
     add_archive(status, lines);
     add_backup(status, lines);
+    add_protection(status, lines);
     lines.emplace_back("state", bytes_of(status.at("state_bytes")) + " of " +
                                     bytes_of(status.at("state_bytes_max")));
     add_memory(status, lines);

@@ -16,9 +16,9 @@
 #include "node/wait_notice.hpp"
 #include "recovery/keys.hpp"
 #include "recovery/opening.hpp"
+#include "recovery/stores/whole_url.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "server/http/archive_json.hpp"
-#include "server/whole_url.hpp"
 
 #include <algorithm>
 #include <cstdlib>

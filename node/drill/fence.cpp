@@ -7,7 +7,7 @@
 #include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
-#include "server/whole_url.hpp"
+#include "recovery/stores/whole_url.hpp"
 
 #include <algorithm>
 #include <filesystem>

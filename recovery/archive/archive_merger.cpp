@@ -3,12 +3,13 @@
 #include "recovery/archive/area_objects.hpp"
 #include "replica/member/engine_port.hpp"
 
+#include <algorithm>
+
 namespace weft {
 namespace {
 
 // In intervals of the archive; the times are those of the default interval.
 constexpr std::int64_t merger_poll_intervals = 6;    // a minute
-constexpr std::int64_t first_merge_intervals = 60;   // ten minutes after the start
 constexpr std::int64_t common_merge_intervals = 360; // an hour; so long parcels stay, too
 constexpr std::int64_t area_merge_intervals = 8'640; // a day
 
@@ -16,18 +17,28 @@ constexpr std::int64_t area_merge_intervals = 8'640; // a day
 
 archive_merger::archive_merger(const std::shared_ptr<engine_port>& member)
     : archive_(member, member->options().archive.url, member->options().archive.store),
-      interval_ms_(member->options().archive.interval_ms),
-      next_poll_(after(*member, merger_poll_intervals)),
-      next_common_(after(*member, first_merge_intervals)), next_areas_(next_common_) {}
+      interval_ms_(member->options().archive.interval_ms) {}
 
-instant archive_merger::after(engine_port& member, std::int64_t intervals) const {
-    return member.now().after_ms(intervals * interval_ms_);
+void archive_merger::note_last_run(std::uint64_t wall_ms) {
+    if (!has_looked_) common_merged_ms_ = areas_merged_ms_ = wall_ms;
+}
+
+// Periods are those of the calendar, so that they do not begin anew with each process.
+bool archive_merger::is_due(engine_port& member, std::uint64_t last_ms,
+                            std::int64_t intervals) const {
+    const auto period_ms = static_cast<std::uint64_t>(intervals * interval_ms_);
+    return member.wall_ms() / period_ms != last_ms / period_ms;
+}
+
+void archive_merger::after_overdue(std::function<void()> over) {
+    if (!busy_ || !catches_up_) return over();
+    on_caught_up_ = std::move(over);
 }
 
 // Nothing is planned while needless objects are there: they would be merged again.
 void archive_merger::tick(engine_port& member) {
-    if (busy_ || member.now() < next_poll_) return;
-    busy_ = true;
+    if (busy_ || member.now() < next_poll_ || (member.finishing() && !catches_up_)) return;
+    busy_ = has_looked_ = true;
     if (!needless_.empty()) {
         auto remove = [all = needless_](repository& from) -> result<void> {
             for (const std::string& name : all) {
@@ -37,12 +48,14 @@ void archive_merger::tick(engine_port& member) {
         };
         return archive_.run<void>(remove, *this, &archive_merger::take_removal);
     }
-    if (member.now() >= next_areas_) {
-        next_areas_ = after(member, area_merge_intervals);
+    if (is_due(member, areas_merged_ms_, area_merge_intervals)) {
+        areas_merged_ms_ = member.wall_ms();
         return archive_.run<names>([](repository& in) { return archived_areas(in.store()); }, *this,
                                    &archive_merger::take_areas);
     }
-    if (member.now() >= next_common_) return take_areas(member, names{});
+    if (is_due(member, common_merged_ms_, common_merge_intervals))
+        return take_areas(member, names{});
+    has_planned_parcels_ = true;
     auto keep_ms = static_cast<std::uint64_t>(common_merge_intervals * interval_ms_);
     archive_.run<steps>(
         [keep_ms, now_ms = member.wall_ms()](repository& in) {
@@ -65,13 +78,20 @@ void archive_merger::go_on(engine_port& member) {
         return areas_.pop_front();
     }
     busy_ = false;
-    next_poll_ = after(member, merger_poll_intervals);
+    // The process may end soon, and the next one would not know what is needless.
+    if (catches_up_ && (!needless_.empty() || !has_planned_parcels_)) return tick(member);
+    catches_up_ = false;
+    next_poll_ = member.now().after_ms(merger_poll_intervals * interval_ms_);
+    if (on_caught_up_) std::exchange(on_caught_up_, {})();
 }
 
 void archive_merger::take_areas(engine_port& member, const result<names>& all) {
     if (!all) return give_up(member, all.error());
-    next_common_ = after(member, common_merge_intervals);
+    common_merged_ms_ = member.wall_ms();
     areas_.assign(all->begin(), all->end());
+    if (!areas_.empty()) // brief runs must not all begin with the same areas
+        std::ranges::rotate(
+            areas_, areas_.begin() + static_cast<std::ptrdiff_t>(member.wall_ms() % areas_.size()));
     areas_.emplace_front();
     go_on(member);
 }
@@ -91,7 +111,9 @@ void archive_merger::take_needless(engine_port& member, const result<names>& nee
 void archive_merger::take_removal(engine_port& member, const result<void>& removed) {
     if (!removed) return give_up(member, removed.error());
     needless_.clear();
-    busy_ = failure_reported_ = false;
+    failure_reported_ = false;
+    if (catches_up_) return go_on(member);
+    busy_ = false;
     next_poll_ = member.now();
 }
 
@@ -103,7 +125,9 @@ void archive_merger::give_up(engine_port& member, const error& why) {
              "the archive's small objects could not be merged, so it gets slower to read: " +
                  to_string(why)});
     }
+    catches_up_ = false;
     steps_.clear();
+
     go_on(member);
 }
 

@@ -33,6 +33,8 @@ constexpr std::size_t marks_at_once = 10'000;
 constexpr std::uint64_t roll_call_rounds = 6; // between two looks at which members archive
 // A member that archives writes a mark at least once a minute.
 constexpr std::uint64_t unarchived_ms = 3 * idle_mark_ms;
+constexpr std::int64_t late_intervals = 3;
+constexpr std::int64_t late_ms_min = 15'000;
 constexpr std::uint64_t near_limit_percent = 80;
 constexpr std::int64_t initial_sync_ms =
     10'000; // so long a new member waits for what its peers have
@@ -94,9 +96,9 @@ private:
     // that fails is not waited for.
     void finish(std::function<void()> over) {
         auto engine = engine_.lock();
-        over = [areas = areas_, over = std::move(over)] {
+        over = [areas = areas_, merger = merger_, over = std::move(over)] {
             areas->end_waits();
-            over();
+            merger->after_overdue(over);
         };
         bool unsealed = engine->position().has_unsealed;
         bool all_there = opened_ && !round_running_ && !unsealed &&
@@ -266,6 +268,7 @@ private:
             self->opened_ = true;
             self->last_mark_ = {};
             self->archived_.status.complete_ms = **outcome;
+            self->merger_->note_last_run(**outcome);
             if (auto still = self->engine_.lock(); still && !self->opened_unsure_)
                 keep_place(*still, *self->repository_);
             self->begin_round();
@@ -319,7 +322,7 @@ private:
         bool is_first = std::ranges::all_of(others, [&](const std::string& name) {
             return name > engine->options().name || silent_.contains(name);
         });
-        if (is_first && !engine->finishing()) merger_->tick(*engine);
+        if (is_first) merger_->tick(*engine);
         end_round({});
     }
 
@@ -406,6 +409,7 @@ private:
         if (outcome) {
             status.failing_since_ms = 0;
             limit_warned_ = false;
+            last_success_ = engine->now();
         } else if (status.failing_since_ms == 0) {
             status.failing_since_ms = engine->wall_ms();
         }
@@ -451,7 +455,21 @@ private:
 
     void publish_status() {
         auto engine = engine_.lock();
-        if (engine) engine->set_archived(archived_);
+        if (!engine) return;
+        archived_.status.late_from_ms = late_from_ms(*engine);
+        engine->set_archived(archived_);
+    }
+    // A store that hangs gives no error, and rounds may succeed without bringing the archive forward.
+    [[nodiscard]] std::uint64_t late_from_ms(engine_port& engine) const {
+        const auto now_ms = static_cast<std::int64_t>(engine.wall_ms());
+        const std::int64_t complete_ms =
+            std::max(static_cast<std::int64_t>(archived_.status.complete_ms),
+                     now_ms - engine.now().ms_since(started_));
+        const std::int64_t success_ms =
+            now_ms - engine.now().ms_since(last_success_.value_or(started_));
+        return static_cast<std::uint64_t>(
+            std::min(success_ms, complete_ms + idle_mark_ms + options_.interval_ms) +
+            std::max(late_intervals * options_.interval_ms, late_ms_min));
     }
     static void report(engine_port& engine, severity level, std::string what, std::string text) {
         engine.environment().events.on({level, std::move(what), std::move(text)});
@@ -467,6 +485,8 @@ private:
     std::shared_ptr<archive_merger> merger_;
     start_doubt doubt_;
     instant started_;
+    std::optional<instant> last_success_; // of a round
+
     std::shared_ptr<parcel_writer> parcels_ = std::make_shared<parcel_writer>();
     std::shared_ptr<contact_shipper> contacts_ =
         std::make_shared<contact_shipper>(); // on the worker

@@ -3,7 +3,7 @@
 #include "base/codec.hpp"
 #include "base/limits.hpp"
 #include "recovery/archive/parcel_store.hpp"
-#include "recovery/archive/repository_format.hpp"
+#include "recovery/archive/repository.hpp"
 #include "recovery/disk/envelope.hpp"
 #include "recovery/disk/numbered_file.hpp"
 
@@ -102,6 +102,15 @@ result<void> check_archived(const object_store& whole, const std::vector<std::st
         others += (i == 0 ? "" : ", ") + all[i];
     if (all.size() > shown) others += " and " + std::to_string(all.size() - shown) + " more";
     return fail(errc::not_found, whole.place() + " has no area '" + area + "'; " + others);
+}
+
+result<std::unique_ptr<object_store>> open_archived_area(object_store& whole,
+                                                         const std::string& area) {
+    auto about = read_about(whole);
+    auto all = about ? archived_areas(whole) : fail(about.error());
+    auto there = all ? check_archived(whole, *all, area) : fail(all.error());
+    if (!there) return fail(there.error());
+    return open_area_objects(whole, area);
 }
 
 error in_area(std::string_view area, error why) {

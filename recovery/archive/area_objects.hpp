@@ -33,6 +33,9 @@ inline constexpr std::string_view area_backups_prefix = "area-backups/";
 [[nodiscard]] result<void> check_archived(const object_store& whole,
                                           const std::vector<std::string>& all,
                                           const std::string& area);
+// As open_area_objects, but not_found unless the repository is there and has that area.
+[[nodiscard]] result<std::unique_ptr<object_store>> open_archived_area(object_store& whole,
+                                                                       const std::string& area);
 
 // The same error, with the area in front of its text. Unchanged for the common area.
 [[nodiscard]] error in_area(std::string_view area, error why);

@@ -3,8 +3,10 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/backup_job.hpp"
 #include "recovery/archive/full_members.hpp"
+#include "recovery/archive/known_archives.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/plain_store.hpp"
+#include "recovery/stores/whole_url.hpp"
 #include "replica/api/replica.hpp"
 #include "replica/member/engine_port.hpp"
 
@@ -35,6 +37,18 @@ result<void> check_backup(engine_port& engine, const backup_options& options,
                                             "give another name");
 }
 
+// The options that the replica has for that URL, unless others are given.
+store_options store_options_at(const replica_options& own, const std::string& url,
+                               const store_options& given) {
+    if (given != store_options()) return given;
+    const std::string whole = without_last_separators(whole_url(url));
+    auto is_at = [&](const std::string& other) {
+        return without_last_separators(whole_url(other)) == whole;
+    };
+    if (is_at(own.archive.url)) return own.archive.store;
+    return is_at(own.backups.url) ? own.backups.store : given;
+}
+
 } // namespace
 
 void begin_backup(const std::shared_ptr<engine_port>& engine, const std::string& url,
@@ -56,17 +70,23 @@ void begin_backup(const std::shared_ptr<engine_port>& engine, const std::string&
     if (auto good = check_backup(*engine, options, replaces_archive); !good)
         return done(fail(good.error()));
     const archive_environment& environment = engine->archive();
-    auto store = environment.open(url, options.store);
+    const store_options how = store_options_at(engine->member()->options(), url, options.store);
+    auto store = environment.open(url, how);
     if (!store) return done(fail(store.error()));
-    if (auto safe = check_plain_store(engine->options(), (*store)->place(), options.store); !safe)
+    if (auto safe = check_plain_store(engine->options(), (*store)->place(), how); !safe)
         return done(fail(safe.error()));
-    run_backup(engine,
-               {with_parcels(std::move(*store), damaged_parcels::skipped),
-                environment.make_worker(engine->run()), environment.make_worker(engine->run())},
-               options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
-               [done = std::move(done)](const result<made_backup>& made) {
-                   done(made ? result<backup_status>(made->status) : fail(made.error()));
-               });
+    run_backup(
+        engine,
+        {with_parcels(std::move(*store), damaged_parcels::skipped),
+         environment.make_worker(engine->run()), environment.make_worker(engine->run())},
+        options, replaces_archive ? backup_role::replaces_archive : backup_role::asked_for,
+        [done = std::move(done), weak = std::weak_ptr(engine)](const result<made_backup>& made) {
+            auto still = weak.lock(); // a schedule keeps the record by itself
+            if (made && !made->status.scratch && still && still->is_common() &&
+                still->options().backups.every_ms == 0)
+                keep_backups(*still, {.newest_ms = made->status.ended_ms});
+            done(made ? result<backup_status>(made->status) : fail(made.error()));
+        });
 }
 
 void begin_area_backup(const std::shared_ptr<engine_port>& area, const backup_means& means,

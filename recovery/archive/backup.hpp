@@ -19,7 +19,8 @@ struct backup_options {
     backup_kind kind = backup_kind::full;
     std::string name = {}; // by default the time and the kind
     codec packed = codec::zstd;
-    store_options store = {};
+    store_options store = {}; // if empty, those of the replica's archive or schedule at that URL
+
     // A copy that will be thrown away. Afterwards status, health and metrics show the backup before it.
     bool scratch = false;
 };

@@ -109,7 +109,7 @@ void backup_lease::found(engine_port& engine, const result<claim>& newest) {
 void backup_lease::wrote(engine_port& engine, const result<bool>& first) {
     if (!first || !*first) return answer(first);
     claim_written_ = true;
-    later(engine, settle_ms, &backup_lease::read_claim);
+    later(engine, engine.has_other_members() ? settle_ms : 0, &backup_lease::read_claim);
 }
 
 // Whether nobody has the lease, or its holder gave no sign for long. What an earlier process of this member

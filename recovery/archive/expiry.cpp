@@ -4,6 +4,8 @@
 #include "recovery/archive/age.hpp"
 #include "recovery/archive/archive_reader.hpp"
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/foreign_objects.hpp"
+#include "recovery/archive/merge.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/timeline.hpp"
@@ -219,7 +221,8 @@ result<expiry_report> delete_one(object_store& store, const std::string& name,
     bool readable = which != all.end();
     if (!readable) { // one in deep storage is there all the same
         auto there = store.get(manifest, 0, 1);
-        if (!there && there.error().code == errc::not_found)
+        if ((!there && there.error().code == errc::not_found) ||
+            is_foreign(store, manifest).value_or(false))
             return fail(errc::not_found, store.place() + ": there is no backup '" + name + "'");
     }
     std::string others;
@@ -288,6 +291,16 @@ result<void> note_expired_runs(object_store& store, const repository_about& abou
     for (const auto& e : stays.runs_from.entries())
         expired.push_back({e.replica, 1, e.counter + 1});
     return note_gaps(store, expired);
+}
+
+// The time just behind the oldest of the newest `count` full backups; 0 if there are fewer.
+std::uint64_t behind_full_backup(const archive_reader& archive, std::uint64_t count) {
+    for (auto one = archive.backups().rbegin(); one != archive.backups().rend(); ++one) {
+        const bool counts =
+            one->what.kind == backup_kind::full && !archive.is_ended(one->what.moment);
+        if (counts && --count == 0) return one->what.moment.wall_ms + 1;
+    }
+    return 0;
 }
 
 struct expiry_rule {
@@ -461,8 +474,10 @@ result<void> delete_parts(object_store& whole, const area_backups& parts,
 
 } // namespace
 
-result<expiry_report> delete_backup(object_store& store, const std::string& name,
+result<expiry_report> delete_backup(object_store& from, const std::string& name,
                                     std::uint64_t now_ms, const std::string& area) {
+    const auto whole = with_parcels(from);
+    object_store& store = *whole;
     if (auto about = read_about(store); !about) return fail(about.error());
     auto all = list_backups(store);
     if (!all) return fail(all.error());
@@ -483,16 +498,20 @@ result<expiry_report> delete_backup(object_store& store, const std::string& name
     return out;
 }
 
-result<expiry_report> expire(object_store& store, std::uint64_t keep_ms, std::uint64_t keep_full,
-                             std::uint64_t now_ms, bool dry_run) {
+result<expiry_report> expire(object_store& store, std::optional<std::uint64_t> keep_ms,
+                             std::uint64_t keep_full, std::uint64_t now_ms, bool dry_run) {
     auto whole = with_parcels(store);
     auto archive = archive_reader::open(*whole);
     if (!archive) return fail(archive.error());
     judged_time now = judge_time(store, archive->times(), now_ms);
-    expiry_rule rule{now, kept_since(archive->times(), now.now_ms, keep_ms), keep_full, dry_run};
+    const std::uint64_t keep_from_ms = keep_ms ? kept_since(archive->times(), now.now_ms, *keep_ms)
+                                               : behind_full_backup(*archive, keep_full);
+    if (auto done = dry_run ? result<void>() : unpack_parcels(*whole, keep_from_ms); !done)
+        return fail(done.error());
+    expiry_rule rule{now, keep_from_ms, keep_full, dry_run};
     expiry_report out;
     out.doubt = now.doubt;
-    auto staying = expire_one(store, *archive, rule, {}, out);
+    auto staying = expire_one(*whole, *archive, rule, {}, out);
     if (!staying) return fail(staying.error());
     if (auto done = expire_areas(*whole, *staying, rule, out); !done) return fail(done.error());
     return out;

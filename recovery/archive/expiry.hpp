@@ -2,6 +2,7 @@
 #include "recovery/archive/repository.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,16 +34,17 @@ struct expiry_report {
 
 // Deletes a backup, with the backups of areas that only it needs. With `area`, deletes a backup of that area.
 // invalid_argument names others that need it; not_found: it is not there, or no repository.
-[[nodiscard]] result<expiry_report> delete_backup(object_store& store, const std::string& name,
+[[nodiscard]] result<expiry_report> delete_backup(object_store& from, const std::string& name,
                                                   std::uint64_t now_ms,
                                                   const std::string& area = {});
 
 // Keeps each moment of the last `keep_ms` and the newest `keep_full` full backups, with all that they need.
-// Everything else expires. not_found if there is no repository, or if something that should stay is missing
-// already; then nothing is deleted. Each area expires in the same way, and a backup that stays keeps the
-// backups of its areas. An area in which something is missing is left as it is, and its error is returned at
-// the end.
-[[nodiscard]] result<expiry_report> expire(object_store& store, std::uint64_t keep_ms,
+// Without `keep_ms`, keeps each moment since the oldest of these backups. Everything else expires. not_found
+// if there is no repository, or if something that should stay is missing already; then nothing is deleted.
+// Each area expires in the same way, and a backup that stays keeps the backups of its areas. An area in which
+// something is missing is left as it is, and its error is returned at the end.
+[[nodiscard]] result<expiry_report> expire(object_store& store,
+                                           std::optional<std::uint64_t> keep_ms,
                                            std::uint64_t keep_full, std::uint64_t now_ms,
                                            bool dry_run);
 

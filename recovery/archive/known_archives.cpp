@@ -27,9 +27,13 @@ struct known_place {
     std::uint64_t id = 0;
 };
 
-// The place that was used last is the last one.
-std::vector<known_place> read_places(disk& files) {
-    std::vector<known_place> out;
+struct known_places {
+    std::vector<known_place> all; // the one that was used last is the last one
+    std::uint64_t newest_backup_ms = 0;
+};
+
+known_places read_places(disk& files) {
+    known_places out;
     auto content = read_file(files, known_archives_file);
     if (!content) return out;
     auto opened = unwrap(archives_magic, *content);
@@ -37,10 +41,22 @@ std::vector<known_place> read_places(disk& files) {
     byte_reader in(opened->body);
     for (std::size_t left = in.count(9); left > 0 && in.good(); --left) {
         std::string place(in.text(place_bytes_max));
-        out.push_back({std::move(place), in.u64()});
+        out.all.push_back({std::move(place), in.u64()});
     }
-    if (!in.good()) out.clear();
-    return out;
+    if (!in.at_end()) out.newest_backup_ms = in.u64();
+    return in.good() ? out : known_places();
+}
+
+result<void> write_places(disk& files, const known_places& known) {
+    byte_writer body;
+    body.varint(known.all.size());
+    for (const known_place& one : known.all) {
+        body.text(one.place);
+        body.u64(one.id);
+    }
+    if (known.newest_backup_ms != 0) body.u64(known.newest_backup_ms);
+    return replace_file(files, known_archives_file, unfinished_archives_file,
+                        wrap(archives_magic, archives_version, body.view()), file_sync::durable);
 }
 
 // A place may be longer than a field's name.
@@ -51,26 +67,32 @@ std::string field_of_place(const std::string& place) {
 } // namespace
 
 std::uint64_t known_archive(disk& files, const std::string& place) {
-    for (const known_place& one : read_places(files)) {
+    for (const known_place& one : read_places(files).all) {
         if (one.place == place) return one.id;
     }
     return 0;
 }
 
 result<void> keep_known_archive(disk& files, const std::string& place, std::uint64_t id) {
-    std::vector<known_place> all = read_places(files);
+    known_places known = read_places(files);
+    std::vector<known_place>& all = known.all;
     if (!all.empty() && all.back().place == place && all.back().id == id) return {};
     std::erase_if(all, [&](const known_place& one) { return one.place == place; });
     if (all.size() >= places_max) all.erase(all.begin());
     all.push_back({place, id});
-    byte_writer body;
-    body.varint(all.size());
-    for (const known_place& one : all) {
-        body.text(one.place);
-        body.u64(one.id);
+    return write_places(files, known);
+}
+
+std::uint64_t known_backup_ms(disk& files) { return read_places(files).newest_backup_ms; }
+
+// If the file cannot be written, the next start knows an older backup, which errs on the safe side.
+void keep_backups(engine_port& member, backup_record record) {
+    if (record.newest_ms != member.backups().value_or(backup_record()).newest_ms) {
+        known_places known = read_places(member.files());
+        if (std::exchange(known.newest_backup_ms, record.newest_ms) != record.newest_ms)
+            (void)write_places(member.files(), known);
     }
-    return replace_file(files, known_archives_file, unfinished_archives_file,
-                        wrap(archives_magic, archives_version, body.view()), file_sync::durable);
+    member.set_backups(std::move(record));
 }
 
 std::uint64_t cluster_archive(const keyspace& common, const std::string& place) {

@@ -7,6 +7,8 @@
 
 namespace weft {
 
+struct backup_record;
+class engine_port;
 class keyspace;
 class locked_state;
 
@@ -20,6 +22,11 @@ inline constexpr std::string_view known_archives_file = "archives.weft";
 // Durable when it returns. Of many places the ones that were used last are kept.
 [[nodiscard]] result<void> keep_known_archive(disk& files, const std::string& place,
                                               std::uint64_t id);
+
+// The directory also keeps backup_record::newest_ms; 0 if it has none.
+[[nodiscard]] std::uint64_t known_backup_ms(disk& files);
+// Shows the record in the member's status, and keeps that time.
+void keep_backups(engine_port& member, backup_record record);
 
 // A new member's directory knows no archive. So the common area keeps the id, too, for each place to which
 // members archive or back up regularly. 0 if it has none for `place`.

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t parcels_a_tier = 16;
 constexpr std::uint64_t unpacked_bytes = 32U << 20U; // of parcels, at once
+// The runs of these become one pack, which expires only as a whole.
+constexpr std::uint64_t unpacked_ms = 7'200'000;
 constexpr std::uint64_t merged_pack_bytes = 16U << 20U;
 constexpr std::uint64_t merged_marks_bytes = 512U << 10U; // in memory each mark is a whole vector
 // Expiry judges clocks by the times in the names of marks, so these must stay dense.
@@ -193,14 +195,16 @@ result<std::vector<merge_step>> plan_parcel_merges(object_store& whole, std::uin
     std::vector<merge_step> unpacking;
     std::map<std::uint64_t, merge_step> tiers;
     std::uint64_t step_bytes = unpacked_bytes;
+    std::uint64_t step_ms = 0;
     bool is_due = false;
     for (const stored_object& one : *all) {
         auto name = parse_parcel_name(one.name);
         if (!name) continue;
         is_due =
             is_due || std::max(now_ms, name->made_ms) - std::min(now_ms, name->made_ms) >= keep_ms;
-        if (step_bytes >= unpacked_bytes) {
+        if (step_bytes >= unpacked_bytes || name->made_ms - step_ms >= unpacked_ms) {
             unpacking.emplace_back();
+            step_ms = name->made_ms;
             step_bytes = 0;
         }
         step_bytes += one.size_bytes;
@@ -271,6 +275,21 @@ result<std::vector<std::string>> merge_objects(object_store& whole, const merge_
     if (auto put = put_one_by_one(whole, all); !put) return fail(put.error());
     std::erase_if(read, [&](const std::string& name) { return all.contains(name); });
     return read;
+}
+
+result<void> unpack_parcels(object_store& whole, std::uint64_t before_ms) {
+    auto steps = plan_parcel_merges(whole, 0, 0);
+    if (!steps) return fail(steps.error());
+    for (const merge_step& step : *steps) {
+        if (parse_parcel_name(step.objects.front()).value_or(parcel_name{}).made_ms >= before_ms)
+            break;
+        auto needless = merge_objects(whole, step);
+        if (!needless) return fail(needless.error());
+        for (const std::string& name : *needless) {
+            if (auto removed = whole.remove(name); !removed) return removed;
+        }
+    }
+    return {};
 }
 
 } // namespace weft

@@ -30,4 +30,7 @@ plan_parcel_merges(object_store& whole, std::uint64_t now_ms, std::uint64_t keep
 [[nodiscard]] result<std::vector<std::string>> merge_objects(object_store& whole,
                                                              const merge_step& step);
 
+// Unpacks and removes the parcels that have something older than `before_ms`, so that it can expire.
+[[nodiscard]] result<void> unpack_parcels(object_store& whole, std::uint64_t before_ms);
+
 } // namespace weft

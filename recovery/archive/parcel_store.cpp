@@ -1,6 +1,7 @@
 #include "recovery/archive/parcel_store.hpp"
 
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/foreign_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 
 #include <algorithm>
@@ -33,10 +34,14 @@ public:
 
     result<std::vector<stored_object>> list(std::string_view prefix,
                                             std::string_view after) override {
-        if (!may_be_in_parcel(prefix)) return whole_->list(prefix, after);
-        if (auto scanned = scan_parcels(); !scanned) return fail(scanned.error());
+        const bool with_packed = may_be_in_parcel(prefix);
+        if (auto scanned = with_packed ? scan_parcels() : result<void>(); !scanned)
+            return fail(scanned.error());
         auto out = whole_->list(prefix, after);
-        if (!out || indexes_.empty()) return out;
+        if (out)
+            std::erase_if(*out,
+                          [](const stored_object& one) { return has_foreign_name(one.name); });
+        if (!out || !with_packed || indexes_.empty()) return out;
         for (const auto& [parcel, index] : indexes_) {
             for (auto at = first_from(index, std::max(prefix, after));
                  at != index.end() && at->name.starts_with(prefix); ++at) {

@@ -11,7 +11,8 @@ enum class damaged_parcels : std::uint8_t {
 };
 
 // The same store, in which the objects inside parcels (parcel.hpp) can be listed and read like all others.
-// They cannot be removed. A store that shows them already is given back as it is.
+// They cannot be removed. Files with foreign names (foreign_objects.hpp) are not listed. A store that is such
+// a view already is given back as it is.
 //
 //   cost   a listing that may have such objects also lists the parcels, and reads each one's index once
 [[nodiscard]] std::shared_ptr<object_store> with_parcels(std::shared_ptr<object_store> whole,

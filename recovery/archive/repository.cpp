@@ -2,10 +2,12 @@
 
 #include "base/shell_word.hpp"
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/foreign_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
 #include "recovery/archive/repair_archive.hpp"
 #include "recovery/archive/timeline.hpp"
+#include "recovery/stores/store_url.hpp"
 #include "replica/types/area_status.hpp"
 
 #include <algorithm>
@@ -27,6 +29,9 @@ result<std::vector<listed_backup>> list_backups(object_store& store, std::vector
     if (!names) return fail(names.error());
     std::vector<listed_backup> out;
     for (const stored_object& one : *names) {
+        auto foreign = is_foreign(store, one.name);
+        if (!foreign) return fail(foreign.error());
+        if (*foreign) continue;
         auto content = store.get(one.name, 0, one.size_bytes);
         if (!content && content.error().code == errc::not_found) continue;  // it was just deleted
         bool is_away = !content && content.error().code == errc::forbidden; // in deep storage
@@ -44,6 +49,13 @@ result<std::vector<listed_backup>> list_backups(object_store& store, std::vector
         return std::tie(a.what.moment.wall_ms, a.name) < std::tie(b.what.moment.wall_ms, b.name);
     });
     return out;
+}
+
+result<std::vector<listed_backup>> list_backups(const std::string& url, const store_options& how) {
+    auto store = open_store(url, how);
+    if (!store) return fail(store.error());
+    if (auto about = read_about(**store); !about) return fail(about.error());
+    return list_backups(**store);
 }
 
 result<repository_about> read_about(object_store& store) {

@@ -1,4 +1,5 @@
 #pragma once
+#include "base/store_options.hpp"
 #include "recovery/archive/repository_format.hpp"
 #include "recovery/archive/run_index.hpp"
 #include "recovery/stores/object_store.hpp"
@@ -20,6 +21,10 @@ struct listed_backup {
 // The readable backups, oldest moment first. `damaged` gets an error for each of the others.
 [[nodiscard]] result<std::vector<listed_backup>>
 list_backups(object_store& store, std::vector<error>* damaged = nullptr);
+
+// The same at a URL. not_found if no repository is there.
+[[nodiscard]] result<std::vector<listed_backup>> list_backups(const std::string& url,
+                                                              const store_options& how = {});
 
 // The member that opens a repository for writing.
 struct repository_user {

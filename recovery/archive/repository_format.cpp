@@ -19,7 +19,6 @@ constexpr std::string_view owner_magic = "weft-ro\n";
 constexpr std::string_view pack_magic = "weft-rs\n";
 constexpr std::string_view mark_batch_magic = "weft-ms\n";
 constexpr std::string_view part_magic = "weft-st\n";
-constexpr std::string_view manifest_magic = "weft-bk\n";
 constexpr std::string_view timeline_magic = "weft-tl\n";
 constexpr std::uint32_t repository_version = 1; // of each of them
 constexpr std::size_t packs_max = 10'000'000;   // in one manifest

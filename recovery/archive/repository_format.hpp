@@ -32,6 +32,8 @@ inline constexpr std::string_view marks_prefix = "marks/";
 inline constexpr std::string_view states_prefix = "states/";
 // The prefix of the manifests of backups.
 inline constexpr std::string_view backups_prefix = "backups/";
+// What each manifest begins with.
+inline constexpr std::string_view manifest_magic = "weft-bk\n";
 // The prefix of the notes about runs that the repository never got.
 inline constexpr std::string_view gaps_prefix = "gaps/";
 // The prefix of the notes that begin timelines.

@@ -1,7 +1,6 @@
 #include "recovery/archive/restore.hpp"
 
 #include "base/format_level.hpp"
-#include "base/reserved_key.hpp"
 #include "base/system/files.hpp"
 #include "base/unreadable_block.hpp"
 #include "base/whole_characters.hpp"
@@ -11,9 +10,10 @@
 #include "recovery/archive/attachment_restore.hpp"
 #include "recovery/archive/ended_changes.hpp"
 #include "recovery/archive/known_archives.hpp"
+#include "recovery/archive/new_cluster.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/patient_store.hpp"
 #include "recovery/archive/restored_rules.hpp"
-#include "recovery/archive/revert_record.hpp"
 #include "recovery/archive/revoked_tokens.hpp"
 #include "recovery/cache_budget.hpp"
 #include "recovery/disk/encrypted_disk.hpp"
@@ -33,7 +33,6 @@
 #include "transport/asio_loop.hpp"
 
 #include <algorithm>
-#include <array>
 #include <set>
 
 namespace weft {
@@ -97,41 +96,6 @@ state_image keep_prefixes(state_image image, const std::vector<std::string>& pre
     out.header.objects = out.objects.objects();
     out.header.digest = out.objects.digest();
     return out;
-}
-
-// Removes the old members, their primary, their archives and the `revoked` access tokens and devices from
-// the state. It also records which archive the state came from, because archiving there again would mix two
-// histories.
-void begin_new_cluster(run_encoder& run, const state_image& image, const repository_about& from,
-                       const revoked_tokens& revoked) {
-    auto remove = [&](std::span<const std::string_view> path, type_kind kind) {
-        if (image.objects.find(path, {kind}) != nullptr)
-            run.add(operation_at(path, kind, action::remove));
-    };
-    for (std::string_view key : {reserved_prefix, primary_key, holders_key, bundle_facts_key})
-        remove(std::array{key}, type_kind::map);
-    remove(std::array{archive_key, places_field}, type_kind::map);
-    for (std::string_view field : revert_fields) // one that was in progress there ends there
-        remove(std::array{archive_key, field}, type_kind::lww_register);
-    for (std::string_view hash : revoked.hashes)
-        remove(std::array{access_key, access_tokens_field, hash}, type_kind::lww_register);
-    for (const listed_device& device : revoked.devices) {
-        for (const catalogue_write& one : writes_of_revocation(device)) {
-            std::vector<std::string_view> path{access_key};
-            path.insert(path.end(), one.fields.begin(), one.fields.end());
-            run.add(operation_at(path, type_kind::lww_register,
-                                 one.content ? action::write : action::remove,
-                                 one.content.value_or(value())));
-        }
-    }
-    std::string id = to_hex(from.id);
-    std::array<std::string_view, 3> origin{archive_key, restored_field, id};
-    operation note;
-    note.path = origin;
-    note.type = {type_kind::lww_register};
-    note.what = action::write;
-    note.argument = value(true);
-    run.add(note);
 }
 
 // The newest id of a member: no other one follows it.
@@ -365,7 +329,9 @@ private:
     // Only the first area that is rebuilt may tell the time of a version vector or a change.
     result<void> settle_rules() {
         const std::uint64_t wall_ms = moments_.wall_ms() != 0 ? moments_.wall_ms() : UINT64_MAX;
-        rule_note noted = rules_.at(store_, {wall_ms, options_.when.at, report_.from});
+        auto read = rules_.at(store_, {wall_ms, options_.when.at, report_.from});
+        if (!read) return fail(read.error());
+        rule_note& noted = *read;
         if (!with_common_ && noted.stored.revision == 0)
             noted.stored =
                 stored_rules_at(store_, options_.when, moments_.wall_ms(), time_.wall_ms());
@@ -651,6 +617,7 @@ result<restore_report> restore(const std::string& url, const std::string& direct
     if (!key) return fail(key.error());
     auto store = open_store(url, options.store);
     if (!store) return fail(store.error());
+    *store = with_patience(std::move(*store));
     (*store)->set_wait_callback(options.waits);
     asio_loop run; // nothing here waits for it
     system_time time;

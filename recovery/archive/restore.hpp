@@ -104,6 +104,7 @@ struct restore_report {
 // a change names a moment in one area: the common area, or else the first of `areas`. The other areas are
 // restored to the time of that moment.
 //
+//   store              once it has answered, a store that fails is asked again for ten minutes
 //   invalid_argument   the directory holds something else, or options that exclude each other
 //   errors             as of find_moment and rebuild
 [[nodiscard]] result<restore_report> restore(const std::string& url, const std::string& directory,

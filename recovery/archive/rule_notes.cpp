@@ -13,7 +13,6 @@
 namespace weft {
 namespace {
 
-constexpr std::string_view rule_notes_prefix = "rules/";
 constexpr std::string_view rule_note_magic = "weft-ru\n";
 constexpr std::uint32_t rule_note_format = 1;
 constexpr std::size_t hex_number_size = 16;
@@ -59,24 +58,38 @@ result<std::vector<listed_note>> list_notes(object_store& whole, std::string_vie
     return out;
 }
 
-// The name says that there were rules, so a damaged note must not stop a restore.
-rule_note read_note(object_store& whole, const listed_note& listed) {
-    rule_note out{listed.version};
-    if (out.version == 0) return out;
-    const bytes content = whole.get(name_of_note(listed), 0, UINT32_MAX).value_or(bytes());
+result<rule_note> decode_note(const listed_note& listed, byte_view content) {
     const auto opened = unwrap(rule_note_magic, content);
-    if (!opened || opened->version != rule_note_format) return out;
+    if (!opened) return fail(errc::log_damaged, opened.error().detail);
+    if (opened->version != rule_note_format)
+        return fail(errc::incompatible, "it was written by a later release");
+    rule_note out{listed.version};
     byte_reader in(opened->body);
     for (std::size_t left = in.count(1); left > 0 && in.good(); --left)
         out.rules.emplace_back(in.text(limits::value_bytes_max));
     const byte_view set = in.raw(in.varint());
-    if (!in.good()) return {listed.version};
+    if (!in.good()) return fail(errc::log_damaged, in.problem());
     if (listed.revision > 0)
         out.stored = {listed.revision, listed.version, {set.begin(), set.end()}};
     return out;
 }
 
+// The name says that there were rules, so a damaged note must not stop a restore.
+result<rule_note> read_note(object_store& whole, const listed_note& listed) {
+    if (listed.version == 0) return rule_note();
+    auto content = whole.get(name_of_note(listed), 0, UINT32_MAX);
+    if (!content && (is_transient(content.error()) || content.error().code == errc::forbidden))
+        return fail(content.error());
+    return decode_note(listed, content.value_or(bytes())).value_or(rule_note{listed.version});
+}
+
 } // namespace
+
+result<void> check_rule_note(std::string_view name, byte_view content) {
+    const auto listed = parse_note_name(name);
+    auto note = listed ? decode_note(*listed, content) : rule_note();
+    return note ? result<void>() : fail(note.error());
+}
 
 rule_note note_of(const rules& all) {
     rule_note out{.version = all.version(), .stored = to_stored(all)};
@@ -125,7 +138,7 @@ listed_note rule_history::note_at(const note_series& series, std::uint64_t wall_
     return out;
 }
 
-rule_note rule_history::at(object_store& whole, const restored_moment& when) const {
+result<rule_note> rule_history::at(object_store& whole, const restored_moment& when) const {
     const std::uint64_t wall_ms = when.wall_ms;
     auto of_backup = [this](const dated_backup& one) {
         return note_at({note_series::use::backups, one.member}, one.made_ms);

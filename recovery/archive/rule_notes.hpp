@@ -12,6 +12,11 @@
 // writers had, and a restore says so. docs/internals/formats.md, "Repository".
 namespace weft {
 
+inline constexpr std::string_view rule_notes_prefix = "rules/";
+
+// Checks the content of the object with that name.
+[[nodiscard]] result<void> check_rule_note(std::string_view name, byte_view content);
+
 // The rules that a member had.
 struct rule_note {
     std::uint64_t version = 0;           // 0: there were none
@@ -51,7 +56,7 @@ public:
     };
     // The rules of the backup that was asked for. Else those of the newest backup in the moment, or of any
     // member that archived then: one member without rules must not hide those of the others.
-    [[nodiscard]] rule_note at(object_store& whole, const restored_moment& when) const;
+    [[nodiscard]] result<rule_note> at(object_store& whole, const restored_moment& when) const;
 
     struct listed_note {
         note_series series;

@@ -2,6 +2,7 @@
 #include "base/env.hpp"
 #include "base/result.hpp"
 #include "base/thread_safety.hpp"
+#include "recovery/stores/object_store.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -35,11 +36,8 @@ public:
 
     // A call has failed. Returns whether to try it again.
     [[nodiscard]] bool may_retry(const error& why, instant now) {
-        bool transient = why.code == errc::unreachable || why.code == errc::io_failed ||
-                         why.code == errc::timed_out || why.code == errc::disk_full ||
-                         why.code == errc::link_lost;
         if (!first_failure_) first_failure_ = now;
-        return transient && now.ms_since(*first_failure_) < give_up_ms;
+        return is_transient(why) && now.ms_since(*first_failure_) < give_up_ms;
     }
     void forget_failures() { first_failure_.reset(); }
 

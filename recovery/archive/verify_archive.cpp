@@ -1,11 +1,17 @@
 #include "recovery/archive/verify_archive.hpp"
 
 #include "base/unreadable_block.hpp"
+#include "clock/system_time.hpp"
 #include "recovery/archive/area_objects.hpp"
 #include "recovery/archive/attachment_objects.hpp"
+#include "recovery/archive/foreign_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
+#include "recovery/archive/repair_archive.hpp"
+#include "recovery/archive/rule_notes.hpp"
 #include "recovery/archive/unlisted_references.hpp"
+#include "recovery/scratch_blocks.hpp"
+#include "recovery/stores/store_url.hpp"
 
 #include <set>
 
@@ -111,6 +117,7 @@ result<void> check_object(const std::string& whole_name, bytes content) {
     if (name.starts_with(backups_prefix)) return checked(decode_manifest(content));
     if (name.starts_with(area_backups_prefix)) return checked(decode_area_backups(content));
     if (name.starts_with(states_prefix)) return checked(check_part(name, content));
+    if (name.starts_with(rule_notes_prefix)) return checked(check_rule_note(name, content));
     if (name.starts_with(contacts_prefix)) return checked(decode_contacts(content));
     if (name.starts_with(timelines_prefix) && !content.empty())
         return checked(decode_timeline_note(content));
@@ -199,6 +206,42 @@ result<void> verify_areas(object_store& whole, const archive_reader& common,
     return {};
 }
 
+result<void> add_holes(object_store& store, std::vector<verified_moment>& out) {
+    auto holes = find_holes(store);
+    if (!holes) return fail(holes.error());
+    for (const missing_runs& one : holes->gaps)
+        out.push_back({.name = to_string(one), .problem = {}, .kind = verified_kind::gap});
+    for (const missing_runs& one : holes->missing)
+        out.push_back(
+            {.name = to_string(one),
+             .problem =
+                 error{errc::not_found,
+                       "the archive has lost them; 'weft backups repair' has members bring them"},
+             .kind = verified_kind::hole});
+    return {};
+}
+
+// Looks at the objects that no moment is built from.
+result<void> add_other_objects(object_store& store, std::string_view prefix,
+                               std::vector<verified_moment>& out) {
+    auto all = store.list(prefix);
+    if (!all) return fail(all.error());
+    for (const stored_object& one : *all) {
+        auto foreign = is_foreign(store, one.name);
+        if (!foreign) return fail(foreign.error());
+        if (*foreign)
+            out.push_back({.name = one.name, .problem = {}, .kind = verified_kind::foreign});
+        if (*foreign || !one.name.starts_with(rule_notes_prefix)) continue;
+        auto content = store.get(one.name, 0, one.size_bytes);
+        auto good = content ? check_rule_note(one.name, *content) : fail(content.error());
+        if (good) continue;
+        good.error().detail += ". A restore lacks the conflict rules that it names. Remove it, and "
+                               "the member that wrote it notes its rules again";
+        out.push_back({.name = one.name, .problem = good.error(), .kind = verified_kind::rules});
+    }
+    return {};
+}
+
 // Adds the parts that the lists of one area's attachments name, and that are gone.
 result<void> find_missing_parts(object_store& whole, const std::string& area,
                                 std::vector<std::string>& missing) {
@@ -274,6 +317,8 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     std::vector<verified_moment> out;
     auto with_areas = [&]() -> result<std::vector<verified_moment>> {
         auto verified = verify_areas(*whole, *archive, name, how, out);
+        if (verified) verified = add_holes(*whole, out);
+        if (verified) verified = add_other_objects(store, "", out);
         if (!verified) return fail(verified.error());
         return std::move(out);
     };
@@ -296,6 +341,26 @@ result<std::vector<verified_moment>> verify_archive(object_store& store, time_so
     return fail(why.error());
 }
 
+result<std::vector<verified_moment>> verify_archive(const std::string& url,
+                                                    const verification_options& options,
+                                                    const progress_function& progress) {
+    auto whole = open_store(url, options.store);
+    if (!whole) return fail(whole.error());
+    (*whole)->set_wait_callback(options.waits);
+    system_time time;
+    const scratch_blocks scratch("", options.cache_bytes);
+    if (options.area.empty())
+        return verify_archive(**whole, time, options.name, progress, scratch.pages());
+    auto area = open_archived_area(**whole, options.area);
+    if (!area) return fail(area.error());
+    auto out = verify_archive(**area, time, options.name, progress, scratch.pages());
+    if (!out) return out;
+    for (verified_moment& one : *out) one.area = options.area;
+    if (auto added = add_other_objects(**whole, rule_notes_prefix, *out); !added)
+        return fail(added.error());
+    return out;
+}
+
 result<checked_objects> check_objects(object_store& store, const progress_function& progress) {
     auto all = store.list("");
     if (!all) return fail(all.error());
@@ -304,6 +369,12 @@ result<checked_objects> check_objects(object_store& store, const progress_functi
     checked_objects out;
     std::set<std::string> there;
     for (const stored_object& one : *all) {
+        auto foreign = is_foreign(store, one.name);
+        if (!foreign) return fail(foreign.error());
+        if (*foreign) {
+            out.foreign.push_back(one.name);
+            continue;
+        }
         auto content = store.get(one.name, 0, one.size_bytes);
         if (!content && content.error().code == errc::not_found) continue; // it was just deleted
         if (!content) return fail(content.error());

@@ -3,13 +3,23 @@
 #include "recovery/archive/rebuild.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
 
 namespace weft {
 
-// The outcome of restoring a backup, or the newest moment, in memory.
+// What an entry of a verification is about.
+enum class verified_kind : std::uint8_t {
+    moment, // a backup, or the newest moment, which was restored in memory
+    hole,   // runs that the archive has lost, so that some moments cannot be restored
+    gap, // runs that no member had for the archive. A backup has their result, so they are no problem
+    rules,   // a damaged note of conflict rules
+    foreign, // a file that weft has not written. It is no problem, and is never deleted
+};
+
+// One entry of a verification.
 struct verified_moment {
     std::string name; // of the backup; "latest" for the newest moment
     std::optional<error> problem;
@@ -23,11 +33,28 @@ struct verified_moment {
     // Attachments of which this moment has only the reference: the bytes were not archived yet, or the area
     // did not have the file. They are no `problem`.
     std::vector<std::string> unarchived_attachments = {};
+    verified_kind kind = verified_kind::moment; // the others have only `name` and `problem`
 };
 
-// Restores the backup of that name in memory. With an empty name, restores all backups and the newest moment.
-// A restore that fails is listed with its `problem`. The areas follow the common one, each with its own
-// backups. For states that are larger than memory, give the `pages` of recovery/scratch_blocks.hpp.
+// What to verify, and how.
+struct verification_options {
+    std::string name = {}; // of one backup, or "latest"; empty: all backups and the newest moment
+    std::string area = {}; // only that area; empty: all
+    store_options store = {};
+    // Keys beyond so much memory are packed into temporary files. By default half of the memory that is left.
+    std::optional<std::uint64_t> cache_bytes = {};
+    // Called with the reason each time a call of the store failed and will be tried again.
+    std::function<void(const std::string& why)> waits = {};
+};
+
+// Verifies the archive at `url`, as `weft backups verify` does. It is good if no entry has a `problem`. The
+// moments come first: those of the common area, then those of each other one.
+[[nodiscard]] result<std::vector<verified_moment>>
+verify_archive(const std::string& url, const verification_options& options = {},
+               const progress_function& progress = {});
+
+// The same in an open store. For states that are larger than memory, give the `pages` of
+// recovery/scratch_blocks.hpp.
 [[nodiscard]] result<std::vector<verified_moment>>
 verify_archive(object_store& store, time_source& time, const std::string& name,
                const progress_function& progress = {}, const paging& pages = {});
@@ -38,6 +65,7 @@ struct checked_objects {
     std::uint64_t bytes = 0;
     std::vector<error> damaged;
     std::vector<std::string> missing; // that a backup needs
+    std::vector<std::string> foreign; // files that weft has not written; they are no problem
 };
 // Reads every object of the repository and of its areas, and checks its checksums and names. Nothing is
 // restored.

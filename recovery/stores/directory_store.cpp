@@ -96,6 +96,7 @@ private:
         if (!entries) return fail(entries.error());
         for (const folder_entry& entry : *entries) {
             std::string name = folder + entry.name;
+            if (!check_object_name(name)) continue;
             if (entry.status.kind == file_kind::folder) {
                 name += '/';
                 bool inside = name.starts_with(prefix) || prefix.starts_with(name);

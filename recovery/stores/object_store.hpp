@@ -44,7 +44,8 @@ public:
     // forbidden if it is in deep storage, and must be brought back first.
     [[nodiscard]] virtual result<bytes> get(std::string_view name, std::uint64_t offset,
                                             std::uint64_t size) = 0;
-    // Lists the objects whose names begin with `prefix` and sort after `after`, in byte order.
+    // Lists the objects whose names begin with `prefix` and sort after `after`, in byte order. Files whose
+    // names break the rule are left out.
     [[nodiscard]] virtual result<std::vector<stored_object>> list(std::string_view prefix,
                                                                   std::string_view after = {}) = 0;
     // Removes an object. Succeeds also if the object does not exist.
@@ -70,6 +71,13 @@ public:
 // Fails with invalid_argument if `name` breaks the rule for names that object_store states, or is longer than
 // 512 bytes.
 [[nodiscard]] result<void> check_object_name(std::string_view name);
+
+// Whether a call of a store that failed so may succeed later.
+[[nodiscard]] inline bool is_transient(const error& why) {
+    return why.code == errc::unreachable || why.code == errc::io_failed ||
+           why.code == errc::timed_out || why.code == errc::disk_full ||
+           why.code == errc::link_lost;
+}
 
 // Opens the store in a directory. The first `put` creates the directory. Objects are files of the same names.
 [[nodiscard]] std::unique_ptr<object_store> open_directory_store(std::string directory);

@@ -154,7 +154,8 @@ result<bool> s3_service::mend_cause(const s3_reply& refused) {
         if (!fresh) return fail(fresh.error());
         connection_ = std::move(*fresh);
     }
-    if (mended || (answer.status != 400 && answer.status != 403)) return mended;
+    if (mended || (answer.status != 400 && answer.status != 401 && answer.status != 403))
+        return mended;
 
     std::int64_t there = parse_http_date(answer.header("date"));
     std::int64_t error_s = there - unix_now_s();
@@ -233,7 +234,7 @@ tl::unexpected<error> s3_service::refusal(const s3_request& request, const s3_re
         text += "; the key id or the secret is not right";
     } else if (code == "ExpiredToken" || code == "ExpiredTokenException" ||
                code == "InvalidToken" || code == "InvalidTokenId" ||
-               code == "TokenRefreshRequired") {
+               code == "TokenRefreshRequired" || reply.answer.status == 401) {
         text += "; get new credentials. A node reads a file of them again by itself, but not its "
                 "environment";
     } else if (code == "NoSuchBucket") {

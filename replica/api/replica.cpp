@@ -602,6 +602,12 @@ result<replica_status> replica::status() const {
                                        .value_or(0);
         out->audit_bytes = driver_->storage().audits().size_bytes();
         out->backup = host_of(*driver_).port().backup();
+        out->backups = host_of(*driver_).port().backups();
+        auto judge = [now_ms = driver_->wall_ms()](auto& copies) {
+            if (copies) copies->late = copies->late_from_ms != 0 && now_ms >= copies->late_from_ms;
+        };
+        judge(out->archive);
+        judge(out->backups);
         out->arriving_bytes = host_of(*driver_).transports().arriving()->bytes();
         out->snapshot_bytes_written = driver_->storage().snapshots().in_progress_bytes();
     }

@@ -86,7 +86,8 @@ void add_missing(region_exposure& sum, const region_exposure& more) {
 
 // A closed area does not remember who confirmed it. If in doubt, all of it counts as missing.
 region_exposure exposure_of(area_set& areas, held_area& area, const region_exposure& lost,
-                            bool archive_stays, const relayed_copies& copies) {
+                            bool archive_stays, const relayed_copies& copies,
+                            bool may_open = true) {
     area_summary summary = summary_now(areas, area);
     if (summary.hash == 0 || copies.equal_areas.contains(area.name) ||
         (archive_stays && areas.archive().hash != 0 && summary.archived_at == areas.archive().hash))
@@ -108,6 +109,7 @@ region_exposure exposure_of(area_set& areas, held_area& area, const region_expos
     if (was_closed && copied == copies.of_areas.end() && area.whole_loss &&
         area.whole_loss->first == summary.hash)
         return area.whole_loss->second;
+    if (was_closed && !may_open) return {{}, {}, {}, {}, {}, UINT64_MAX};
     if (!areas.open_area(area)) return {{}, {}, {summary.only_here, summary.only_here, 0}, {}, {}};
     std::shared_ptr<driver> engine = area.open->engine;
     version_vector safe;
@@ -163,6 +165,26 @@ void add_exposure(area_set& areas, const std::string& name,
             add_missing(lost,
                         exposure_of(areas, *area, lost, archive_region != lost.region, copies));
     }
+}
+
+std::optional<std::uint64_t> exposed_since(driver& member, area_set& areas, const std::string& name,
+                                           const std::optional<std::string>& archive_region) {
+    region_exposure lost{member.options().region, {member.options().name}, {}, {}, {}};
+    const bool archive_stays = archive_region != lost.region;
+    read_core(member, [&](core& c) {
+        for (const listed_member& one : c.links.membership.listed().members) {
+            if (one.what.region == lost.region && one.what.name != c.name())
+                lost.members.push_back(one.what.name);
+        }
+    });
+    if (name.empty())
+        return missing_beyond(member, *area_set::view_of(member.shared_from_this()),
+                              safe_without(member, lost, archive_stays, {}, {}))
+            .since_ms;
+    held_area* area = areas.is_running() ? areas.find(name) : nullptr;
+    if (area == nullptr) return std::nullopt;
+    if (areas.view().is_stale()) areas.links().follow_member();
+    return exposure_of(areas, *area, lost, archive_stays, {}, false).since_ms;
 }
 
 } // namespace weft

@@ -26,4 +26,11 @@ void add_exposure(area_set& areas, const std::string& name,
                   const std::optional<std::string>& archive_region, const relayed_copies& copies,
                   std::vector<region_exposure>& regions);
 
+// When the oldest change of an area was made that neither another region nor the archive is known to have.
+// The empty name is the common area. Nobody is asked, and no area is opened. Nothing if there is no such
+// change, 0 if the log does not reach back to it, and UINT64_MAX if the area is closed.
+[[nodiscard]] std::optional<std::uint64_t>
+exposed_since(driver& member, area_set& areas, const std::string& name,
+              const std::optional<std::string>& archive_region);
+
 } // namespace weft

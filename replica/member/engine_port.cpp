@@ -1,5 +1,6 @@
 #include "replica/member/engine_port.hpp"
 
+#include "replica/areas/area_exposure.hpp"
 #include "replica/areas/area_report.hpp"
 #include "replica/areas/area_set.hpp"
 #include "replica/core.hpp"
@@ -90,6 +91,10 @@ void engine_port::let_go(const void* job) { driver_.let_go(job); }
 
 void engine_port::before_close(std::function<void(std::function<void()> over)> work) {
     driver_.before_close(std::move(work));
+}
+
+void engine_port::set_upkeep(std::function<void(std::shared_ptr<void> hold)> work) {
+    driver_.set_upkeep(std::move(work));
 }
 
 void engine_port::set_opens_at_start(bool opens) { ties_of(driver_).opens_at_start = opens; }
@@ -296,6 +301,22 @@ void engine_port::set_backup(std::optional<backup_status> status) {
 std::optional<backup_status> engine_port::backup() const {
     mutex_lock hold(mutex_);
     return backup_;
+}
+
+void engine_port::set_backups(backup_record record) {
+    mutex_lock hold(mutex_);
+    backups_ = std::move(record);
+}
+
+std::optional<backup_record> engine_port::backups() const {
+    mutex_lock hold(mutex_);
+    return backups_;
+}
+
+std::optional<std::uint64_t>
+engine_port::exposed_since(const std::string& area,
+                           const std::optional<std::string>& archive_region) {
+    return weft::exposed_since(driver_, *ties_of(driver_).all, area, archive_region);
 }
 
 // ---- the other members

@@ -162,6 +162,9 @@ public:
     void let_go(const void* job);
     // Adds work that a clean close begins and waits for. The work calls `over` when it is done.
     void before_close(std::function<void(std::function<void()> over)> work);
+    // Sets work that needs the areas, and so comes before all other. The close goes on when `hold` is
+    // released.
+    void set_upkeep(std::function<void(std::shared_ptr<void> hold)> work);
     // Whether the next start opens this area, because a job goes on only while the area is open.
     void set_opens_at_start(bool opens);
 
@@ -266,6 +269,12 @@ public:
     // The newest backup of this area. From any thread.
     void set_backup(std::optional<backup_status> status);
     [[nodiscard]] std::optional<backup_status> backup() const;
+    // The same for all backups of the member.
+    void set_backups(backup_record record);
+    [[nodiscard]] std::optional<backup_record> backups() const;
+    // As in area_exposure.hpp. For the port of the common area.
+    [[nodiscard]] std::optional<std::uint64_t>
+    exposed_since(const std::string& area, const std::optional<std::string>& archive_region);
 
     // ---- the other members
 
@@ -336,6 +345,7 @@ private:
     std::function<void(const std::string&)> archive_lister_;
     mutable checked_mutex mutex_;
     std::optional<backup_status> backup_ WEFT_GUARDED_BY(mutex_);
+    std::optional<backup_record> backups_ WEFT_GUARDED_BY(mutex_);
 };
 
 } // namespace weft

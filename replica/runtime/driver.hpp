@@ -72,6 +72,7 @@ public:
     void before_close(std::function<void(std::function<void()> over)> what) {
         shutdown_.add_work(std::move(what));
     }
+    void set_upkeep(shutdown_state::upkeep what) { shutdown_.set_upkeep(std::move(what)); }
     // Stops as if the process had been killed. On the loop.
     void abandon();
     // The disk cannot be trusted any more: stops, and answers whoever waits. On the loop.
@@ -283,7 +284,7 @@ private:
     void perform(effect& what);
     void pass_events_on();
     void on_writes_tried(bool runs); // write_order has tried to write what waited
-    void finish_now(std::function<void(result<void>)> done);
+    void finish_now(std::function<void(result<void>)> done, instant began);
     void close_in_time();
     [[nodiscard]] result<void> end();
     [[nodiscard]] std::vector<effect> close_core();

@@ -68,12 +68,14 @@ result<void> driver::close() {
 }
 
 void driver::finish(std::function<void(result<void>)> done) {
-    if (finishing() || has_failed()) return finish_now(std::move(done));
-    host_->hand_over(
-        [self = shared_from_this(), done = std::move(done)] { self->finish_now(done); });
+    if (finishing() || has_failed()) return finish_now(std::move(done), now());
+    host_->hand_over([self = shared_from_this(), done = std::move(done)] {
+        self->shutdown_.after_upkeep(
+            self->run(), [self, done, began = self->now()] { self->finish_now(done, began); });
+    });
 }
 
-void driver::finish_now(std::function<void(result<void>)> done) {
+void driver::finish_now(std::function<void(result<void>)> done, instant began) {
     if (shutdown_.closed()) return done({});
     if (has_failed()) return done(close());
     if (!shutdown_.request(std::move(done))) return;
@@ -83,7 +85,7 @@ void driver::finish_now(std::function<void(result<void>)> done) {
         if (self) self->parts_.environment.run.post([self] { (void)self->close(); });
     };
     if (options_.close_ms_max == 0) return close_soon();
-    instant last = now().after_ms(static_cast<std::int64_t>(options_.close_ms_max));
+    instant last = began.after_ms(static_cast<std::int64_t>(options_.close_ms_max));
     auto at_limit = [weak = weak_from_this()] {
         if (auto self = weak.lock()) self->close_in_time();
     };

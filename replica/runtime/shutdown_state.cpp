@@ -20,6 +20,12 @@ std::shared_ptr<void> shutdown_state::begin_work(loop& run, instant limit,
     return pending;
 }
 
+void shutdown_state::after_upkeep(loop& run, std::function<void()> then) {
+    if (!upkeep_) return then();
+    upkeep_(
+        std::shared_ptr<void>(nullptr, [&run, then = std::move(then)](void*) { run.post(then); }));
+}
+
 void shutdown_state::cancel_work() {
     time_limit_.reset();
     work_.clear();

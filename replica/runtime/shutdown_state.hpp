@@ -20,6 +20,7 @@ namespace weft {
 class shutdown_state {
 public:
     using work = std::function<void(std::function<void()> over)>;
+    using upkeep = std::function<void(std::shared_ptr<void> hold)>;
     using waiter = std::function<void(result<void>)>;
 
     [[nodiscard]] bool finishing() const { return finishing_; }
@@ -36,6 +37,10 @@ public:
 
     // Adds work that `begin_work` begins. The work calls `over` when it is done.
     void add_work(work what) { work_.push_back(std::move(what)); }
+    // Sets work that comes before the replica is `finishing`.
+    void set_upkeep(upkeep what) { upkeep_ = std::move(what); }
+    // Calls `then` when that work is over.
+    void after_upkeep(loop& run, std::function<void()> then);
     // `done` is called when the close is complete. Returns false if a close was requested before.
     [[nodiscard]] bool request(waiter done);
     // Begins all work. Calls `close` once all of it is over and the result is released, and `at_limit` at
@@ -62,6 +67,7 @@ private:
     std::atomic<bool> ended_{false};
     std::atomic<std::thread::id> closing_thread_;
     std::unique_ptr<timer> time_limit_;
+    upkeep upkeep_;
     std::vector<work> work_;
     std::vector<waiter> waiters_;
 };

@@ -265,6 +265,9 @@ struct archive_status {
     std::vector<std::string> missing = {}; // runs that the archive lost, and no member could bring
     std::vector<std::string> gaps = {}; // runs that no member had for it; a backup has their result
     std::vector<std::string> only_there = {}; // changes that this member lacks, and cannot fetch
+    // From this time on it is `late`, unless it advances. It is three intervals behind then.
+    std::uint64_t late_from_ms = 0;
+    bool late = false;
 };
 // What the archive has of this replica's log.
 struct archived_part {
@@ -290,6 +293,19 @@ struct backup_status {
     std::string error;           // why it failed, or what it waits for
     std::uint64_t areas = 0;     // backed up so far, beside the common one
     bool scratch = false;        // as in backup_options
+};
+
+// How well backups protect the data. It outlives a restart.
+struct backup_record {
+    // When the newest backup was made, in Unix milliseconds; 0 if there is none. With a schedule it is the
+    // newest one of any member at the schedule's place, and otherwise this member's.
+    std::uint64_t newest_ms = 0;
+    // From this time on the schedule is `late`: it has missed a whole interval. 0 without a schedule.
+    std::uint64_t late_from_ms = 0;
+    bool late = false;
+    std::string error = {};        // why the schedule cannot make a backup
+    std::uint64_t verified_ms = 0; // when the schedule last verified the backups; 0: never
+    std::string damage = {};       // what it found then
 };
 
 // Presence and messages, since the replica or the area was opened.
@@ -402,7 +418,8 @@ struct replica_status {
     std::uint64_t rules_revision = 0; // 0 unless the rules are stored in the cluster
     // For people: what is wrong with the stored rules, such as a missing function. Only in the common area.
     std::vector<std::string> rule_warnings = {};
-    disk_status disk = {}; // given where `links` is
+    disk_status disk = {};                     // given where `links` is
+    std::optional<backup_record> backups = {}; // nothing without a schedule, until a backup is made
 
     // The first member on the way to a relayed one; else empty.
     [[nodiscard]] std::string way_to(std::string_view member) const;

@@ -116,7 +116,10 @@ public:
             known["every_s"] = duration(into.every_ms, 1'000, seconds_max, 1);
             known["full_every_days"] = whole(into.full_every_ms, 86'400'000, days_max);
             known["keep_days"] = whole(into.keep_days, 1, days_max);
-            known["keep_full"] = whole(into.keep_full, 1, 1'000'000, 1);
+            known["keep_full"] = [this, &into](const toml::node& count) {
+                return whole(into.keep_full.emplace(), 1, 1'000'000, 1)(count);
+            };
+            known["verify_every_days"] = whole(into.verify_every_ms, 86'400'000, days_max);
             return read_table(there, "option of [backup]", known);
         };
     }

@@ -309,6 +309,10 @@ http_response api::status(const http_request& request) const {
     auto missing = missing_places(listening, place_names::left_out);
     out["listen_missing"] = json::array(missing.begin(), missing.end());
     out["http_bytes"] = buffered_bytes->load();
+    out["rpo"] = nullptr;
+    if (auto age_ms = health_ != nullptr ? health_->rpo_ms() : std::nullopt)
+        out["rpo"] = {
+            {"age_ms", *age_ms}, {"target_s", dr_.rpo_s}, {"missed", *age_ms > dr_.rpo_s * 1'000}};
     if (!request.area) out["changes"] = history_->changes();
     return ok(out);
 }

@@ -31,6 +31,7 @@ json::object json_of(const archive_status& now) {
             {"waiting", json_of(now.waiting)},
             {"error", text_or_null(now.error)},
             {"failing_since", time_or_null(now.failing_since_ms)},
+            {"late", now.late},
             {"missing", json::array(now.missing.begin(), now.missing.end())},
             {"gaps", json::array(now.gaps.begin(), now.gaps.end())},
             {"only_there", json::array(now.only_there.begin(), now.only_there.end())}};
@@ -52,6 +53,15 @@ json::object json_of(const backup_status& now) {
             {"areas", now.areas},
             {"note", now.note},
             {"error", text_or_null(now.error)}};
+}
+
+json::object json_of(const backup_record& now) {
+    return {{"newest", time_or_null(now.newest_ms)},
+            {"scheduled", now.late_from_ms != 0},
+            {"late", now.late},
+            {"error", text_or_null(now.error)},
+            {"verified", time_or_null(now.verified_ms)},
+            {"damage", text_or_null(now.damage)}};
 }
 
 json::object json_of(const store_options& store) {

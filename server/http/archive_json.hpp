@@ -14,6 +14,7 @@ namespace weft {
 [[nodiscard]] boost::json::object json_of(const missing_part& part);
 [[nodiscard]] boost::json::object json_of(const archive_status& now);
 [[nodiscard]] boost::json::object json_of(const backup_status& now);
+[[nodiscard]] boost::json::object json_of(const backup_record& now);
 [[nodiscard]] boost::json::value time_or_null(std::uint64_t unix_ms); // as text
 
 // What is known of a rebuilt state's digest.

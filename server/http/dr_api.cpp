@@ -76,13 +76,7 @@ json::value runbook_of(const runbook_format& reader, const std::string& kept, co
 
 http_response api::disaster_report(const grant& by) const {
     auto status = node_.status();
-    std::optional<std::string> archive_region;
-    for (const auto& [address, region] : dr_.places) {
-        if (status && status->archive && status->archive->place.find(address) != std::string::npos)
-            archive_region = region;
-    }
-    if (status && dr_.archive_is_inside) archive_region = status->region;
-    auto regions = node_.exposure(archive_region);
+    auto regions = node_.exposure(dr_.archive_region);
     if (!regions) return refusal(regions.error());
     primary_status primary = node_.primary();
     const std::vector<member_status> members = node_.cluster().value_or(cluster_status()).members;

@@ -368,6 +368,7 @@ json::object json_of(const replica_status& status) {
         {"only_here", json_of(status.only_here)},
         {"archive", status.archive ? json::value(json_of(*status.archive)) : nullptr},
         {"backup", status.backup ? json::value(json_of(*status.backup)) : nullptr},
+        {"backups", status.backups ? json::value(json_of(*status.backups)) : nullptr},
         {"links", json_of(status.links)},
         {"peers", std::move(peers)},
         {"distant", std::move(distant)},

@@ -16,6 +16,7 @@ const remedies = {
     areas: () => ["The other areas work. ", link("areas", "See the areas"), "."],
     archive: () => ["Writers go on, and the log is kept for it. Check the place, and the rights to write there."],
     backup: () => ["Check the place, then make one: ", command("weft backup URL"), "."],
+    rpo: () => ["Check the archive and the links to other regions."],
     conflicts: () => [link("conflicts", "Settle them here"), "."],
     rules: () => ["Compare ", command("weft rules"), " here and there."],
     primary: () => ["Writes go on at every member. ", link("primary", "See who votes"), "."],
@@ -88,6 +89,7 @@ function showChecks(health) {
 function archiveFigure(archive) {
     if (!archive) return ["Archive", "none", ""];
     if (archive.error) return ["Archive", "fails", `for ${age(new Date(archive.failing_since))}`, true];
+    if (archive.late) return ["Archive", "is behind", "it does not advance", true];
     const {changes} = archive.waiting;
     return ["Archive", "works", changes > 0 ? count(changes, "change waits", "changes wait") : "has all changes"];
 }

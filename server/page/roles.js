@@ -66,7 +66,14 @@ export function showDisk(status, health) {
     ]);
 }
 
-export function showArchive({archive, backup, only_here}) {
+function newestWords(backups) {
+    if (!backups) return undefined;
+    const {newest, late} = backups;
+    if (!newest) return late ? "none, and one is overdue" : "none yet";
+    return make("span", {}, timeOf(newest), `, ${age(new Date(newest))} ago`, late ? ": the next one is overdue" : "");
+}
+
+export function showArchive({archive, backup, backups, rpo, only_here}) {
     const [, words, list] = byId("archive").children;
     if (archive) say(words, "");
     else say(words, "There is no archive: what is deleted by mistake, or lost with all machines, cannot be brought ",
@@ -77,7 +84,11 @@ export function showArchive({archive, backup, only_here}) {
         ["Complete until", until && make("span", {}, timeOf(until), `, ${age(new Date(until))} ago`)],
         ["Waits to be copied", archive && amount(archive.waiting)],
         ["Fails", archive?.error],
-        ["Last backup", backupWords(backup)],
+        ["Last backup", backups && !backup ? undefined : backupWords(backup)],
+        ["Newest backup", newestWords(backups)],
+        ["Backups fail", backups?.error],
+        ["Verified", backups?.verified && make("span", {}, timeOf(backups.verified), `: ${backups.damage ?? "good"}`)],
+        ["RPO", rpo && `${rpo.missed ? "misses" : "within"} its target of ${rpo.target_s} s`],
         ["Only on this machine", amount(only_here)],
     ]);
 }

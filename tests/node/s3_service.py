@@ -32,6 +32,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         asked = dict(urllib.parse.parse_qsl(query, keep_blank_values=True))
         bucket, _, key = urllib.parse.unquote(path).lstrip("/").partition("/")
         service = self.server
+        if refusal := service.refuses(self, key):
+            return self.refuse(*refusal)
         if service.full:
             return self.refuse(507, "XMinioStorageFull", "Storage backend has reached its free drive threshold.")
         if bucket != "bucket":
@@ -80,6 +82,7 @@ class Service(http.server.ThreadingHTTPServer):
         self.objects = {}
         self.archived = set()  # keys of objects that a rule moved to deep storage
         self.full = False
+        self.refuses = lambda request, key: None  # or a status and a code
         self.before_put = before_put
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -1,4 +1,5 @@
 // What a schedule of backups and their making do with stores that can do little, and with wrong clocks.
+#include "health/report.hpp"
 #include "recovery/archive/backup_lease.hpp"
 #include "replica/member/area_host.hpp"
 #include "tests/sim/archived_world.hpp"
@@ -96,6 +97,90 @@ BOOST_AUTO_TEST_CASE(one_that_a_wrong_clock_dated_ahead_delays_none_after_a_rest
     one.set_skew_ms(0);
     world.start(one);
     world.wait_until([&] { return world.backups() == 2; }, 2 * interval_ms);
+}
+
+health_finding finding(host& at, std::string_view name) {
+    for (health_finding& one : findings_of({.status = at->status().value()})) {
+        if (one.name == name) return one;
+    }
+    BOOST_FAIL("there is no check " << name);
+    return {};
+}
+bool warns(host& at, std::string_view name) {
+    return finding(at, name).level == health_level::warn;
+}
+
+BOOST_AUTO_TEST_CASE(a_store_that_fails_shows_at_once_and_after_a_restart) {
+    scheduled_member world;
+    host& one = world.begin();
+    world.start(one);
+    world.wait_until([&] { return one->status()->backups->newest_ms != 0; }, 1'000);
+    const std::uint64_t newest_ms = one->status()->backups->newest_ms;
+    BOOST_TEST(!warns(one, "backup"));
+    world.store.unreachable = true;
+    world.wait_until([&] { return warns(one, "backup"); }, interval_ms / 10);
+    one.kill(true);
+    world.start(one);
+    world.wait_until([&] { return warns(one, "backup"); }, 1'000);
+    BOOST_TEST(one->status()->backups->newest_ms == newest_ms);
+    world.store.unreachable = false;
+    world.wait_until([&] { return !warns(one, "backup"); }, interval_ms / 10);
+}
+
+BOOST_AUTO_TEST_CASE(a_store_that_hangs_shows_by_age) {
+    scheduled_member world;
+    host& one = world.begin();
+    one.options().archive = {.url = "sim", .interval_ms = 10'000};
+    world.start(one);
+    for (int i = 0; i < 300; ++i) { // also while nothing is written
+        world.run_ms(1'000);
+        BOOST_REQUIRE(!warns(one, "archive") && !warns(one, "backup"));
+    }
+    world.store.slow_ms = 10'000'000'000;
+    world.wait_until([&] { return warns(one, "archive"); }, 31'000);
+    world.wait_until([&] { return warns(one, "backup"); }, 2 * interval_ms);
+    const instant asked = world.timeline().now();
+    BOOST_REQUIRE(one.stop().has_value());
+    BOOST_TEST(world.timeline().now().ms_since(asked) < 5'500);
+    world.start(one);
+    BOOST_TEST(finding(one, "backup").text.find("overdue") != std::string::npos);
+}
+
+BOOST_AUTO_TEST_CASE(keep_full_alone_keeps_all_since_the_oldest_of_them) {
+    for (const bool is_given : {false, true}) {
+        scheduled_member world;
+        host& one = world.begin();
+        one.options().backups.full_every_ms = 5 * interval_ms / 2;
+        if (is_given) one.options().backups.keep_full = 2;
+        world.start(one);
+        while (one.count("backup.done") < 11) {
+            add_to(one, "visits");
+            world.run_ms(interval_ms / 4);
+        }
+        world.run_ms(1'000);
+        std::string kinds;
+        const auto all = list_backups(*world.store.open());
+        for (const listed_backup& made : all.value()) kinds += to_string(made.what.kind).front();
+        BOOST_TEST(kinds == (is_given ? "fiifi" : "fiifiifiifi"));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_scheduled_verification_shows_damage_until_it_is_mended) {
+    scheduled_member world;
+    host& one = world.begin();
+    one.options().backups.verify_every_ms = 3 * interval_ms;
+    world.start(one);
+    world.wait_until([&] { return one->status()->backups->verified_ms != 0; }, interval_ms);
+    BOOST_TEST(!warns(one, "backup"));
+    bytes& part = world.store.objects.lower_bound(std::string(states_prefix))->second;
+    part.back() ^= 1U;
+    world.wait_until([&] { return warns(one, "backup"); }, 4 * interval_ms);
+    BOOST_TEST(one.count("backup.damaged") == 1U);
+    one.kill(true);
+    world.start(one);
+    world.wait_until([&] { return warns(one, "backup"); }, 1'000);
+    part.back() ^= 1U;
+    world.wait_until([&] { return !warns(one, "backup"); }, 3 * interval_ms / 2);
 }
 
 BOOST_AUTO_TEST_CASE(changes_that_a_silent_store_does_not_take_end_the_backup) {

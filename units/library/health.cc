@@ -1,4 +1,5 @@
 #include "health/health.cpp"
 #include "health/metrics.cpp"
 #include "health/own_checks.cpp"
+#include "health/recovery_point.cpp"
 #include "health/report.cpp"

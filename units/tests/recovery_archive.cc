@@ -1,6 +1,7 @@
 #include "tests/recovery/age_test.cpp"
 #include "tests/recovery/archive_upkeep_test.cpp"
 #include "tests/recovery/backup_schedule_test.cpp"
+#include "tests/recovery/brief_runs_test.cpp"
 #include "tests/recovery/encrypted_store_test.cpp"
 #include "tests/recovery/parcel_test.cpp"
 #include "tests/recovery/past_test.cpp"
