@@ -100,7 +100,9 @@ BOOST_AUTO_TEST_CASE(one_that_a_wrong_clock_dated_ahead_delays_none_after_a_rest
 }
 
 health_finding finding(host& at, std::string_view name) {
-    for (health_finding& one : findings_of({.status = at->status().value()})) {
+    health_facts facts;
+    facts.status = at->status().value();
+    for (health_finding& one : findings_of(facts)) {
         if (one.name == name) return one;
     }
     BOOST_FAIL("there is no check " << name);
@@ -173,13 +175,13 @@ BOOST_AUTO_TEST_CASE(a_scheduled_verification_shows_damage_until_it_is_mended) {
     world.wait_until([&] { return one->status()->backups->verified_ms != 0; }, interval_ms);
     BOOST_TEST(!warns(one, "backup"));
     bytes& part = world.store.objects.lower_bound(std::string(states_prefix))->second;
-    part.back() ^= 1U;
+    part.back() ^= std::byte{1};
     world.wait_until([&] { return warns(one, "backup"); }, 4 * interval_ms);
     BOOST_TEST(one.count("backup.damaged") == 1U);
     one.kill(true);
     world.start(one);
     world.wait_until([&] { return warns(one, "backup"); }, 1'000);
-    part.back() ^= 1U;
+    part.back() ^= std::byte{1};
     world.wait_until([&] { return !warns(one, "backup"); }, 3 * interval_ms / 2);
 }
 

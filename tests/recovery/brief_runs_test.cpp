@@ -88,11 +88,11 @@ BOOST_AUTO_TEST_CASE(foreign_files_are_named_and_never_deleted) {
         const std::string folder = name.substr(0, name.rfind('/') + 1);
         for (const std::string& other :
              {folder + "desktop.ini", folder + "Recycle/" + std::string(32, 'a')})
-            foreign[other] = bytes(40, 'x');
+            foreign[other] = bytes(40, std::byte{7});
         if (!name_in_area(name).starts_with(backups_prefix))
             foreign[name + ".sync-conflict-1"] = content;
     }
-    foreign["backups/README"] = bytes(40, 'x');
+    foreign["backups/README"] = bytes(40, std::byte{7});
     s.store.objects.insert(foreign.begin(), foreign.end());
     back_up_more();
     for (int hours : {0, 2}) {
@@ -113,7 +113,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_backup_is_not_taken_for_a_foreign_file) {
     must_be(s.backup(s.hub, {.name = "named"}));
     bytes& manifest = s.store.objects.at("backups/named");
     bytes flipped = manifest;
-    flipped.front() ^= 1U;
+    flipped.front() ^= std::byte{1};
     for (const bytes& damaged : {flipped, bytes(manifest.size()), bytes()}) {
         manifest = damaged;
         BOOST_TEST(s.problems().size() == 1U);

@@ -341,9 +341,9 @@ BOOST_AUTO_TEST_CASE(an_archive_notes_the_rules_of_each_time) {
     must_be(put_rule_note(*from, {note_series::use::archive, "Other/one"}, note_of(largest()), 1));
     must_be(
         put_rule_note(*from, {note_series::use::archive, "Other/one"}, {}, periods[0].first - 1));
-    BOOST_TEST(must_be(rule_history::of(*from)).at(*from, {1}).version == largest().version());
+    BOOST_TEST(must_be(rule_history::of(*from)).at(*from, {1})->version == largest().version());
     for (const auto& [wall_ms, all] : periods) {
-        const rule_note found = must_be(rule_history::of(*from)).at(*from, {wall_ms});
+        const rule_note found = must_be(rule_history::of(*from)).at(*from, {wall_ms}).value();
         BOOST_TEST(found.version == all.version());
         BOOST_TEST(found.rules == note_of(all).rules);
     }
