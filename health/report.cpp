@@ -229,6 +229,9 @@ health_finding backup_of(const replica_status& status) {
         warn("the next one is overdue. The store may hang, or this program may never run long "
              "enough to make one");
     }
+    if (record.verification_is_late)
+        warn("the verification is overdue. It follows a backup, and may not get the time that it "
+             "needs");
     if (!record.damage.empty())
         warn("the verification of " + time_text(record.verified_ms) + " failed: " + record.damage +
              ". See 'weft backups verify'");

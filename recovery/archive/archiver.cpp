@@ -4,6 +4,7 @@
 #include "clock/time_text.hpp"
 #include "recovery/archive/archive_check.hpp"
 #include "recovery/archive/archive_merger.hpp"
+#include "recovery/archive/archive_pace.hpp"
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/attachment_copy.hpp"
 #include "recovery/archive/backup.hpp"
@@ -24,7 +25,6 @@
 namespace weft {
 namespace {
 
-constexpr std::int64_t idle_mark_ms = 60'000; // between marks while nothing changes
 constexpr std::int64_t round_poll_ms = 200;
 // Between rounds while the replica closes, and its disk is slow.
 constexpr std::int64_t last_round_ms = 10;
@@ -33,8 +33,6 @@ constexpr std::size_t marks_at_once = 10'000;
 constexpr std::uint64_t roll_call_rounds = 6; // between two looks at which members archive
 // A member that archives writes a mark at least once a minute.
 constexpr std::uint64_t unarchived_ms = 3 * idle_mark_ms;
-constexpr std::int64_t late_intervals = 3;
-constexpr std::int64_t late_ms_min = 15'000;
 constexpr std::uint64_t near_limit_percent = 80;
 constexpr std::int64_t initial_sync_ms =
     10'000; // so long a new member waits for what its peers have
@@ -81,6 +79,7 @@ public:
         timer_ = engine->run().make_timer([weak = weak_from_this()] {
             if (auto self = weak.lock()) self->tick();
         });
+        pace_.start(*engine, options_.interval_ms);
         publish_status();
         engine->set_archive_lister([weak = std::weak_ptr(check_)](const std::string& area) {
             if (auto check = weak.lock()) check->list_for(area);
@@ -409,7 +408,7 @@ private:
         if (outcome) {
             status.failing_since_ms = 0;
             limit_warned_ = false;
-            last_success_ = engine->now();
+            pace_.on_round();
         } else if (status.failing_since_ms == 0) {
             status.failing_since_ms = engine->wall_ms();
         }
@@ -456,20 +455,8 @@ private:
     void publish_status() {
         auto engine = engine_.lock();
         if (!engine) return;
-        archived_.status.late_from_ms = late_from_ms(*engine);
+        archived_.status.late_from_ms = pace_.late_from_ms(archived_.status.complete_ms);
         engine->set_archived(archived_);
-    }
-    // A store that hangs gives no error, and rounds may succeed without bringing the archive forward.
-    [[nodiscard]] std::uint64_t late_from_ms(engine_port& engine) const {
-        const auto now_ms = static_cast<std::int64_t>(engine.wall_ms());
-        const std::int64_t complete_ms =
-            std::max(static_cast<std::int64_t>(archived_.status.complete_ms),
-                     now_ms - engine.now().ms_since(started_));
-        const std::int64_t success_ms =
-            now_ms - engine.now().ms_since(last_success_.value_or(started_));
-        return static_cast<std::uint64_t>(
-            std::min(success_ms, complete_ms + idle_mark_ms + options_.interval_ms) +
-            std::max(late_intervals * options_.interval_ms, late_ms_min));
     }
     static void report(engine_port& engine, severity level, std::string what, std::string text) {
         engine.environment().events.on({level, std::move(what), std::move(text)});
@@ -485,7 +472,7 @@ private:
     std::shared_ptr<archive_merger> merger_;
     start_doubt doubt_;
     instant started_;
-    std::optional<instant> last_success_; // of a round
+    archive_pace pace_;
 
     std::shared_ptr<parcel_writer> parcels_ = std::make_shared<parcel_writer>();
     std::shared_ptr<contact_shipper> contacts_ =

@@ -359,7 +359,6 @@ private:
                 break;
             }
             read += static_cast<std::size_t>((*chunk)->raw_bytes);
-
             status_.done_bytes += (*chunk)->stored.size();
             parts_.add(std::move(**chunk));
         }
@@ -515,6 +514,8 @@ private:
     void put_manifest() {
         if (std::exchange(ending_, true)) return;
         auto engine = engine_.lock();
+        if (engine->finishing() && has_areas(*engine))
+            return finish(fail(errc::closed, "its areas have closed"));
         if (!has_ended_areas_ && has_areas(*engine)) return copy_areas();
         if (!attachments_ && role_ != role::part && !options_.scratch && begin_attachments(*engine))
             return;
@@ -604,7 +605,6 @@ private:
     }
 
     void count_call(int change) {
-
         auto engine = engine_.lock();
         if (engine && done_) patience_.count_call(change, engine->now());
     }

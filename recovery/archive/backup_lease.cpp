@@ -84,7 +84,13 @@ void backup_lease::ask(std::function<void(const result<bool>&)> done) {
     if (auto engine = engine_.lock()) read_claim(*engine);
 }
 
+void backup_lease::hurry(engine_port& engine) {
+    hurries_ = true;
+    if (is_settling_) later(engine, 0, &backup_lease::read_claim);
+}
+
 void backup_lease::read_claim(engine_port& /*engine*/) {
+    is_settling_ = false;
     archive_.run<claim>([](repository& archive) { return read(archive.store()); }, *this,
                         &backup_lease::found);
 }
@@ -109,13 +115,15 @@ void backup_lease::found(engine_port& engine, const result<claim>& newest) {
 void backup_lease::wrote(engine_port& engine, const result<bool>& first) {
     if (!first || !*first) return answer(first);
     claim_written_ = true;
-    later(engine, engine.has_other_members() ? settle_ms : 0, &backup_lease::read_claim);
+    is_settling_ = true;
+    later(engine, engine.has_other_members() && !hurries_ ? settle_ms : 0,
+          &backup_lease::read_claim);
 }
 
 // Whether nobody has the lease, or its holder gave no sign for long. What an earlier process of this member
 // had is free at once.
 bool backup_lease::is_free(engine_port& engine, const claim& newest) {
-    if (newest.number == 0) return true;
+    if (newest.number == 0 || hurries_) return true;
     if (!watched_ || watched_->first != newest) watched_.emplace(newest, engine.now());
     bool gave_up = newest.holder == self_;
     bool was_here = newest.holder.substr(0, newest.holder.rfind(' ')) == engine.options().name;

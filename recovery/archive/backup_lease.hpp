@@ -36,6 +36,8 @@ public:
     //
     //   errors   of the store, and of repository::open: nothing is written where the archive is gone
     void ask(std::function<void(const result<bool>&)> done);
+    // The replica closes, and a backup that is made twice costs less than none. So nobody is waited for.
+    void hurry(engine_port& engine);
     // The backup is there, or is not due any more.
     void end();
     // This member could not make the backup. Others may try after a while, and this member after them.
@@ -70,6 +72,8 @@ private:
         watched_;                // another holder's, and since when it is the newest
     bool claim_written_ = false; // a claim, which may have been overwritten
     bool here_ = false;
+    bool is_settling_ = false;
+    bool hurries_ = false;
 };
 
 } // namespace weft

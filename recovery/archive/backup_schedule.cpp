@@ -11,6 +11,7 @@
 #include "replica/member/engine_port.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 
 namespace weft {
@@ -20,6 +21,7 @@ constexpr std::int64_t poll_ms_max = 60'000; // whether one is due
 constexpr std::int64_t polls_an_interval = 20;
 constexpr std::int64_t polls_between_members = 2; // so each one leaves time to those before it
 constexpr std::int64_t missed_ms_min = 60'000; // by so much a backup is overdue before it is late
+constexpr std::int64_t close_poll_ms = 50;
 constexpr std::int64_t a_day_ms = 86'400'000;
 constexpr std::int64_t ahead_ms_max = 300'000; // of the clock that dated a backup
 
@@ -94,10 +96,17 @@ private:
     void finish(engine_port& engine, std::shared_ptr<void> hold) {
         if (engine.options().close_ms_max == 0 || (!is_working_ && !wants_backup(engine))) return;
         holds_.push_back(std::move(hold));
-        if (!close_limit_) close_limit_ = engine.run().make_timer([this] { holds_.clear(); });
-        if (holds_.size() == 1)
-            close_limit_->set(engine.now().after_ms(
-                static_cast<std::int64_t>(engine.options().close_ms_max / 2)));
+        lease_->hurry(engine);
+        if (holds_.size() == 1) {
+            const instant limit =
+                engine.now().after_ms(static_cast<std::int64_t>(engine.options().close_ms_max / 2));
+            close_limit_ = engine.run().make_timer([this, &engine, limit] {
+                if (*store_fails_ || engine.now() >= limit) return holds_.clear();
+                if (!holds_.empty())
+                    close_limit_->set(std::min(limit, engine.now().after_ms(close_poll_ms)));
+            });
+            close_limit_->set(engine.now());
+        }
         if (!is_looking_) wait(engine);
     }
 
@@ -114,6 +123,14 @@ private:
         record_.late_from_ms =
             std::min(since_ms, now_ms) +
             static_cast<std::uint64_t>(plan_.every_ms + std::max(plan_.every_ms, missed_ms_min));
+        std::uint64_t verified_ms = record_.verified_ms != 0 ? record_.verified_ms : now_ms;
+        for (const auto& [name, one] : known_) {
+            if (record_.verified_ms == 0 && one.made_ms != 0)
+                verified_ms = std::min(verified_ms, one.made_ms);
+        }
+        record_.verification_is_late =
+            plan_.verify_every_ms != 0 && static_cast<std::int64_t>(now_ms - verified_ms) >
+                                              2 * std::max(plan_.verify_every_ms, plan_.every_ms);
         keep_backups(engine, record_);
     }
 
@@ -142,9 +159,12 @@ private:
         is_looking_ = true;
         timer_->cancel();
         archive_.run<listing>(
-            [known = known_,
+            [known = known_, fails = store_fails_,
              verifies = plan_.verify_every_ms != 0](repository& archive) -> result<listing> {
+                archive.store().set_wait_callback([fails](const std::string&) { *fails = true; });
                 auto backups = backups_in(archive.store(), known);
+                archive.store().set_wait_callback({});
+                *fails = false;
                 if (!backups) return fail(backups.error());
                 auto note = verifies && !backups->empty() ? newest_verification(archive.store())
                                                           : verification_note();
@@ -354,6 +374,8 @@ private:
     std::vector<std::shared_ptr<void>> holds_; // of the close
     std::unique_ptr<timer> close_limit_;
     bool looked_at_close_ = false;
+    std::shared_ptr<std::atomic<bool>> store_fails_ =
+        std::make_shared<std::atomic<bool>>(); // and is tried again
 };
 
 } // namespace

@@ -293,14 +293,29 @@ result<void> note_expired_runs(object_store& store, const repository_about& abou
     return note_gaps(store, expired);
 }
 
-// The time just behind the oldest of the newest `count` full backups; 0 if there are fewer.
-std::uint64_t behind_full_backup(const archive_reader& archive, std::uint64_t count) {
-    for (auto one = archive.backups().rbegin(); one != archive.backups().rend(); ++one) {
-        const bool counts =
-            one->what.kind == backup_kind::full && !archive.is_ended(one->what.moment);
-        if (counts && --count == 0) return one->what.moment.wall_ms + 1;
+// The full backups that `keep_full` keeps. One that lacks an area, or that a wrong clock dated, stays beside
+// them.
+struct newest_full {
+    std::uint64_t count = 0;
+    std::uint64_t behind_ms = 0; // just behind the oldest of them; 0 if there are too few
+};
+result<newest_full> find_newest_full(object_store& whole, const archive_reader& archive,
+                                     std::uint64_t wanted, std::uint64_t now_ms) {
+    constexpr std::uint64_t skew_ms_max = 300'000;
+    newest_full out;
+    for (auto one = archive.backups().rbegin(); one != archive.backups().rend() && wanted > 0;
+         ++one) {
+        if (one->what.kind != backup_kind::full || archive.is_ended(one->what.moment)) continue;
+        ++out.count;
+        auto parts = read_area_backups(whole, one->name, one->what);
+        if (!parts && is_transient(parts.error())) return fail(parts.error());
+        const bool is_whole = parts && std::ranges::none_of(*parts, [](const auto& e) {
+                                  return e.second.name.empty();
+                              });
+        if (is_whole && one->what.moment.wall_ms <= now_ms + skew_ms_max && --wanted == 0)
+            out.behind_ms = std::min(one->what.moment.wall_ms + 1, now_ms);
     }
-    return 0;
+    return out;
 }
 
 struct expiry_rule {
@@ -504,11 +519,13 @@ result<expiry_report> expire(object_store& store, std::optional<std::uint64_t> k
     auto archive = archive_reader::open(*whole);
     if (!archive) return fail(archive.error());
     judged_time now = judge_time(store, archive->times(), now_ms);
-    const std::uint64_t keep_from_ms = keep_ms ? kept_since(archive->times(), now.now_ms, *keep_ms)
-                                               : behind_full_backup(*archive, keep_full);
+    auto full = find_newest_full(*whole, *archive, keep_full, now.now_ms);
+    if (!full) return fail(full.error());
+    const std::uint64_t keep_from_ms =
+        keep_ms ? kept_since(archive->times(), now.now_ms, *keep_ms) : full->behind_ms;
     if (auto done = dry_run ? result<void>() : unpack_parcels(*whole, keep_from_ms); !done)
         return fail(done.error());
-    expiry_rule rule{now, keep_from_ms, keep_full, dry_run};
+    expiry_rule rule{now, keep_from_ms, std::max(keep_full, full->count), dry_run};
     expiry_report out;
     out.doubt = now.doubt;
     auto staying = expire_one(*whole, *archive, rule, {}, out);

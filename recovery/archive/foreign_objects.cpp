@@ -51,18 +51,22 @@ bool has_foreign_name(std::string_view name) {
            !is_numbers(rest.substr(rest.rfind('/') + 1));
 }
 
-// Damage must not pass for a foreign file. So half of the magic number is enough, and so is a blank file
-// without an extension.
+// Damage must not pass for a foreign file. So half of the magic number is enough, and a file that is blank or
+// cannot be decrypted is foreign only if its name ends like "Thumbs.db".
 result<bool> is_foreign(object_store& store, const std::string& name) {
     if (has_foreign_name(name)) return true;
     std::string_view backup = name_in_area(name);
     if (!backup.starts_with(backups_prefix)) return false;
     backup.remove_prefix(backups_prefix.size());
-    const bool has_extension = backup.find('.') != backup.npos;
+    const std::size_t dot = backup.rfind('.');
+    const bool has_extension =
+        dot != backup.npos && backup.size() - dot <= 5 &&
+        backup.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ", dot + 1) ==
+            backup.npos;
     const bool is_dated = backup.find("Z-") == std::string_view("2026-12-30T053025").size();
     if (is_dated && !has_extension) return false;
     auto front = store.get(name, 0, manifest_magic.size());
-    if (!front && front.error().code == errc::invalid_argument) return true; // it is not encrypted
+    if (!front && front.error().code == errc::invalid_argument) return has_extension;
     if (!front && is_transient(front.error())) return fail(front.error());
     if (!front) return false;
     const std::string_view text = as_text(*front);

@@ -30,6 +30,7 @@ struct known_place {
 struct known_places {
     std::vector<known_place> all; // the one that was used last is the last one
     std::uint64_t newest_backup_ms = 0;
+    std::uint64_t unreached_ms = 0;
 };
 
 known_places read_places(disk& files) {
@@ -43,7 +44,10 @@ known_places read_places(disk& files) {
         std::string place(in.text(place_bytes_max));
         out.all.push_back({std::move(place), in.u64()});
     }
-    if (!in.at_end()) out.newest_backup_ms = in.u64();
+    if (!in.at_end()) {
+        out.newest_backup_ms = in.u64();
+        out.unreached_ms = in.u64();
+    }
     return in.good() ? out : known_places();
 }
 
@@ -54,7 +58,10 @@ result<void> write_places(disk& files, const known_places& known) {
         body.text(one.place);
         body.u64(one.id);
     }
-    if (known.newest_backup_ms != 0) body.u64(known.newest_backup_ms);
+    if (known.newest_backup_ms != 0 || known.unreached_ms != 0) {
+        body.u64(known.newest_backup_ms);
+        body.u64(known.unreached_ms);
+    }
     return replace_file(files, known_archives_file, unfinished_archives_file,
                         wrap(archives_magic, archives_version, body.view()), file_sync::durable);
 }
@@ -84,6 +91,14 @@ result<void> keep_known_archive(disk& files, const std::string& place, std::uint
 }
 
 std::uint64_t known_backup_ms(disk& files) { return read_places(files).newest_backup_ms; }
+
+std::uint64_t known_unreached_ms(disk& files) { return read_places(files).unreached_ms; }
+
+void keep_unreached_ms(disk& files, std::uint64_t wall_ms) {
+    known_places known = read_places(files);
+    known.unreached_ms = wall_ms;
+    (void)write_places(files, known); // only a warning depends on it
+}
 
 // If the file cannot be written, the next start knows an older backup, which errs on the safe side.
 void keep_backups(engine_port& member, backup_record record) {

@@ -25,6 +25,9 @@ inline constexpr std::string_view known_archives_file = "archives.weft";
 
 // The directory also keeps backup_record::newest_ms; 0 if it has none.
 [[nodiscard]] std::uint64_t known_backup_ms(disk& files);
+// And it keeps since when no start has reached the archive; 0 if the last one has.
+[[nodiscard]] std::uint64_t known_unreached_ms(disk& files);
+void keep_unreached_ms(disk& files, std::uint64_t wall_ms);
 // Shows the record in the member's status, and keeps that time.
 void keep_backups(engine_port& member, backup_record record);
 

@@ -33,10 +33,10 @@ result<std::vector<listed_backup>> list_backups(object_store& store, std::vector
         if (!foreign) return fail(foreign.error());
         if (*foreign) continue;
         auto content = store.get(one.name, 0, one.size_bytes);
-        if (!content && content.error().code == errc::not_found) continue;  // it was just deleted
-        bool is_away = !content && content.error().code == errc::forbidden; // in deep storage
-        if (!content && !is_away) return fail(content.error());
-        auto manifest = is_away ? fail(content.error()) : decode_manifest(*content);
+        if (!content && content.error().code == errc::not_found) continue; // it was just deleted
+        if (!content && is_transient(content.error())) return fail(content.error());
+        // It may be in deep storage, or fail to decrypt.
+        auto manifest = content ? decode_manifest(*content) : fail(content.error());
         std::string name = one.name.substr(backups_prefix.size());
         if (manifest) {
             out.push_back({std::move(name), std::move(*manifest)});
@@ -301,6 +301,7 @@ result<repository::coverage> repository::covered(const version_vector& from,
                                                  const version_vector& upto, bool notes_gaps) {
     if (auto read = read_timeline(); !read) return fail(read.error());
     coverage out;
+    std::optional<result<version_vector>> expired;
     if (timeline_) {
         for (const archived_fork& one : timeline_->notes().all.back().forks)
             out.stays.push_back(one.stays);
@@ -311,6 +312,15 @@ result<repository::coverage> repository::covered(const version_vector& from,
         auto packs = packs_of(e.replica, before);
         if (!packs) return fail(packs.error());
         std::uint64_t reached = packs->reach({{e.replica, before}}).at(e.replica);
+        if (notes_gaps && reached < e.counter &&
+            reached <= floor) { // the log may still have what has expired
+            if (!expired) expired = expired_runs();
+            if (!*expired) return fail(expired->error());
+            if (const std::uint64_t gone = std::min((*expired)->at(e.replica), e.counter);
+                gone > floor)
+                reached = packs->reach({{e.replica, gone}}).at(e.replica);
+        }
+
         out.upto.advance(e.replica, std::max(reached, floor));
         for (const auto& [origin, some] : packs->all()) {
             for (const pack_name& one : some)
@@ -331,6 +341,27 @@ result<repository::coverage> repository::covered(const version_vector& from,
         for (const auto& e : out.lacking.above(one.what.state->vector()))
             left.advance(e.replica, e.counter);
         out.lacking = std::move(left);
+    }
+    return out;
+}
+
+// The state of the newest full backup that is older than all marks. No moment needs the runs in it.
+result<version_vector> repository::expired_runs() {
+    auto all = backups();
+    if (!all) return fail(all.error());
+    if (all->empty()) return version_vector();
+    auto marks = store_->list(marks_prefix);
+    if (marks && marks->empty() && common_)
+        marks = whole_store().list(marks_prefix); // an idle area has none
+    if (!marks) return fail(marks.error());
+    std::uint64_t begin_ms = marks->empty() ? 0 : UINT64_MAX;
+    for (const stored_object& one : *marks)
+        begin_ms =
+            std::min(begin_ms, parse_mark_batch_name(one.name).value_or(mark_batch_name()).last_ms);
+    version_vector out;
+    for (const listed_backup& one : *all) {
+        if (one.what.state && one.what.moment.wall_ms <= begin_ms && is_current(one.what.moment))
+            out = one.what.state->vector();
     }
     return out;
 }

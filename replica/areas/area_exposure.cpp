@@ -171,15 +171,27 @@ std::optional<std::uint64_t> exposed_since(driver& member, area_set& areas, cons
                                            const std::optional<std::string>& archive_region) {
     region_exposure lost{member.options().region, {member.options().name}, {}, {}, {}};
     const bool archive_stays = archive_region != lost.region;
+    std::map<std::string, version_vector> recalled;
     read_core(member, [&](core& c) {
+        bool has_other_region = false;
+        bool links_with_one = false;
         for (const listed_member& one : c.links.membership.listed().members) {
-            if (one.what.region == lost.region && one.what.name != c.name())
-                lost.members.push_back(one.what.name);
+            if (one.what.region == lost.region) {
+                if (one.what.name != c.name()) lost.members.push_back(one.what.name);
+                continue;
+            }
+            has_other_region = true;
+            const auto peer = c.links.peers.named(one.what.name);
+            links_with_one =
+                links_with_one ||
+                (peer && (c.links.peers[*peer].session || c.links.peers[*peer].plan.should_link));
         }
+        if (has_other_region && !links_with_one) lost.members.resize(1);
+        for (const auto& [peer, before] : c.links.peers.recalled()) recalled[peer] = before.has;
     });
     if (name.empty())
         return missing_beyond(member, *area_set::view_of(member.shared_from_this()),
-                              safe_without(member, lost, archive_stays, {}, {}))
+                              safe_without(member, lost, archive_stays, {}, recalled))
             .since_ms;
     held_area* area = areas.is_running() ? areas.find(name) : nullptr;
     if (area == nullptr) return std::nullopt;

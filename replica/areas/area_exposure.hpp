@@ -28,7 +28,8 @@ void add_exposure(area_set& areas, const std::string& name,
 
 // When the oldest change of an area was made that neither another region nor the archive is known to have.
 // The empty name is the common area. Nobody is asked, and no area is opened. Nothing if there is no such
-// change, 0 if the log does not reach back to it, and UINT64_MAX if the area is closed.
+// change, 0 if the log does not reach back to it, and UINT64_MAX if the area is closed. A member that reaches
+// other regions only through relays counts what its neighbours have as safe, because they judge it in turn.
 [[nodiscard]] std::optional<std::uint64_t>
 exposed_since(driver& member, area_set& areas, const std::string& name,
               const std::optional<std::string>& archive_region);

@@ -303,9 +303,10 @@ struct backup_record {
     // From this time on the schedule is `late`: it has missed a whole interval. 0 without a schedule.
     std::uint64_t late_from_ms = 0;
     bool late = false;
-    std::string error = {};        // why the schedule cannot make a backup
-    std::uint64_t verified_ms = 0; // when the schedule last verified the backups; 0: never
-    std::string damage = {};       // what it found then
+    std::string error = {};            // why the schedule cannot make a backup
+    std::uint64_t verified_ms = 0;     // when the schedule last verified the backups; 0: never
+    std::string damage = {};           // what it found then
+    bool verification_is_late = false; // none has come to its end for two of its periods
 };
 
 // Presence and messages, since the replica or the area was opened.

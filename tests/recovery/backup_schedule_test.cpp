@@ -141,10 +141,15 @@ BOOST_AUTO_TEST_CASE(a_store_that_hangs_shows_by_age) {
     world.store.slow_ms = 10'000'000'000;
     world.wait_until([&] { return warns(one, "archive"); }, 31'000);
     world.wait_until([&] { return warns(one, "backup"); }, 2 * interval_ms);
-    const instant asked = world.timeline().now();
-    BOOST_REQUIRE(one.stop().has_value());
-    BOOST_TEST(world.timeline().now().ms_since(asked) < 5'500);
-    world.start(one);
+    for (int run = 0; run < 2; ++run) {
+        bool is_closed = false;
+        one->close_then([&](const result<void>&) { is_closed = true; });
+        world.wait_until([&] { return is_closed; }, 5'100);
+        BOOST_REQUIRE(one.stop().has_value());
+        world.run_ms(interval_ms);
+        world.start(one);
+    }
+    BOOST_TEST(warns(one, "archive"));
     BOOST_TEST(finding(one, "backup").text.find("overdue") != std::string::npos);
 }
 
@@ -165,6 +170,23 @@ BOOST_AUTO_TEST_CASE(keep_full_alone_keeps_all_since_the_oldest_of_them) {
         for (const listed_backup& made : all.value()) kinds += to_string(made.what.kind).front();
         BOOST_TEST(kinds == (is_given ? "fiifi" : "fiifiifiifi"));
     }
+}
+
+BOOST_AUTO_TEST_CASE(keep_full_does_not_count_a_backup_that_a_wrong_clock_dated) {
+    scheduled_member world;
+    host& one = world.begin();
+    one.options().backups.keep_full = 1;
+    world.start(one);
+    world.wait_until([&] { return world.backups() == 1; }, interval_ms);
+    one.set_skew_ms(std::int64_t{365} * 86'400'000);
+    add_to(one, "visits");
+    BOOST_REQUIRE(world.back_up(one).has_value());
+    BOOST_REQUIRE(one.stop().has_value());
+    one.set_skew_ms(0);
+    world.start(one);
+    world.run_ms(7 * interval_ms / 2);
+    BOOST_TEST(one.count("backup.done") == 5U);
+    BOOST_TEST(world.backups() == 5U);
 }
 
 BOOST_AUTO_TEST_CASE(a_scheduled_verification_shows_damage_until_it_is_mended) {

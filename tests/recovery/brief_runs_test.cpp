@@ -43,7 +43,13 @@ void run_for_a_month(std::string_view area, std::int64_t run_ms) {
         s.start(s.hub);
         s.add_in(s.hub, area);
         s.run_ms(run_ms);
+        must_be(s.answer<void>([&](const auto& done) { s.hub->close_then(done); }));
         must_be(s.hub.stop());
+        if (getenv("DBG") && hour > 160 && hour < 175) {
+            printf("== %d\n", (int)hour);
+            for (auto& [n, c] : s.store.objects)
+                if (!n.starts_with("states")) puts(n.c_str());
+        }
         for (std::string& name : s.objects_at(backups_prefix)) made.insert(std::move(name));
     }
     BOOST_TEST(made.size() == 30U);
@@ -72,6 +78,40 @@ BOOST_AUTO_TEST_CASE(a_second_in_each_hour_keeps_the_archive_in_order) {
 }
 
 BOOST_AUTO_TEST_CASE(the_close_does_what_the_run_had_no_time_for) { run_for_a_month("site", 0); }
+
+BOOST_AUTO_TEST_CASE(a_close_never_writes_a_backup_without_some_areas) {
+    std::set<std::size_t> outcomes;
+    for (std::int64_t slow_ms = 2; slow_ms < 120; slow_ms += 9) {
+        archiving_office s;
+        for (int i = 0; i < 14; ++i) s.add_in(s.hub, "site" + std::to_string(i));
+        must_be(s.hub.stop());
+        s.hub.options().backups = {.every_ms = brief_day_ms};
+        s.store.slow_ms = slow_ms;
+        s.start(s.hub);
+        must_be(s.answer<void>([&](const auto& done) { s.hub->close_then(done); }));
+        for (const verified_moment& one : s.problems())
+            BOOST_ERROR(slow_ms << ": " << one.problem->detail);
+        outcomes.insert(s.objects_at(backups_prefix).size());
+    }
+    BOOST_TEST(outcomes.size() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(the_last_member_by_name_makes_the_backup_at_its_close) {
+    archiving_office s;
+    host& last = s.add("last", {});
+    last.set_archive(s.store.environment());
+    last.options().join = {"sim:hub"};
+    last.options().backups = {.url = "sim", .every_ms = brief_day_ms};
+    s.add_in(s.hub, "");
+    s.start(last);
+    s.run_ms(3'000);
+    s.hub.kill(true);
+    s.store.objects["turns/" + to_hex(std::uint64_t{1})] =
+        bytes(8, std::byte{'x'}); // a claim that nobody renews
+    s.store.slow_ms = 30;
+    must_be(s.answer<void>([&](const auto& done) { last->close_then(done); }));
+    BOOST_TEST(s.objects_at(backups_prefix).size() == 1U);
+}
 
 BOOST_AUTO_TEST_CASE(foreign_files_are_named_and_never_deleted) {
     archiving_office s;
@@ -110,8 +150,8 @@ BOOST_AUTO_TEST_CASE(foreign_files_are_named_and_never_deleted) {
 BOOST_AUTO_TEST_CASE(a_damaged_backup_is_not_taken_for_a_foreign_file) {
     archiving_office s;
     s.add_in(s.hub, "");
-    must_be(s.backup(s.hub, {.name = "named"}));
-    bytes& manifest = s.store.objects.at("backups/named");
+    must_be(s.backup(s.hub, {.name = "v1.2"}));
+    bytes& manifest = s.store.objects.at("backups/v1.2");
     bytes flipped = manifest;
     flipped.front() ^= std::byte{1};
     for (const bytes& damaged : {flipped, bytes(manifest.size()), bytes()}) {

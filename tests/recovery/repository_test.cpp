@@ -267,7 +267,7 @@ BOOST_AUTO_TEST_CASE(marks_by_a_wrong_clock_are_made_anew) {
     BOOST_REQUIRE(there.open(user(1)).has_value());
     there.write_backup(today - one_day, 1);
     auto store = there.store();
-    std::string part = std::string(states_prefix) + "00";
+    std::string part = name_of(state_part{});
     for (std::uint64_t at : {std::uint64_t{1'000}, today + 1'000 * one_day}) {
         BOOST_REQUIRE(store->put(part, {}).has_value());
         std::string mark = std::string(expired_prefix) + to_hex(at) + "/" + part;

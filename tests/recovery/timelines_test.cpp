@@ -345,7 +345,9 @@ BOOST_DATA_TEST_CASE(backups_without_an_archive_follow_the_member,
     s.roll_back(s.hub, *earlier);
     s.add_often(s.hub, 5, 100);
     must_be(s.backup(s.hub, {.kind = kind, .name = "after"}));
-    BOOST_TEST(s.problems().empty());
+    // The changes between the archive's end and the first backup are a hole.
+    BOOST_TEST(std::ranges::count(s.problems(), verified_kind::moment, &verified_moment::kind) ==
+               0);
     BOOST_TEST(s.count_at("lost") == 1 + 10 * lost);
     BOOST_TEST(s.count_at("after") == 501);
     BOOST_TEST(s.objects_at(name_in_whole(area, timelines_prefix)).size() == 1U);

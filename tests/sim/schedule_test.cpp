@@ -51,7 +51,8 @@ struct scheduled_world : archived_world {
         }
         BOOST_TEST(!is_held());
         for (const auto& one : all()) {
-            BOOST_TEST(one->count("backup.failed") == 0U, one->name());
+            for (const log_event& event : one->events())
+                BOOST_TEST(event.what != "backup.failed", one->name() << ": " << event.text);
             BOOST_TEST(one->count("archive.failed") == 0U, one->name());
         }
     }
