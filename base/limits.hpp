@@ -396,7 +396,7 @@ inline constexpr std::size_t http_connections_max = 4'096; // at each entrance
 inline constexpr std::size_t http_short_connections = 64;
 inline constexpr std::size_t http_header_bytes_max = 128U << 10U;    // a position names many ids
 inline constexpr std::size_t http_body_bytes_max = change_bytes_max; // a body is one transaction
-inline constexpr std::uint32_t http_idle_ms_max = 60'000;            // then a connection is closed
+inline constexpr std::uint32_t http_idle_ms_max = 75'000;            // then a connection is closed
 inline constexpr std::uint32_t http_silence_ms_max = 5'000;          // before its first request
 // A watcher that takes nothing for this long is cut off.
 inline constexpr std::uint32_t http_stall_ms_max = 10'000;

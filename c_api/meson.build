@@ -1,7 +1,7 @@
 # The C interface. It has all of weft inside, and exports only the functions of weft.h.
 c_static = static_library('weft_c_calls', unit['program/c_api'],
   link_with: config_static, cpp_args: version_argument,
-  dependencies: [weft_server, tomlplusplus, precompiled['program']],
+  dependencies: [weft_server, precompiled['program']],
   pic: true, override_options: without_work)
 if wheel or on_windows
   subdir_done()

@@ -24,8 +24,8 @@ constexpr std::array<std::string_view, 2> own_schemes{"own:", "tls+own:"};
 configuration read_options(const char* options, bool of_servers,
                            std::vector<strategy> resolvers = {}) {
     const std::set<std::string_view> for_servers{
-        "http", "http_name", "probe",   "redis",          "redis_area",     "redis_ack",
-        "dr",   "health",    "editors", "editors_origin", "editors_history"};
+        "http",      "http_name", "http_idle_s", "probe",   "redis",          "redis_area",
+        "redis_ack", "dr",        "health",      "editors", "editors_origin", "editors_history"};
     std::string_view text = options == nullptr ? "" : options;
     configuration out;
     out.options.cluster.clear();

@@ -36,19 +36,23 @@ example_shop = executable('example_shop', 'shop/office.cpp', 'shop/old_till.cpp'
   dependencies: [weft_server, precompiled['program']], include_directories: root, override_options: without_work)
 example_programs += example_shop
 
+example_service = executable('example_service', 'service/service.cpp',
+  dependencies: [weft_server, precompiled['program']], override_options: without_work)
+
 # The programs of the README and of the manual, as they are written there.
 page_programs = {}
 foreach name, from : {'readme': ['first', '../README.md'], 'devices': ['first', '../docs/devices.md'],
   'attachments': ['first', '../docs/attachments.md'], 'tutorial': ['all', '../docs/tutorial.md'],
   'pending': ['all', '../docs/pending.md'], 'finding': ['first', '../docs/finding.md'],
   'simulator': ['first', '../docs/simulator.md'], 'history': ['all', '../docs/history.md'],
-  'trees': ['first', '../docs/trees.md']}
+  'trees': ['first', '../docs/trees.md'], 'service_page': ['first', '../docs/service.md']}
   page_programs += {name: executable('example_' + name,
     custom_target(name + '_cpp',
       command: [import('python').find_installation('python3'), files('page_program.py'), from[0],
         '@INPUT@', '@OUTPUT@'],
       input: from[1], output: name + '.cpp', depend_files: files('page_program.py')),
-    dependencies: example_needs, override_options: without_work)}
+    dependencies: name == 'service_page' ? [weft_server, precompiled['program']] : example_needs,
+    override_options: without_work)}
 endforeach
 example_programs += [page_programs['readme'], page_programs['devices'], page_programs['attachments'],
   page_programs['pending'], page_programs['finding'], page_programs['simulator'], page_programs['history'],
@@ -66,6 +70,9 @@ if get_option('tests')
       env: {'WEFT_TESTS': '../examples/tutorial_test.py'},
       depends: [python_package, weft_exe, page_programs['tutorial']], timeout: 1800, suite: ['examples', 'docs'])
   endif
+  test('node_service_example', import('python').find_installation('python3'),
+    args: [files('../tests/node/service_example_test.py'), weft_exe, example_service], timeout: 1800,
+    suite: ['node', 'server'])
   test('node_embedded', import('python').find_installation('python3'),
     args: [files('../tests/node/embedded_test.py'), weft_exe, example_shop], timeout: 1800, suite: ['node', 'server'])
 endif

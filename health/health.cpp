@@ -32,7 +32,6 @@ struct health::notes {
     replica_status last;
     instant noted; // when `last` was read
     std::string draining;
-    recovery_targets targets;
     std::uint64_t rpo_ms = 0;
     const own_checks* checks = nullptr; // until the health object goes
 };
@@ -69,9 +68,7 @@ struct health::watch : std::enable_shared_from_this<watch> {
 
     // Probes poll at their own pace, so the areas are looked at only once in each period.
     std::uint64_t measure_rpo() {
-        std::unique_lock hold(into->lock);
-        const recovery_targets targets = into->targets;
-        hold.unlock();
+        const recovery_targets targets = engine.targets();
         if (targets.rpo_s == 0 || !engine.is_common()) return 0;
         if (!exposed) exposed = std::make_shared<recovery_point>(engine, targets.archive_region);
         if (engine.now() >= next_rpo) {
@@ -183,10 +180,11 @@ health_facts health::facts() const {
         notes_->fresh.wait_for(hold, status_patience, [&] { return notes_->noted >= asked; });
         out.status = notes_->last;
         out.draining = notes_->draining;
-        out.targets = notes_->targets;
         out.rpo_ms = notes_->rpo_ms;
     }
     out.primary = of_.primary();
+    out.targets = engine_port::of(of_).targets();
+    out.wants_primary = engine_port::of(of_).options().primary.has_value();
     std::error_code unknown;
     auto space = std::filesystem::space(
         native_path(engine_port::of(of_).environment().files.place()), unknown);
@@ -206,7 +204,11 @@ health_report health::report_of(const health_facts& now) const {
                             lives ? "the event loop responds" : lives.error().detail, std::nullopt,
                             ""});
     for (health_finding& one : findings_of(now)) out.findings.push_back(std::move(one));
-    for (health_finding& one : own_.findings()) out.findings.push_back(std::move(one));
+    for (health_finding& one : own_.findings()) {
+        while (std::ranges::count(out.findings, one.name, &health_finding::name) > 0)
+            one.name.insert(0, "own:");
+        out.findings.push_back(std::move(one));
+    }
     return out;
 }
 
@@ -216,13 +218,12 @@ std::string health::metrics() const {
 }
 
 void health::expect(recovery_targets targets) {
-    std::lock_guard hold(notes_->lock);
-    notes_->targets = std::move(targets);
+    engine_port::of(of_).set_targets(std::move(targets));
 }
 
 std::optional<std::uint64_t> health::rpo_ms() const {
     std::lock_guard hold(notes_->lock);
-    return notes_->targets.rpo_s == 0 ? std::nullopt : std::optional(notes_->rpo_ms);
+    return engine_port::of(of_).targets().rpo_s == 0 ? std::nullopt : std::optional(notes_->rpo_ms);
 }
 
 void health::drain(std::string why) {

@@ -38,9 +38,10 @@ public:
     // The replica's metrics, in Prometheus' text format.
     [[nodiscard]] std::string metrics() const;
 
-    // Adds a check of the application. It replaces a check of the same name.
+    // Adds a check of the application. It replaces its check of the same name. If weft reports a finding of
+    // that name, the check is shown as "own:NAME".
     void add(own_check what) { own_.add(std::move(what)); }
-    // Sets the targets for a disaster. With an RPO, the check `rpo` warns while it is missed.
+    // Sets the replica's targets for a disaster. With an RPO, the check `rpo` warns while it is missed.
     void expect(recovery_targets targets);
     // The age that this check judges, in milliseconds, as of the last second. Nothing without an RPO.
     [[nodiscard]] std::optional<std::uint64_t> rpo_ms() const;

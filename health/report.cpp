@@ -130,6 +130,14 @@ health_finding log_of(const replica_status& status) {
 }
 
 health_finding state_of(const replica_status& status) {
+    if (status.awaits_restore)
+        return {"state",      health_level::fail,
+                true,         why_restore_is_awaited(status.name),
+                std::nullopt, ""};
+    if (status.awaits_archive && !status.awaits_state)
+        return {"state",      health_level::fail,
+                true,         "this replica started empty, and its archive has not answered yet",
+                std::nullopt, ""};
     if (status.awaits_state) {
         std::string text = "this replica started empty, and the state of its peers is not here yet";
         if (!status.areas.partial && status.join_warnings.empty() &&
@@ -501,7 +509,14 @@ std::vector<health_finding> findings_of(const health_facts& now) {
     if (!of_rules.empty())
         out.push_back({"stored_rules", health_level::warn, false, of_rules, std::nullopt, ""});
     if (auto found = rules_of(status)) out.push_back(*std::move(found));
-    if (now.primary.enabled) out.push_back(primary_of(now.primary));
+    if (now.primary.enabled) {
+        out.push_back(primary_of(now.primary));
+    } else if (now.wants_primary && now.primary.token == 0) {
+        out.push_back({"primary", health_level::warn, false,
+                       "it is not enabled yet. That needs this member's state, an answer from "
+                       "every address of `join`, and the consent of most members",
+                       std::nullopt, ""});
+    }
     for (const job_status& job : now.primary.jobs) out.push_back(job_of(job));
     return out;
 }

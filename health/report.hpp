@@ -1,5 +1,6 @@
 #pragma once
 #include "replica/types/primary_status.hpp"
+#include "replica/types/recovery_targets.hpp"
 #include "replica/types/status.hpp"
 
 #include <cstdint>
@@ -40,13 +41,6 @@ struct health_report {
     [[nodiscard]] bool ready(const std::vector<std::string>& without = {}) const;
 };
 
-// What a disaster may cost.
-struct recovery_targets {
-    std::uint64_t rto_s = 0;                        // the time until work goes on; 0: not set
-    std::uint64_t rpo_s = 0;                        // the greatest age of a lost change; 0: not set
-    std::optional<std::string> archive_region = {}; // nothing: the archive is lost with no region
-};
-
 // The facts by which a replica's health is judged, beside the application's checks.
 struct health_facts {
     replica_status status;
@@ -57,6 +51,7 @@ struct health_facts {
     recovery_targets targets = {};
     // With `targets.rpo_s`: the age of the oldest change that neither another region nor the archive has.
     std::uint64_t rpo_ms = 0;
+    bool wants_primary = false; // replica_options::primary is set
 };
 // Why the last attempt to make a backup failed; empty if it did not, or if one was made since.
 [[nodiscard]] std::string backup_failure(const replica_status& status);

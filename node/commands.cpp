@@ -196,6 +196,8 @@ result<void> check_state_is_here(client& node, const std::string& area) {
     if (!area.empty()) return {};
     auto status = node.ask("GET", target_of({"status"}));
     if (!status || status->at("awaits_state") != true) return {};
+    if (status->as_object()["awaits_restore"] == true)
+        return fail(errc::not_here_yet, why_restore_is_awaited(plain(status->at("name"))));
     return fail(errc::not_here_yet, "objects may be missing: " + why_awaited({}));
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 #include "node/archive_args.hpp"
+#include "recovery/fail_over.hpp"
 #include "replica/types/options.hpp"
 #include "replica/types/status.hpp"
 #include "server/config/configuration.hpp"
@@ -272,9 +273,10 @@ struct primary_command {
 };
 
 struct dr_command {
-    enum class what : std::uint8_t { status, run, drill, list, show, clean };
+    enum class what : std::uint8_t { status, run, drill, list, show, clean, fail_over };
     what asked{};
     std::string dir;
+    fail_over_options target;
     std::string book; // the name of a shipped runbook, or a file
     std::map<std::string, std::string> variables;
     bool dry_run = false;

@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include <cmath>
 #include <utility>
 
 // The commands and options for disasters.
@@ -11,7 +12,7 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
     using what = dr_command::what;
     CLI::App& dr = *app.add_subcommand(
         "dr", "show what a disaster would cost; work through runbooks and drills");
-    dr.footer("Example:\n  weft dr status\n  weft dr list\n"
+    dr.footer("Example:\n  weft dr status\n  weft dr fail-over --to-region south\n  weft dr list\n"
               "  weft dr drill lose-region --lose north --set to=rome\n"
               "  weft dr run lose-region --set to=rome");
     dr.require_subcommand(1);
@@ -45,6 +46,22 @@ void describe_dr(CLI::App& app, const chosen_command& chosen) {
     auto [status, shown] =
         sub(what::status, "status", "show what the loss of each region would cost now");
     status.add_flag("--json", shown.json, "one JSON object");
+    auto [move, where] =
+        sub(what::fail_over, "fail-over",
+            "move the primary to a region, and report the time it took and what is missing");
+    move.add_option("--to-region", where.target.to_region, "the region; by default any")
+        ->type_name("REGION");
+    move.add_option("--to", where.target.to, "the member; by default the best voter there")
+        ->type_name("NAME");
+    move.add_flag("--majority-is-lost", where.target.majority_is_lost,
+                  "most voters are gone for good, so those that are left may begin anew");
+    move.add_option_function<double>(
+            "--timeout",
+            [&to = where](double s) { to.target.timeout_ms = std::llround(s * 1'000); },
+            "give up after so long; 60 by default")
+        ->type_name("SECONDS")
+        ->transform(seconds(86'400));
+    move.add_flag("--json", where.json, "one JSON object");
     (void)sub(what::list, "list", "list the runbooks that come with weft");
     auto [show, text] = sub(what::show, "show", "print a runbook, to change it");
     book(show, text);

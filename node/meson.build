@@ -1,6 +1,6 @@
-# What reads runbooks; the fuzz targets use it too.
+# The fuzz targets use these parts, too.
 node_parts = static_library('node_parts', unit['program/node_parts'], link_with: config_static,
-  dependencies: [weft_server, tomlplusplus, precompiled['program']], override_options: without_work)
+  dependencies: [weft_server, precompiled['program']], override_options: without_work)
 
 # The program. Beast and Asio are seen by client.cpp only, CLI11 by config.cpp,
 # shared_options.cpp and the *_commands.cpp, toml++ by toml_reader.hpp.
@@ -9,7 +9,7 @@ weft_exe = executable('weft', unit['program/node'], unit['program/command_line']
   unit['program' / host_machine.system()], with_mimalloc ? 'linux/unused_memory_mimalloc.cpp' : 'unused_memory.cpp',
   objects: optimized_first, link_with: node_parts,
   cpp_args: [version_argument, libedit.found() ? '-DWEFT_HAS_LIBEDIT' : []],
-  dependencies: [weft_server, tomlplusplus, mimalloc, libedit, precompiled['program']],
+  dependencies: [weft_server, mimalloc, libedit, precompiled['program']],
   link_args: on_windows ? meson.current_source_dir() / 'windows/weft.manifest' : quick_start,
   override_options: without_work,
   install: true)

@@ -9,6 +9,7 @@
 #include "base/unreadable_block.hpp"
 #include "clock/system_time.hpp"
 #include "recovery/accept_stream.hpp"
+#include "recovery/archive/empty_start.hpp"
 #include "recovery/disk/identity.hpp"
 #include "recovery/disk/key_guard.hpp"
 #include "recovery/disk/numbered_file.hpp"
@@ -470,6 +471,7 @@ result<durable_replica> open_replica(std::string directory, replica_options opti
         p.freed.emplace(p.run, p.time, *p.opened);
         return true;
     });
+    await_archive(engine_port::of(*p.opened));
     return durable_replica(std::move(made));
 }
 

@@ -5,6 +5,7 @@
 #include "recovery/archive/area_archiver.hpp"
 #include "recovery/archive/backup_schedule.hpp"
 #include "recovery/archive/contacts.hpp"
+#include "recovery/archive/empty_start.hpp"
 #include "recovery/archive/plain_store.hpp"
 #include "recovery/archive/restore.hpp"
 #include "recovery/archive/revert.hpp"
@@ -21,6 +22,7 @@
 #include "recovery/open_area.hpp"
 #include "recovery/open_device.hpp"
 #include "recovery/paged_start.hpp"
+#include "recovery/primary_option.hpp"
 #include "recovery/rejoin.hpp"
 #include "recovery/replay.hpp"
 #include "replica/areas/area_set.hpp"
@@ -39,6 +41,8 @@
 // How a replica opens in a directory, in any environment. durable_replica.cpp gives it the real one.
 namespace weft {
 namespace {
+
+constexpr std::size_t service_url_bytes_max = 1'024;
 
 result<void> check_line_options(const replica_options& options) {
     if (options.rate_bytes_per_s > 0 && options.rate_bytes_per_s < limits::rate_bytes_per_s_min) {
@@ -140,6 +144,10 @@ result<void> check_options(const replica_options& options) {
     if (options.ack_timeout_ms < 1) return refuse("`ack_timeout_ms` is too short", 1);
     if (auto good = check_hold(options); !good) return good;
     if (auto good = check_line_options(options); !good) return good;
+    if (auto good = options.primary ? check(*options.primary) : result<void>(); !good) return good;
+    if (options.service_url.size() > service_url_bytes_max || !is_utf8(options.service_url))
+        return fail(errc::invalid_argument, "`service_url` must be UTF-8, of at most " +
+                                                std::to_string(service_url_bytes_max) + " bytes");
     if (options.rejoin && options.join.empty()) {
         return fail(errc::invalid_argument, "--rejoin needs --join URL, the address of a member");
     }
@@ -628,7 +636,10 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
         if (auto archiving = archive_continuously(port); !archiving) return fail(archiving.error());
     }
     back_up_regularly(port);
-    return std::make_unique<replica>(std::move(engine));
+    guard_empty_start(port);
+    auto out = std::make_unique<replica>(std::move(engine));
+    enable_primary_by_option(*out);
+    return out;
 } catch (const unreadable_block& why) {
     return fail(why.error());
 }

@@ -1,6 +1,7 @@
 #include "server/serve.hpp"
 
 #include "base/descriptors.hpp"
+#include "base/one_line.hpp"
 #include "recovery/accept_stream.hpp"
 #include "recovery/stores/whole_url.hpp"
 #include "replica/member/engine_port.hpp"
@@ -10,9 +11,14 @@
 #include "server/http/server.hpp"
 #include "server/listen_places.hpp"
 #include "server/redis/server.hpp"
+#include "server/runbooks/runbook_runner.hpp"
+#include "server/service_state.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h> // IWYU pragma: keep (has fmt::join from version 11 on)
+
+#include <optional>
+#include <thread>
 
 namespace weft {
 namespace {
@@ -116,18 +122,39 @@ struct servers::parts {
     std::unique_ptr<http_server> http;
     std::unique_ptr<redis_server> redis;
     std::unique_ptr<editor_server> editors;
+    std::optional<runbook_worker> runbooks;
+    const service_state* service = nullptr; // if it is notified
+    std::jthread watchdog;
+    std::optional<more_time> stop_notice;
 };
 
 result<void> servers::parts::open(const serve_options& options) {
     engine_port& port = engine_port::of(node);
+    const auto& primary = port.options().primary;
+    if (primary && !primary->stays_in_region && options.dr.keeps_primary_in_region())
+        return fail(errc::invalid_argument,
+                    "the settings of the primary let its role leave a region, and those of `dr` do "
+                    "not: set `primary_moves` in `dr`, or let the primary stay in its region");
+    if (!options.weft_program.empty() && !options.control_socket)
+        return fail(
+            errc::invalid_argument,
+            "`weft_program` reaches this member by its control socket: set `control_socket`");
     if (auto there = options.control_socket ? check_unmoved(port.files()) : result<void>(); !there)
         return there;
-    for (const own_check& one : options.checks) checks.add(one);
+    for (own_check one : options.checks) {
+        if (one.name == "listen" || one.name == "certificate")
+            one.name.insert(0, "own:"); // as health does
+        checks.add(std::move(one));
+    }
     routes.set_health(checks);
     const dr_settings dr = with_stores(options.dr, port);
-    checks.expect({dr.rto_s, dr.rpo_s, dr.archive_region});
+    checks.expect({dr.rto_s, dr.rpo_s, dr.archive_region, dr.keeps_primary_in_region()});
     routes.expects(dr);
-    routes.runbooks = options.runbooks;
+    if (!options.weft_program.empty() || !options.actions.empty()) {
+        const runbook_means means{options.weft_program, options.actions};
+        routes.check_runbook = [means](const runbook& book) { return means.check(book); };
+        runbooks.emplace(node, port.files().place(), means);
+    }
     if (options.on_stop) {
         routes.on_stop = [&port, stop = options.on_stop](const stop_request& what) {
             (void)call_hook(port, "on_stop", [&] { stop(what); }); // the request has its answer
@@ -153,10 +180,11 @@ result<void> servers::parts::open(const serve_options& options) {
     }
     if (options.control_socket) control_path = control_path_in(port.files().place());
     const bool trusts_local_users = port.options().trust_local_users;
-    auto for_http = http_server::open(
-        routes, {control_path, options.http, options.probe,
-                 limits::buffer_share(port.options().buffer_bytes_max), events_of(port), keys,
-                 options.insecure_listen, options.http_names, trusts_local_users});
+    auto for_http =
+        http_server::open(routes, {control_path, options.http, options.probe,
+                                   limits::buffer_share(port.options().buffer_bytes_max),
+                                   events_of(port), keys, options.insecure_listen,
+                                   options.http_names, trusts_local_users, options.http_idle_ms});
     if (!for_http) return fail(for_http.error());
     http = std::move(*for_http);
     if (!options.editors.listen.empty()) {
@@ -176,9 +204,7 @@ result<void> servers::parts::open(const serve_options& options) {
 
 // A program of 'weft primary run' counts as ended with its connection. So it is stopped before that.
 void servers::parts::end_supervised_programs() {
-    if (!http || !http->has_supervisors()) return;
-    (void)engine_port::of(node).wait_for<void>(
-        [&](auto answer) { node.leave_primary(std::move(answer)); });
+    if (http && http->has_supervisors()) (void)node.leave_primary();
 }
 
 void servers::destroy(parts* owned) {
@@ -202,6 +228,13 @@ result<servers> serve(replica& of, const serve_options& options) {
     places.insert(places.end(),
                   {out.http_url(), out.probe_url(), out.redis_url(), out.editors_url()});
     out.health().add(address_check(std::move(places)));
+    if (options.notifies) {
+        servers::parts& made = *out.parts_;
+        made.service = &service_state::of_process();
+        made.service->notify("READY=1\nSTATUS=" + out.summary());
+        made.watchdog =
+            feed_watchdog(*made.service, [&made] { return made.checks.alive().has_value(); });
+    }
     return out;
 }
 
@@ -215,6 +248,49 @@ health& servers::health() const { return parts_->checks; }
 std::size_t servers::clients() const {
     return parts_->http->clients() + (parts_->redis ? parts_->redis->clients() : 0) +
            (parts_->editors ? parts_->editors->clients() : 0);
+}
+
+std::string servers::summary() const {
+    const replica& node = parts_->node;
+    const replica_status status = node.status().value_or(replica_status());
+    const std::vector<std::string> listening = node.listening();
+    std::string out =
+        fmt::format("ready: {} ({}) of cluster {}, listening on {}", node.name(),
+                    to_string(node.id()), status.cluster,
+                    listening.empty() ? "nothing" : fmt::format("{}", fmt::join(listening, ", ")));
+    for (const auto& [label, place] :
+         {std::pair{"control socket ", control_path()},
+          {"", http_url()},
+          {"probes on ", probe_url()},
+          {"", redis_url()},
+          {"editors on ", editors_url()},
+          {"devices on ", fmt::format("{}", fmt::join(status.devices.listening, ", "))}}) {
+        if (!place.empty()) out += fmt::format(", {}{}", label, place);
+    }
+    return one_line(out);
+}
+
+void servers::stop(const stop_request& asked, const std::stop_token& hurry) {
+    using namespace std::chrono;
+    auto ask_for_time = [&all = *parts_](milliseconds most) {
+        if (all.service != nullptr)
+            all.stop_notice.emplace(
+                *all.service, [&all] { return all.checks.alive().has_value(); }, most);
+    };
+    if (parts_->service != nullptr) parts_->service->notify("STOPPING=1");
+    health().drain("it is stopping");
+    ask_for_time(hours(24 * 365));
+    const auto end = steady_clock::now() + milliseconds(asked.after_ms);
+    const bool has_no_end = asked.when_idle && asked.after_ms == 0;
+    while ((has_no_end || steady_clock::now() < end) && !hurry.stop_requested() &&
+           !(asked.when_idle && clients() == 0))
+        std::this_thread::sleep_for(milliseconds(20));
+    // The remaining steps, and the close, have time limits of their own.
+    replica& node = parts_->node;
+    ask_for_time(minutes(5) + milliseconds(node.primary().settings.stop_ms) +
+                 milliseconds(engine_port::of(node).options().close_ms_max));
+    (void)node.leave_primary();
+    finish();
 }
 
 void servers::finish(std::chrono::milliseconds patience) {

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <stop_token>
 #include <string>
 
 namespace weft {
@@ -27,7 +28,14 @@ public:
     [[nodiscard]] weft::health& health() const;
     // The number of connected clients, without those of the probes' port.
     [[nodiscard]] std::size_t clients() const;
-    // Before a stop: closes the servers for Redis and editors, and waits at most `patience` for HTTP answers.
+    // One line for people: who this member is, and where it listens.
+    [[nodiscard]] std::string summary() const;
+    // Ends the service in order. It reports that it is not ready, serves for the time that `asked` gives to
+    // load balancers and clients, hands over the role of the primary, and calls `finish`. `hurry` ends that
+    // time early. Close or destroy the replica afterwards. Not from `on_stop`, a job or a callback.
+    void stop(const stop_request& asked = {}, const std::stop_token& hurry = {});
+    // The last step of `stop`: closes the servers for Redis and editors, and waits at most `patience` for
+    // HTTP answers.
     void finish(std::chrono::milliseconds patience = std::chrono::seconds(5));
     // Runs `task` soon on the servers' threads, for allocators that keep memory for each thread.
     void on_each_thread(const std::function<void()>& task);
@@ -47,7 +55,8 @@ private:
 //   auto admin = weft::serve(r, {.control_socket = true, .http = "127.0.0.1:7480"});
 //
 //   invalid_argument  an address that other machines reach, without TLS; a wrong address; a path of the
-//                     control socket above 107 bytes; the replica is an area
+//                     control socket above 107 bytes; the replica is an area; `dr` keeps the primary in its
+//                     region, and replica_options::primary does not
 //   io_failed         an address is in use, or the replica has a control socket already
 //   not_found         the path by which the replica was opened leads elsewhere now
 //   closed

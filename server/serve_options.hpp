@@ -1,4 +1,5 @@
 #pragma once
+#include "base/limits.hpp"
 #include "base/result.hpp"
 #include "health/own_checks.hpp"
 #include "replica/types/options.hpp"
@@ -8,8 +9,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <stop_token>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace weft {
@@ -23,6 +24,9 @@ struct dr_settings {
     std::map<std::string, std::string> places = {}; // the region of each address
     std::vector<archive_options> stores = {}; // of the archive and of backups; `serve` sets it
     std::optional<std::string> archive_region = {}; // if it is known; `serve` sets it
+
+    // Whether a primary that is enabled gets primary_settings::stays_in_region.
+    [[nodiscard]] bool keeps_primary_in_region() const { return configured && !primary_moves; }
 };
 
 // A node that was asked to stop still serves for `after_ms`. With `when_idle` it stops as soon as no client
@@ -38,13 +42,10 @@ struct reloaded {
     std::vector<std::string> need_restart;
 };
 
-// For a program that works through runbooks, as `weft serve` does.
-struct runbook_format {
-    // Checks the body of POST /v1/dr, and gives the text for replica::run_runbook.
-    std::function<result<std::string>(std::string_view body, std::uint64_t wall_ms)> accept = {};
-    // primary_status::runbook as a JSON object, with or without the output of its steps.
-    std::function<std::string(const std::string& kept, bool with_output)> describe = {};
-};
+// A function that a runbook calls, with the words behind its name. Its text is shown with the step. `stop` is
+// requested when this member is the primary no more, or the step's time is over.
+using runbook_function = std::function<result<std::string>(
+    const std::vector<std::string>& arguments, std::stop_token stop)>;
 
 // The server for editors that use Yjs: docs/editors.md.
 struct editor_settings {
@@ -68,13 +69,22 @@ struct serve_options {
     std::vector<own_check> checks = {}; // the application's own; they count from the first probe on
     dr_settings dr = {};
 
-    // These are called on a thread of the servers, and must not destroy them. Without them `weft stop`,
-    // `weft reload` and runbooks for the primary are refused.
+    // These are called on a thread of the servers, and must not destroy them. Without them `weft stop` and
+    // `weft reload` are refused.
     std::function<void(const stop_request&)> on_stop = {};
     std::function<result<reloaded>()> on_reload = {};
-    runbook_format runbooks = {};
 
     editor_settings editors = {};
+
+    // Tells systemd, or whoever has set NOTIFY_SOCKET, that the service has started and that it stops. Feeds
+    // its watchdog while health::alive holds.
+    bool notifies = false;
+    // With either of these, the primary works through the runbooks of `weft dr run`: docs/drills.md. This is
+    // the path of the program `weft`. Whoever may operate this member can then start any program as its user.
+    std::string weft_program = {};
+    std::map<std::string, runbook_function> actions = {}; // for `call = "NAME"`
+    // An HTTP connection that is idle for so long is closed. It must be longer than that of a load balancer.
+    std::uint32_t http_idle_ms = limits::http_idle_ms_max;
 };
 
 } // namespace weft

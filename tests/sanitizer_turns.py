@@ -21,7 +21,8 @@ ASAN = {
         node_service node_system node_lines node_encryption node_lan node_devices node_attachments""",
     "asan-clients": """node_page node_page_records node_bounds node_watch node_commands node_http node_import
         node_answers node_access node_presence node_redis node_redis_clients node_redis_answers node_export node_text
-        node_values node_tool_edits node_sql node_terminal node_editors node_embedded command_list c python
+        node_values node_tool_edits node_sql node_terminal node_editors node_embedded
+        node_service_example command_list c python
         node_tree node_loopback python_example examples tutorial""",
 }
 WITHOUT_ASAN = {

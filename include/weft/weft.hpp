@@ -26,6 +26,7 @@
 #include "health/health.hpp"
 #include "include/weft/version.hpp"
 #include "recovery/attach.hpp"
+#include "recovery/fail_over.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/rekey.hpp"
 #include "replica/api/area_move.hpp"

@@ -5,8 +5,8 @@
 #include "node/drill/drill.hpp"
 #include "node/drill/report.hpp"
 #include "node/progress_line.hpp"
-#include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
+#include "server/runbooks/runbook_runner.hpp"
 
 #include <chrono>
 #include <cstdlib>
@@ -86,6 +86,34 @@ int print_status(const dr_command& args, const json::object& now) {
     return done;
 }
 
+// One line, which is all that a runbook shows of a step.
+int fail_over_at_node(const dr_command& args) {
+    auto node = client::connect(args.dir);
+    if (!node) return complain(node.error());
+    const fail_over_options& target = args.target;
+    auto report = node->ask(
+        "POST", target_of({"fail-over"}),
+        to_text(json::object{{"to_region", target.to_region},
+                             {"to", target.to},
+                             {"majority_is_lost", target.majority_is_lost},
+                             {"timeout_s", static_cast<double>(target.timeout_ms) / 1'000}}));
+    if (!report) return complain(report.error());
+    if (args.json) {
+        print_content(to_text(*report));
+        return done;
+    }
+    std::string line = plain(report->at("to")) + " is the primary after " +
+                       plain(report->at("recovery_ms")) + " ms";
+    if (report->at("meets_rto") == false) line += ", which misses the RTO";
+    line += "; " +
+            counted(report->at("missing_operations").to_number<std::uint64_t>(), "operation") +
+            " of " + plain(report->at("from")) + " known to be missing";
+    if (report->at("meets_rpo") == false) line += ", which misses the RPO";
+    if (!report->at("away").as_array().empty()) line += "; away: " + plain_list(report->at("away"));
+    print_line(line);
+    return done;
+}
+
 int print_plan(const runbook& book) {
     auto line = [](const char* name, const runbook_action& one) {
         if (one.what != runbook_action::kind::none)
@@ -114,8 +142,9 @@ int show(const dr_command& args, const json::object& book) {
 
 int run_here(const dr_command& args, const runbook& book, runbook_progress& progress) {
     progress.by = "this command";
-    runbook_surroundings around{args.dir,
-                                [](const runbook_progress&) -> result<void> { return {}; }};
+    runbook_surroundings around{
+        args.dir, {path_of_program()}, [](const runbook_progress&) -> result<void> { return {}; }};
+    if (auto good = around.means.check(book); !good) return complain(good.error());
     auto worked = work_through(book, progress, around, {});
     if (!worked) return complain(worked.error());
     return show(args, json_of(progress, book));
@@ -174,7 +203,8 @@ int run_runbook(const dr_command& args, const runbook& book, runbook_progress as
     // A member that does not vote may not have noticed that the voters are gone.
     bool begins_anew = std::ranges::any_of(book.steps, [](const runbook_step& one) {
         return one.action.what == runbook_action::kind::weft &&
-               std::ranges::count(one.action.argv, "--again") > 0;
+               (std::ranges::count(one.action.argv, "--again") > 0 ||
+                std::ranges::count(one.action.argv, "--majority-is-lost") > 0);
     });
     if (begins_anew) return run_here(args, book, asked);
     if (*led) return run_by_primary(args, asked);
@@ -232,6 +262,7 @@ int run(const dr_command& args) {
         }
         return done;
     }
+    if (args.asked == what::fail_over) return fail_over_at_node(args);
     if (args.asked == what::clean) {
         auto removed = clean_drills(args.dir);
         if (!removed) return complain(removed.error());

@@ -9,6 +9,7 @@
 #include "recovery/opening.hpp"
 #include "server/http/archive_json.hpp"
 #include "server/http/members_json.hpp"
+#include "server/http/primary_json.hpp"
 
 #include <optional>
 
@@ -56,6 +57,24 @@ std::vector<std::string> plan_commands(const restore_report& r, const std::strin
     if (r.former_plan) out.push_back(command_to_set(*r.former_plan));
     for (std::string& one : out) one += " --dir " + word_for_shell(dir);
     return out;
+}
+
+std::string command_for_primary(const primary_settings& how, const restore_command& args) {
+    const std::string dir = " --dir " + word_for_shell(args.dir);
+    if (!args.options.replace.empty()) return "weft dr fail-over --majority-is-lost" + dir;
+    const primary_settings usual;
+    std::string out = "weft primary enable";
+    auto add = [&](const char* option, std::int64_t ms, std::int64_t usual_ms) {
+        if (ms != usual_ms)
+            out +=
+                option + (ms < 0 ? "never" : to_text(json::value(static_cast<double>(ms) / 1'000)));
+    };
+    if (how.by != usual.by) out += " --promote " + std::string(to_string(how.by));
+    add(" --failback ", how.failback_ms, usual.failback_ms);
+    add(" --stop ", how.stop_ms, usual.stop_ms);
+    add(" --heartbeat ", how.times.heartbeat_ms, usual.times.heartbeat_ms);
+    add(" --silence ", how.times.silence_ms, usual.times.silence_ms);
+    return out + (how.stays_in_region ? " --stay-in-region" : "") + dir;
 }
 
 // The warning is the last line, which is all that a runbook shows of a step.
@@ -142,6 +161,14 @@ void print(const restore_command& args, const restore_report& r) {
                    ". A new cluster begins as a plain mesh. When its members have joined, run:");
         for (const std::string& one : commands) print_line("           " + one);
     }
+    if (r.former_primary) {
+        print_line(args.options.replace.empty()
+                       ? "primary    the cluster had one, and a new cluster has none. When its "
+                         "members have joined, run:"
+                       : "primary    the cluster had one. If most voters have lost their disks, "
+                         "none is elected until you run:");
+        print_line("           " + command_for_primary(*r.former_primary, args));
+    }
     if (dry) return;
     std::string start = "start it   weft serve --dir " + word_for_shell(args.dir) +
                         dir_key_words(args.options.dir_key);
@@ -163,7 +190,8 @@ void print(const restore_command& args, const restore_report& r) {
     }
 }
 
-json::object json_of(const restore_report& r, const std::string& dir) {
+json::object json_of(const restore_report& r, const restore_command& args) {
+    const std::string& dir = args.dir;
     json::object writers;
     for (const auto& [member, ids] : r.writers) writers[member] = ids;
     json::object out{
@@ -200,6 +228,10 @@ json::object json_of(const restore_report& r, const std::string& dir) {
         out["former_plan"] = weft::json_of(r.former_plan.value_or(plan_shape()));
         out["plan_commands"] = json::array(commands.begin(), commands.end());
     }
+    if (r.former_primary) {
+        out["former_primary"] = weft::json_of(*r.former_primary);
+        out["primary_command"] = command_for_primary(*r.former_primary, args);
+    }
     if (r.rules_version != 0) {
         out["rules_version"] = to_hex(r.rules_version);
         out["rules_revision"] = r.rules_revision;
@@ -227,11 +259,11 @@ int run(const restore_command& args) {
     line.clear();
     if (!made) return complain(made.error());
     if (!args.report_file.empty()) {
-        if (auto saved = write_file(args.report_file, to_text(json_of(*made, args.dir))); !saved)
+        if (auto saved = write_file(args.report_file, to_text(json_of(*made, args))); !saved)
             return complain(saved.error());
     }
     if (args.json) {
-        print_content(to_text(json_of(*made, args.dir)));
+        print_content(to_text(json_of(*made, args)));
     } else {
         print(args, *made);
         print_rules(*made);

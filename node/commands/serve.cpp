@@ -6,58 +6,51 @@
 #include "node/commands.hpp"
 #include "node/live_config.hpp"
 #include "node/memory_watch.hpp"
-#include "node/runbooks/runbook_runner.hpp"
-#include "node/service_state.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/opening.hpp"
 #include "server/config/config_file.hpp"
 #include "server/http/control_port.hpp"
 #include "server/http/server.hpp"
+#include "server/service_state.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <functional>
-#include <future>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <thread>
 
 namespace weft {
 namespace {
 
-// Gives clients the time that was asked for, or until another signal comes.
-void wait_for_clients(const std::function<std::size_t()>& clients, const stop_request& asked) {
+// Waits until the node is to stop. Meanwhile it reloads the configuration on SIGHUP, and gives unused memory
+// back.
+void wait_for_stop(memory_watch& memory, const std::function<void()>& reload) {
     using clock = std::chrono::steady_clock;
-    auto end = clock::now() + std::chrono::milliseconds(asked.after_ms);
-    bool for_ever = asked.when_idle && asked.after_ms == 0;
-    while (for_ever || clock::now() < end) {
-        if (asked.when_idle && clients() == 0) return;
-        if (await_signal(std::chrono::milliseconds(100)) == process_signal::stop) return;
+    for (auto next_poll = clock::now();;) {
+        const process_signal came =
+            await_signal(std::max(next_poll - clock::now(), clock::duration::zero()));
+        if (came == process_signal::stop) return;
+        if (came == process_signal::reload) reload();
+        if (clock::now() >= next_poll) next_poll = clock::now() + memory.poll();
     }
 }
 
-// Waits until the node is to stop. Meanwhile it reloads the configuration on SIGHUP, feeds the service
-// manager's watchdog while the node lives, and gives unused memory back.
-void wait_for_stop(const service_state& service, const health& how, memory_watch& memory,
-                   const std::function<void()>& reload) {
-    using clock = std::chrono::steady_clock;
-    auto period = service.watchdog().value_or(std::chrono::hours(24));
-    auto sign_of_life = clock::now() + period;
-    auto next_poll = clock::now();
-    for (;;) {
-        auto wait =
-            std::max(std::min(sign_of_life, next_poll) - clock::now(), clock::duration::zero());
-        const process_signal came = await_signal(wait);
-        if (came == process_signal::stop) return;
-        if (came == process_signal::reload) reload();
-        if (clock::now() >= sign_of_life) {
-            if (service.watchdog() && how.alive()) service.notify("WATCHDOG=1");
-            sign_of_life = clock::now() + period;
+// During a stop, the second signal ends the wait for clients, and a further one ends the process. A
+// supervisor sends the first one as soon as its stop hook has returned, so that one changes nothing.
+std::jthread watch_signals(int seen, bool waits_for_clients, std::stop_source hurry) {
+    return std::jthread([=](const std::stop_token& over) mutable {
+        while (!over.stop_requested()) {
+            if (await_signal(std::chrono::milliseconds(10)) != process_signal::stop || ++seen < 2)
+                continue;
+            if (waits_for_clients && hurry.request_stop()) continue;
+            release_stop_signals();
+            signal_own_stop();
         }
-        if (clock::now() >= next_poll) next_poll = clock::now() + memory.poll();
-    }
+    });
 }
 
 // What to do if a new replica is meant to begin, in spite of --must-exist.
@@ -78,7 +71,8 @@ int refuse(const error& why) {
 int run(const serve_command& args) {
     hold_signals();
     allow_descriptors(UINT64_MAX); // each peer and each client takes one
-    service_state service;
+    service_state::hide_from_children();
+    const service_state& service = service_state::of_process();
     event_log log(args.log);
     std::atomic<bool> needs_rebuild{false};
     auto print_event = [&](const log_event& event) {
@@ -122,10 +116,10 @@ int run(const serve_command& args) {
     auto opened = open_replica(args.dir, options, print_event);
     if (!opened) return refuse(opened.error());
     replica& node = **opened;
-    runbook_worker runbooks(node, args.dir);
     live_config config(args, node, log);
     std::mutex stop_mutex;
-    stop_request asked;
+    std::optional<stop_request> asked;
+
     serve_options serving = serve_options_of(args);
     serving.on_stop = [&](const stop_request& what) {
         {
@@ -135,34 +129,16 @@ int run(const serve_command& args) {
         signal_own_stop();
     };
     serving.on_reload = [&config] { return config.reload(); };
-    serving.runbooks = toml_runbooks();
+    serving.weft_program = path_of_program();
+    serving.notifies = true;
     auto server = serve(node, serving);
     if (!server) return refuse(server.error());
-    health& how = server->health();
-
-    std::string listening = comma_list(node.listening());
-    std::string places = control;
-    std::string probe = server->probe_url();
-    std::string editors = server->editors_url();
-    for (const std::string& url :
-         {server->http_url(), probe.empty() ? "" : "probes on " + probe, server->redis_url(),
-          editors.empty() ? "" : "editors on " + editors})
-        places += url.empty() ? "" : ", " + url;
-    auto status = node.status();
-    if (!status) return refuse(status.error());
-    if (!status->devices.listening.empty())
-        places += ", devices on " + comma_list(status->devices.listening);
-    std::string ready =
-        one_line("ready: " + node.name() + " (" + to_string(node.id()) + ") of cluster " +
-                 status->cluster + ", listening on " + (listening.empty() ? "nothing" : listening) +
-                 ", control socket " + places);
-    offer_line(standard_output, ready);
+    offer_line(standard_output, server->summary());
     start_notice.reset();
-    service.notify("READY=1\nSTATUS=" + ready);
 
     memory_watch memory(node,
                         [&](const std::function<void()>& what) { server->on_each_thread(what); });
-    wait_for_stop(service, how, memory, [&] {
+    wait_for_stop(memory, [&] {
         auto now = std::chrono::steady_clock::now().time_since_epoch();
         service.notify("RELOADING=1\nMONOTONIC_USEC=" +
                        std::to_string(now / std::chrono::microseconds(1)));
@@ -176,39 +152,21 @@ int run(const serve_command& args) {
         log({changed ? severity::info : severity::warning, "config.reloaded", text});
         service.notify("READY=1");
     });
-    service.notify("STOPPING=1");
     if (needs_rebuild) { // a failure, so that the service manager starts the node again
+        service.notify("STOPPING=1");
         std::this_thread::sleep_for(std::chrono::seconds(2)); // clients still get the reason
         server->finish();
         return complain(node.position().error());
     }
-    print_event(
-        {severity::info, "node.stopping", "it was asked to stop; a signal stops it at once"});
-    how.drain("it is stopping");
-    stop_request stop_asked;
-    {
-        std::lock_guard hold(stop_mutex);
-        stop_asked = asked;
-    }
-    auto lives = [&how] { return how.alive().has_value(); };
-    {
-        more_time stop_notice(service, lives, std::chrono::hours(24 * 365));
-        auto clients = [&] { return server->clients(); };
-        wait_for_clients(clients, stop_asked);
-    }
-    // From here on, another signal ends the process without a clean stop.
-    release_stop_signals();
-    // The remaining steps have time limits of their own.
-    more_time stop_notice(service, lives,
-                          std::chrono::minutes(5) +
-                              std::chrono::milliseconds(node.primary().settings.stop_ms) +
-                              std::chrono::milliseconds(options.close_ms_max));
-    if (options.close_ms_max == 0) { // such a close does not hand the role over
-        std::promise<void> left;
-        node.leave_primary([&left](const result<void>&) { left.set_value(); });
-        left.get_future().wait();
-    }
-    server->finish();
+    print_event({severity::info, "node.stopping",
+                 "it was asked to stop; a second signal stops it at once"});
+    std::unique_lock hold(stop_mutex);
+    const stop_request how = asked.value_or(stop_request());
+    const std::stop_source hurry;
+    const std::jthread signals =
+        watch_signals(asked ? 0 : 1, how.after_ms > 0 || how.when_idle, hurry);
+    hold.unlock();
+    server->stop(how, hurry.get_token());
     auto closed = node.close();
     return closed ? done : complain(closed.error());
 }

@@ -499,7 +499,9 @@ void print_status(const json::object& status, const json::object& checks) {
                            counted(totals.at("void_changes").to_number<std::uint64_t>(), "change") +
                                " of a fork, not written again: see 'weft void [--area AREA]'");
     }
-    if (status.at("awaits_state").as_bool()) {
+    if (status.contains("awaits_restore") && status.at("awaits_restore") == true) {
+        lines.emplace_back("WARNING", why_restore_is_awaited(plain(status.at("name"))));
+    } else if (status.at("awaits_state").as_bool()) {
         lines.emplace_back("awaits",
                            "the state of its peers: this replica started empty, so reads miss "
                            "what is not here yet, and removes that find nothing are refused");

@@ -2,7 +2,6 @@
 
 #include "json/text.hpp"
 #include "node/commands.hpp"
-#include "node/runbooks/runbook_runner.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "server/http/control_port.hpp"
 #include "server/http/primary_json.hpp"
@@ -28,10 +27,26 @@ result<void> played_member::open(replica_options options, const dr_settings& dr)
     routes_ = std::make_unique<api>(at());
     routes_->set_health(*health_);
     routes_->expects(dr);
-    routes_->runbooks = toml_runbooks();
+    health_->expect({.rto_s = dr.rto_s});
     auto served = http_server::open(*routes_, {.control_path = control_path_in(dir)});
     if (!served) return fail(served.error());
     server_ = std::move(*served);
+    return {};
+}
+
+result<void> played_member::add_job(bool fenced) {
+    auto job = at().while_primary(
+        [this](std::uint64_t, const std::stop_token& stop) {
+            job_runs_ = true;
+            std::stop_callback ends(stop, [this] {
+                job_runs_ = false;
+                job_runs_.notify_one();
+            });
+            job_runs_.wait(true);
+        },
+        {.name = "drill", .fenced = fenced});
+    if (!job) return fail(job.error());
+    job_ = std::move(*job);
     return {};
 }
 
@@ -47,6 +62,7 @@ void played_member::lose() {
 }
 
 void played_member::close() {
+    job_.reset();
     if (node_) (void)at().close();
     server_.reset();
     routes_.reset();
@@ -142,15 +158,15 @@ result<void> cluster_copy::elect(const real_cluster& real) {
     }
     primary_settings how;
     if (auto read = read_primary_settings(real.primary.at("settings"), how); !read) return read;
-    std::promise<result<void>> enabled;
-    first->at().enable_primary(how, false,
-                               [&](result<void> made) { enabled.set_value(std::move(made)); });
-    if (auto made = enabled.get_future().get(); !made) return made;
+    if (auto made = first->at().enable_primary(how); !made) return made;
+    for (played_member& one : members) {
+        if (auto added = one.add_job(real.jobs_are_fenced()); !added) return added;
+    }
     // A member that has not heard of a voter yet would refuse to make it the primary.
     auto knows = [&](const played_member& one) {
         return one.at().primary().voters.size() >= voters;
     };
-    if (wait([&] { return std::ranges::all_of(members, knows); })) return {};
+    if (wait([&] { return std::ranges::all_of(members, knows) && job_runs(); })) return {};
     return fail(errc::timed_out, "the copy did not get the voters of the real cluster. If they are "
                                  "just changing, try again: see 'weft primary'");
 }
@@ -185,6 +201,10 @@ bool cluster_copy::has_primary() const {
         });
         return now.here && 2 * left > std::ssize(now.voters);
     });
+}
+
+bool cluster_copy::job_runs() const {
+    return std::ranges::any_of(members, &played_member::job_runs);
 }
 
 bool cluster_copy::is_equal() const {

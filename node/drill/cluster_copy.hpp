@@ -3,6 +3,7 @@
 #include "recovery/open_replica.hpp"
 #include "server/http/server.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <list>
@@ -22,6 +23,9 @@ public:
     played_member& operator=(const played_member&) = delete;
 
     [[nodiscard]] result<void> open(replica_options options, const dr_settings& dr);
+    // A job of the primary that only waits. It stands for those of the real member.
+    [[nodiscard]] result<void> add_job(bool fenced);
+    [[nodiscard]] bool job_runs() const { return job_runs_; }
     // As if its machine were gone.
     void lose();
     [[nodiscard]] bool runs() const { return node_.has_value(); }
@@ -37,6 +41,8 @@ private:
     std::unique_ptr<health> health_;
     std::unique_ptr<api> routes_;
     std::unique_ptr<http_server> server_;
+    std::atomic<bool> job_runs_{false};
+    std::optional<primary_task> job_;
 };
 
 // The members of a drill. They live in this process as a cluster of their own, and know no real address.
@@ -57,6 +63,7 @@ public:
     // The running member that is fittest to be the primary; null if no full member runs.
     [[nodiscard]] played_member* survivor();
     [[nodiscard]] bool has_primary() const;
+    [[nodiscard]] bool job_runs() const;
     // Whether the members that run have equal states of the common area.
     [[nodiscard]] bool is_equal() const;
 

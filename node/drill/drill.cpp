@@ -11,7 +11,6 @@
 #include "node/drill/fence.hpp"
 #include "node/drill/report.hpp"
 #include "node/progress_line.hpp"
-#include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 #include "node/wait_notice.hpp"
 #include "recovery/keys.hpp"
@@ -19,6 +18,7 @@
 #include "recovery/stores/whole_url.hpp"
 #include "replica/api/replica_probe.hpp"
 #include "server/http/archive_json.hpp"
+#include "server/runbooks/runbook_runner.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -265,9 +265,12 @@ private:
             }
             return {};
         };
-        return work_through(
-            book_, progress_,
-            {left == nullptr ? fence_.folder + "/restored" : left->dir, show, &steps_}, {});
+        return work_through(book_, progress_,
+                            {left == nullptr ? fence_.folder + "/restored" : left->dir,
+                             {path_of_program()},
+                             show,
+                             &steps_},
+                            {});
     }
 
     void use_archive() {
@@ -370,6 +373,14 @@ private:
             return fail(errc::timed_out, is_led() ? "the surviving members did not converge"
                                                   : "no surviving member is the primary");
         rto_ms_ = time_.now().ms_since(lost_at_);
+        if (node.primary().enabled) {
+            const auto waits = std::chrono::ceil<std::chrono::seconds>(
+                std::chrono::milliseconds(2 * node.primary().settings.runs_on_ms()));
+            if (!cluster_copy::wait([&] { return copy_.job_runs(); },
+                                    cluster_copy::patience + waits))
+                return fail(errc::timed_out, "the job of the primary did not run again");
+            job_ms_ = time_.now().ms_since(lost_at_);
+        }
         if (objects_ == 0 &&
             (real_.status.at("objects") != 0 || real_.status.at("areas").at("objects") != 0))
             return fail(errc::not_found, "the copy has none of the real cluster's objects");
@@ -383,6 +394,9 @@ private:
         };
         if (wanted.rto_s > 0 && rto_ms_ && std::cmp_greater(*rto_ms_, wanted.rto_s * 1'000))
             miss("work went on after " + std::to_string(*rto_ms_) + " ms", wanted.rto_s);
+        else if (wanted.rto_s > 0 && real_.has_jobs() && job_ms_ &&
+                 std::cmp_greater(*job_ms_, wanted.rto_s * 1'000))
+            miss("the job ran again after " + std::to_string(*job_ms_) + " ms", wanted.rto_s);
         if (wanted.rpo_s == 0 || missing_.is_null() || missing_.at("missing").at("operations") == 0)
             return;
         const json::value& age_ms = missing_.as_object()["age_ms"];
@@ -431,6 +445,8 @@ private:
                 {"objects", objects_},
                 {"restored_ms", restored_ms_},
                 {"rto_ms", rto_ms_ ? json::value(*rto_ms_) : json::value()},
+                {"job_ms", job_ms_ ? json::value(*job_ms_) : json::value()},
+                {"job_is_fenced", real_.jobs_are_fenced()},
                 {"wanted_rto_s", real_.dr.at("rto_s")},
                 {"wanted_rpo_s", real_.dr.at("rpo_s")},
                 {"missing", missing_},
@@ -463,6 +479,7 @@ private:
     std::int64_t restored_ms_ = 0;
     instant lost_at_;
     std::optional<std::int64_t> rto_ms_;
+    std::optional<std::int64_t> job_ms_;
     json::value missing_;
     json::array notes_;
     json::array wrong_;

@@ -4,10 +4,10 @@
 #include "base/system/process.hpp"
 #include "json/text.hpp"
 #include "node/commands.hpp"
-#include "node/runbooks/runbook_runner.hpp"
 #include "node/terminal.hpp"
 #include "recovery/open_replica.hpp"
 #include "recovery/stores/whole_url.hpp"
+#include "server/runbooks/runbook_runner.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -36,7 +36,9 @@ bool acts_only_on_its_node(const topology_command& c) { return c.how.svg.empty()
 bool acts_only_on_its_node(const token_command& c) { return c.file.empty(); }
 bool acts_only_on_its_node(const device_command& c) { return c.file.empty(); }
 bool acts_only_on_its_node(const members_command& c) { return !c.settings.url && !c.settings.http; }
-bool acts_only_on_its_node(const dr_command& c) { return c.asked == dr_command::what::status; }
+bool acts_only_on_its_node(const dr_command& c) {
+    return c.asked == dr_command::what::status || c.asked == dr_command::what::fail_over;
+}
 
 template <class Command>
 std::string* node_of(Command& asked) {

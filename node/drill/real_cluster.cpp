@@ -87,4 +87,14 @@ result<std::map<std::string, json::object>> real_cluster::vectors(client& node) 
     return out;
 }
 
+bool real_cluster::has_jobs() const {
+    return primary.contains("jobs") && !primary.at("jobs").as_array().empty();
+}
+
+bool real_cluster::jobs_are_fenced() const {
+    return has_jobs() &&
+           std::ranges::all_of(primary.at("jobs").as_array(),
+                               [](const json::value& one) { return one.at("fenced") == true; });
+}
+
 } // namespace weft

@@ -34,6 +34,10 @@ struct real_cluster {
     std::vector<real_member> members;
     std::vector<std::string> areas;
 
+    // Of the jobs of the primary at the node. A node of 0.6.0 does not report them.
+    [[nodiscard]] bool has_jobs() const;
+    [[nodiscard]] bool jobs_are_fenced() const; // false if there is none
+
     [[nodiscard]] static result<real_cluster> read(client& node);
     // The version vector of each area; the empty name is the common area.
     [[nodiscard]] result<std::map<std::string, boost::json::object>> vectors(client& node) const;

@@ -57,6 +57,10 @@ std::string drill_text(const json::object& report) {
     out += "\n" + report_line("work went on after",
                               (took.is_null() ? "-" : plain(took) + " ms") + " (wanted: " +
                                   (wanted.is_null() ? "not said" : plain(wanted) + " s") + ")");
+    if (const json::value& job = report.at("job_ms"); !job.is_null())
+        out += report_line("a job ran after",
+                           plain(job) + (report.at("job_is_fenced") == true ? " ms (fenced)"
+                                                                            : " ms (not fenced)"));
     if (report.at("missing").is_object()) out += missing_lines(report.at("missing"));
     for (auto [field, label] : {std::pair{"needed", "needed from there"},
                                 {"left_out", "left out"},

@@ -111,6 +111,7 @@ result<void> repository::open(const repository_user& who) {
     if (common_) return open_area(who);
     std::string place = store_->place();
     settled_ = true;
+    is_of_namesake_ = false;
     auto about = find_or_begin(who);
     if (!about) return fail(about.error());
     if (who.restored_from.contains(to_hex(about->id))) {
@@ -206,6 +207,7 @@ result<void> repository::check_owner(const repository_user& who, bool was_here) 
         if (*known)
             return write_now(*store_, std::string(writers_prefix) + to_string(who.self), {});
     }
+    is_of_namesake_ = true;
     return fail(errc::wrong_cluster,
                 store_->place() + ": it holds the archive of another cluster that has the name '" +
                     who.cluster +

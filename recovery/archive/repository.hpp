@@ -75,6 +75,8 @@ public:
     // Checks that the store still holds the repository that was opened, or its rightful replacement. An
     // operator may replace a repository, and so may another member if two began one at the same time.
     [[nodiscard]] result<void> check_there();
+    // Whether the last `open` failed because the repository is that of another cluster with the same name.
+    [[nodiscard]] bool is_of_namesake() const { return is_of_namesake_; }
     // The id of the common area's repository.
     [[nodiscard]] std::uint64_t id() const { return id_; }
     // The place of the common area's repository, for messages.
@@ -153,6 +155,7 @@ private:
     std::uint64_t id_ = 0;
     std::string cluster_;
     bool settled_ = true;
+    bool is_of_namesake_ = false;
     bytes buffer_; // reused for each pack: fresh memory costs more than the copy
 };
 

@@ -26,6 +26,7 @@
 #include "recovery/disk/wal.hpp"
 #include "recovery/scratch_blocks.hpp"
 #include "replica/state/device_pause.hpp"
+#include "replica/state/primary_copy.hpp"
 #include "replica/state/shown_objects.hpp"
 #include "replica/state/token_pause.hpp"
 #include "replica/step/formats.hpp"
@@ -189,6 +190,9 @@ public:
         if (!ruled) return fail(ruled.error());
         rules_ = std::move(*ruled);
         rules_.add_backups(archive->backups());
+        if (const primary_record had = read_primary(built->image.objects);
+            had.group != 0 && !had.off)
+            report_.former_primary = had.settings;
         report_.from = built->from;
         report_.upto = built->image.header.vector();
         for (const image_origin& o : built->image.header.origins) ++report_.writers[o.who.member];

@@ -97,6 +97,10 @@ struct restore_report {
     std::uint64_t rules_revision = 0; // above 0, they are stored rules instead, and were restored
     // The restored access tokens that give no access before replica::resume_access_tokens.
     std::uint64_t paused_tokens = 0;
+    // The cluster had a primary, with these settings. A new cluster has none, unless replica_options::primary
+    // or replica::enable_primary gives it one. With `replace` the voters are the old ones: if most of them
+    // have lost their disks, too, call fail_over with `majority_is_lost`.
+    std::optional<primary_settings> former_primary = {};
 };
 
 // Makes a replica's directory from a moment in the archive at `url`. If the moment cannot be reached, nothing

@@ -3,7 +3,9 @@
 #include "base/thrown_text.hpp"
 #include "replica/api/job_thread.hpp"
 #include "replica/api/replica.hpp"
+#include "replica/member/area_host.hpp"
 #include "replica/member/elector.hpp"
+#include "replica/member/engine_port.hpp"
 #include "replica/member/local_member.hpp"
 #include "replica/runtime/driver.hpp"
 #include "replica/runtime/waited_for.hpp"
@@ -229,6 +231,7 @@ primary_status replica::primary() const {
     if (out.here && common->finishing()) {
         out.here = false;
         out.name.clear();
+        out.url.clear();
     }
     return out;
 }
@@ -261,9 +264,36 @@ void replica::ask_primary(const std::function<void(elector&, elector::answer)>& 
     });
 }
 
+result<void> replica::enable_primary(const primary_settings& how, bool again) {
+    return blocking_call<void>(*member(),
+                               [&](auto answer) { enable_primary(how, again, std::move(answer)); });
+}
+
+result<void> replica::change_primary(const primary_settings& how) {
+    return blocking_call<void>(*member(),
+                               [&](auto answer) { change_primary(how, std::move(answer)); });
+}
+
+result<void> replica::disable_primary() {
+    return blocking_call<void>(*member(), [&](auto answer) { disable_primary(std::move(answer)); });
+}
+
+result<void> replica::transfer_primary(std::string to, std::int64_t drain_ms) {
+    return blocking_call<void>(*member(), [&](auto answer) {
+        transfer_primary(std::move(to), drain_ms, std::move(answer));
+    });
+}
+
+result<void> replica::leave_primary() {
+    return blocking_call<void>(*member(), [&](auto answer) { leave_primary(std::move(answer)); });
+}
+
 void replica::enable_primary(const primary_settings& how, bool again,
                              std::function<void(result<void>)> done) {
-    ask_primary([=](elector& all, elector::answer to) { all.enable(how, again, std::move(to)); },
+    primary_settings used = how;
+    if (!primary().enabled && host_of(*member()).port().targets().keeps_primary_in_region)
+        used.stays_in_region = true;
+    ask_primary([=](elector& all, elector::answer to) { all.enable(used, again, std::move(to)); },
                 std::move(done));
 }
 

@@ -606,6 +606,9 @@ result<replica_status> replica::status() const {
         auto judge = [now_ms = driver_->wall_ms()](auto& copies) {
             if (copies) copies->late = copies->late_from_ms != 0 && now_ms >= copies->late_from_ms;
         };
+        out->awaits_archive = host_of(*driver_).port().awaits_archive();
+        out->awaits_restore = host_of(*driver_).awaits_restore();
+        out->awaits_state = out->awaits_state || out->awaits_restore;
         judge(out->archive);
         judge(out->backups);
         out->arriving_bytes = host_of(*driver_).transports().arriving()->bytes();

@@ -469,18 +469,21 @@ public:
     void discard(std::string_view area, std::function<void(result<void>)> done);
 
     // Every replica takes writes. A primary is for work that may happen in one place only: docs/failover.md.
-    // Call enable_primary at one member. It bootstraps a group of up to limits::voters_max members, which
-    // elect the primary from then on. `again` bootstraps a new group, for when most voters are lost for good.
-    // change_primary, disable_primary and transfer_primary work at every member. All four call `done` once,
-    // on the loop.
+    // Set replica_options::primary, or call enable_primary at one member. `again` begins a new group of
+    // voters, for when most are lost for good. The other calls work at every member. Each waits, or calls
+    // `done` once.
     //
     //   invalid_argument   there is a primary already; an observer cannot be it
+    result<void> enable_primary(const primary_settings& how = {}, bool again = false);
     void enable_primary(const primary_settings& how, bool again,
                         std::function<void(result<void>)> done);
+    result<void> change_primary(const primary_settings& how);
     void change_primary(const primary_settings& how, std::function<void(result<void>)> done);
+    result<void> disable_primary();
     void disable_primary(std::function<void(result<void>)> done);
     // Hands the role to the voter `to`, once the primary's jobs have ended and `to` has all changes. The jobs
     // get `drain_ms`. aborted: `to` is away, unfit or too far behind, and the role has stayed.
+    result<void> transfer_primary(std::string to, std::int64_t drain_ms = 5'000);
     void transfer_primary(std::string to, std::int64_t drain_ms,
                           std::function<void(result<void>)> done);
     template <class Rep, class Period>
@@ -488,20 +491,16 @@ public:
                           std::function<void(result<void>)> done) {
         transfer_primary(std::move(to), to_ms(drain), std::move(done));
     }
-    // If this replica is the primary, hands the role to the next member in line. `done` is called when that
-    // has happened, or when it cannot.
+    // If this replica is the primary, hands the role to the next member in line, if there is one.
+    result<void> leave_primary();
     void leave_primary(std::function<void(result<void>)> done);
     // Says whether this member can do the work of the primary. An unfit primary hands the role to a fit voter
     // at once, and keeps it only while there is none. weft::health and a full disk have a say of their own.
     void set_fit_for_primary(bool is_fit, std::string why = "its application says so");
-    // Gives the primary a runbook: a text that only the application understands. The primary finds it in
-    // primary().runbook, and records its progress there with note_runbook. A later primary goes on from that
-    // record. One runbook runs at a time.
-    // `text` is UTF-8, of at most half of limits::runbook_bytes_max. With its progress it may have all of
-    // that.
+    // For weft::serve. Gives the primary a runbook, as UTF-8 of at most half of limits::runbook_bytes_max.
+    // The primary finds it in primary().runbook, and records its progress there. One runbook runs at a time.
     void run_runbook(std::string text, std::function<void(result<void>)> done);
-    // Only on the primary. `done` is called when most voters have the text. outdated: another member is the
-    // primary.
+    // Records that progress at most voters, for a later primary. outdated: another member is the primary.
     void note_runbook(std::string text, bool runs, std::function<void(result<void>)> done);
     // For each region: what would be missing now if all its members were lost, as far as this member knows.
     // The archive counts as lost with `archive_region`. Inside a transaction only the common area counts.

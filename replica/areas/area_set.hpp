@@ -87,6 +87,7 @@ public:
     // Whether the member has, or had in this process, any area beside the common one.
     [[nodiscard]] bool in_use() const { return in_use_.load(std::memory_order_relaxed); }
     [[nodiscard]] const std::atomic<bool>& finishing() const { return finishing_; }
+    std::atomic<bool> awaits_restore{false}; // as in replica_status
     [[nodiscard]] const std::string& member_name() const { return member_name_; }
     // Null if the area is not open.
     [[nodiscard]] std::shared_ptr<replica> find_open(std::string_view name);

@@ -117,13 +117,16 @@ std::vector<catalogue_write> member_registration::own_entry() {
     bool is_metered = options_.line == line_kind::metered;
     if (known.metered || is_metered) states.metered = is_metered;
     if (known.http || !own_http_.empty()) states.http = addresses_.own().beside(own_http_);
-    if (own != nullptr && known.url == states.url && known.region == states.region &&
-        known.priority == states.priority && known.observer == states.observer &&
-        known.http == states.http && known.partial == states.partial &&
-        known.metered == states.metered && own->stated_also == also)
+    const bool has_new_service = (own == nullptr ? "" : own->service_url) != options_.service_url;
+    if (own != nullptr && !has_new_service && known.url == states.url &&
+        known.region == states.region && known.priority == states.priority &&
+        known.observer == states.observer && known.http == states.http &&
+        known.partial == states.partial && known.metered == states.metered &&
+        own->stated_also == also)
         return {};
     std::vector<catalogue_write> writes = writes_of(options_.name, states, true);
     if (!also.empty()) writes.push_back(write_of_also(options_.name, also));
+    if (has_new_service) writes.push_back(write_of_service(options_.name, options_.service_url));
     if (own == nullptr) {
         if (membership_.listed().is_gone(options_.name))
             writes.push_back(return_of(options_.name, ids_.id()));

@@ -61,6 +61,16 @@ bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
     return changed;
 }
 
+std::string why_restore_is_awaited(const std::string& member) {
+    return "this member started empty, and its archive holds a cluster of the same name. If all "
+           "disks were "
+           "lost, stop it, empty its directory, and run 'weft restore URL --dir DIR --replace " +
+           member +
+           "'. If a member still has the data, start that one. If this is another cluster, give it "
+           "an archive "
+           "of its own, or start it with --new-cluster";
+}
+
 std::string why_awaited(const replica_options& options) {
     std::string out = options.is_common() ? "this replica started empty and awaits the state of "
                                             "its peers, which may have it. Try "

@@ -12,7 +12,7 @@ area_host::area_host(std::shared_ptr<area_set> of_member, transport_registry& tr
                      std::shared_ptr<const archive_environment> archive)
     : transports_(transports), archive_(std::move(archive)) {
     all = std::move(of_member);
-    if (all) follow_finishing(all->finishing());
+    if (all) follow_member(all->finishing(), all->awaits_restore);
 }
 
 area_host::~area_host() = default;

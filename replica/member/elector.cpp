@@ -36,6 +36,7 @@ cluster_view view_of_cluster(core& c, instant now) {
         out.listed[one.what.name] = one.what.partial   ? member_kind::partial
                                     : one.what.metered ? member_kind::metered
                                                        : member_kind::full;
+        if (!one.service_url.empty()) out.service_urls[one.what.name] = one.service_url;
         if (!one.observer)
             out.members[one.what.name] = {one.what.name, one.what.region, one.priority,
                                           one.what.votes};

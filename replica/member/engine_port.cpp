@@ -288,6 +288,8 @@ void engine_port::adopt(std::unique_ptr<link> accepted) {
     driver_.links().adopt(std::move(accepted), std::nullopt);
 }
 
+elector& engine_port::election() { return local_member_of(driver_).election(); }
+
 void engine_port::note_fitness(fitness level, std::string why) {
     local_member_of(driver_).election().note_fitness(elector::judge::health,
                                                      {level, std::move(why)});
@@ -311,6 +313,21 @@ void engine_port::set_backups(backup_record record) {
 std::optional<backup_record> engine_port::backups() const {
     mutex_lock hold(mutex_);
     return backups_;
+}
+
+void engine_port::set_targets(recovery_targets targets) {
+    mutex_lock hold(mutex_);
+    targets_ = std::move(targets);
+}
+
+recovery_targets engine_port::targets() const {
+    mutex_lock hold(mutex_);
+    return targets_;
+}
+
+void engine_port::set_empty_start(bool awaits_archive, bool awaits_restore) {
+    ties_of(driver_).all->awaits_restore = awaits_restore;
+    awaits_archive_ = awaits_archive;
 }
 
 std::optional<std::uint64_t>

@@ -9,8 +9,10 @@
 #include "replica/storage/snapshot_store.hpp"
 #include "replica/types/bundle.hpp"
 #include "replica/types/options.hpp"
+#include "replica/types/recovery_targets.hpp"
 #include "replica/types/status.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -28,6 +30,7 @@ struct attachment_entry;
 struct part_id;
 class core;
 class driver;
+class elector;
 class link;
 class replica;
 class transport_registry;
@@ -264,6 +267,8 @@ public:
     }
     // True if the archive has more than the open area.
     bool take_archive_listing(const std::string& area, const std::optional<version_vector>& newest);
+    // For the port of the common area. Unlike those of a replica, its calls answer on the loop.
+    [[nodiscard]] elector& election();
     // What `health` finds of this member as a primary.
     void note_fitness(fitness level, std::string why);
     // The newest backup of this area. From any thread.
@@ -272,6 +277,12 @@ public:
     // The same for all backups of the member.
     void set_backups(backup_record record);
     [[nodiscard]] std::optional<backup_record> backups() const;
+    // These two are for the port of the common area, from any thread.
+    void set_targets(recovery_targets targets);
+    [[nodiscard]] recovery_targets targets() const;
+    // Sets these fields of replica_status, and refuses all writes while `awaits_restore`.
+    void set_empty_start(bool awaits_archive, bool awaits_restore);
+    [[nodiscard]] bool awaits_archive() const { return awaits_archive_; } // from any thread
     // As in area_exposure.hpp. For the port of the common area.
     [[nodiscard]] std::optional<std::uint64_t>
     exposed_since(const std::string& area, const std::optional<std::string>& archive_region);
@@ -346,6 +357,8 @@ private:
     mutable checked_mutex mutex_;
     std::optional<backup_status> backup_ WEFT_GUARDED_BY(mutex_);
     std::optional<backup_record> backups_ WEFT_GUARDED_BY(mutex_);
+    recovery_targets targets_ WEFT_GUARDED_BY(mutex_);
+    std::atomic<bool> awaits_archive_{false};
 };
 
 } // namespace weft

@@ -32,7 +32,8 @@ struct cluster_view {
     std::vector<std::string> electorate; // the members whose consent counts
     // As in member_reach. It decides what is shown and who is waited for, and nothing about votes.
     std::map<std::string, bool> distant;
-    std::map<std::string, member_kind> listed; // all members
+    std::map<std::string, member_kind> listed;       // all members
+    std::map<std::string, std::string> service_urls; // of those that have one
     // When the newest question was sent that a member has answered, over a link or a detour.
     std::map<std::string, instant> answered;
 

@@ -138,6 +138,7 @@ std::vector<job_status> primary_jobs::status() const {
         auto at = std::ranges::lower_bound(out, one.how.name, {}, &job_status::name);
         if (at == out.end() || at->name != one.how.name) at = out.insert(at, {one.how.name});
         at->is_running = at->is_running || one.runs;
+        at->is_fenced = at->is_fenced && one.how.fenced;
         at->is_stuck = at->is_stuck || (one.has_overrun && one.has_thread);
         if (one.failures <= at->failures) continue;
         at->failures = one.failures;

@@ -39,6 +39,8 @@ primary_status primary_reporter::make_status(bool here, bool heard) const {
     out.runbook = current.runbook;
     out.runbook_runs = current.runbook_runs;
     name_primary(out);
+    if (auto url = cluster_.service_urls.find(out.name); url != cluster_.service_urls.end())
+        out.url = url->second;
     list_voters(out);
     return out;
 }

@@ -87,7 +87,7 @@ void driver::on_failed_read() {
 // Each write asks twice, so the usual answer must not pay for the messages.
 [[gnu::flatten]] result<void> driver::takes_writes() const {
     bool is_plain = !finishing() && !host_->is_member_finishing() && !options_.is_device() &&
-                    !options_.read_only && !host_->releasing;
+                    !options_.read_only && !host_->releasing && !host_->awaits_restore();
     return is_plain ? result<void>() : check_writes();
 }
 
@@ -101,6 +101,8 @@ void driver::on_failed_read() {
                     "'" + options_.name +
                         "' takes no local writes (read_only): write at another member");
     }
+    if (host_->awaits_restore())
+        return fail(errc::not_here_yet, why_restore_is_awaited(options_.name));
     if (!host_->releasing) return {};
     return fail(errc::not_held,
                 "area '" + area() + "' is being released by '" + options_.name + "'");

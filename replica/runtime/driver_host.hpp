@@ -47,6 +47,7 @@ public:
 
     // From any thread. Each write asks, so the usual answer costs no virtual call.
     [[nodiscard]] bool is_member_finishing() const { return *member_finishing_; }
+    [[nodiscard]] bool awaits_restore() const { return *awaits_restore_; }
     // From any thread, on a device.
     [[nodiscard]] virtual result<void> check_grant_to_write() const = 0;
     // How many bytes of runs that members have confirmed a device may keep.
@@ -73,12 +74,17 @@ public:
     std::optional<error> why_closed; // set before the driver closes, if `closed` would not say why
 
 protected:
-    // `flag` outlives this host.
-    void follow_finishing(const std::atomic<bool>& flag) { member_finishing_ = &flag; }
+    // The flags outlive this host.
+    void follow_member(const std::atomic<bool>& finishing,
+                       const std::atomic<bool>& awaits_restore) {
+        member_finishing_ = &finishing;
+        awaits_restore_ = &awaits_restore;
+    }
 
 private:
-    static inline const std::atomic<bool> never_finishing{false};
-    const std::atomic<bool>* member_finishing_ = &never_finishing;
+    static inline const std::atomic<bool> never_set{false};
+    const std::atomic<bool>* member_finishing_ = &never_set;
+    const std::atomic<bool>* awaits_restore_ = &never_set;
 };
 
 } // namespace weft

@@ -148,6 +148,7 @@ listed_member read_member(std::string_view name, const fields_of& all) {
     out.observer =
         out.what.partial || out.set.observer.value_or(out.stated.observer.value_or(false));
     out.http = out.set.http.value_or(out.stated.http.value_or(""));
+    out.service_url = all.text("own_service").value_or("");
     out.returned = parse_replica_id(all.text("returned").value_or("")).value_or(replica_id{});
     out.rewritten = vector_in(all.text("rewritten").value_or(""));
     // Releases before 0.6.0 leave this field as it is when they state another URL.
@@ -294,6 +295,10 @@ std::vector<catalogue_write> writes_of(const std::string& name, const member_set
     if (what.partial && by_itself) add("own_partial", *what.partial);
     if (what.metered && by_itself) add("own_metered", *what.metered);
     return out;
+}
+
+catalogue_write write_of_service(const std::string& name, const std::string& url) {
+    return {{members_field, name, "own_service"}, url};
 }
 
 catalogue_write write_of_also(const std::string& name, std::span<const std::string> urls) {

@@ -26,6 +26,7 @@ struct listed_member {
     // The changes of the member's old directory that it wrote again under release 0.2.0, after a removal.
     version_vector rewritten;
     std::vector<std::string> stated_also; // its further addresses
+    std::string service_url;              // as in replica_options
 
     // The addresses to dial after `what.url`. An operator's URL overrides them all.
     [[nodiscard]] std::span<const std::string> also() const {
@@ -75,6 +76,7 @@ struct catalogue {
 // A member's further addresses. They count only in one change with its `url`.
 [[nodiscard]] catalogue_write write_of_also(const std::string& name,
                                             std::span<const std::string> urls);
+[[nodiscard]] catalogue_write write_of_service(const std::string& name, const std::string& url);
 // All ids that members drew for the list, also those that do not count.
 [[nodiscard]] std::set<std::uint64_t> list_ids(const keyspace& state);
 

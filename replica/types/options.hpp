@@ -8,6 +8,7 @@
 #include "base/tls_files.hpp"
 #include "clock/hlc.hpp"
 #include "clock/version_vector.hpp"
+#include "election/primary_settings.hpp"
 #include "replica/types/cache_status.hpp"
 #include "replica/types/memory_budget.hpp"
 #include "resolve/rules.hpp"
@@ -138,8 +139,8 @@ struct replica_options {
     std::uint64_t memory_bytes_max = 0;
     // While a holder of an area is away, expired objects stay hidden for so long. Then they are removed.
     std::uint64_t expired_wait_ms_max = limits::expired_wait_ms_max;
-    // This is the first member of a new cluster, though it has `peers` or `join`. So it awaits no state. Give
-    // this at the first start only: after a lost disk it would be false.
+    // This is the first member of a new cluster, though it has `peers`, `join` or a used archive. So it
+    // awaits no state and no restore. Give this at the first start only: after a lost disk it would be false.
     bool new_cluster = false;
     // Set by weft.
     std::shared_ptr<memory_budget> memory = {};
@@ -226,6 +227,12 @@ struct replica_options {
     // On loopback, every user of this machine may do everything without a login: at `listen`, and at the
     // servers of weft::serve. Otherwise only the user of this process and root may: docs/security.md.
     bool trust_local_users = false;
+    // The cluster is to have a primary: docs/failover.md. If it has never had one, this member enables it
+    // with these settings, once every address of `join` has answered. Later changes need
+    // replica::change_primary.
+    std::optional<primary_settings> primary = {};
+    // Where the application's own clients reach this member. All members see it as primary_status::url.
+    std::string service_url = {};
 
     // Whether this replica is a device. Meaningful only for the options of an open replica.
     [[nodiscard]] bool is_device() const { return !device_token.empty(); }
@@ -292,5 +299,7 @@ struct replica_identity {
 
 // Why a replica with these options cannot tell yet what there is, with the remedy.
 [[nodiscard]] std::string why_awaited(const replica_options& options);
+// The same for replica_status::awaits_restore.
+[[nodiscard]] std::string why_restore_is_awaited(const std::string& member);
 
 } // namespace weft

@@ -25,6 +25,7 @@ struct job_status {
     std::uint32_t failures = 0; // in a row
     std::string failure = {};   // the text of the last one
     bool is_stuck = false;      // its thread still runs, although its time to stop is over
+    bool is_fenced = true;      // all of them are
 
     // Compares all fields.
     bool operator==(const job_status&) const = default;
@@ -51,6 +52,7 @@ struct primary_status {
     std::string runbook;
     bool runbook_runs = false;
     std::vector<job_status> jobs = {}; // of this replica, by name
+    std::string url = {};              // replica_options::service_url of the member `name`
 };
 
 // The callback of replica::on_primary_change.

@@ -421,6 +421,10 @@ struct replica_status {
     std::vector<std::string> rule_warnings = {};
     disk_status disk = {};                     // given where `links` is
     std::optional<backup_record> backups = {}; // nothing without a schedule, until a backup is made
+    bool awaits_archive = false; // it started empty, and its archive has not said yet whose it is
+    // It started empty, and its archive has the data of a cluster of the same name. Writes are refused, and
+    // `awaits_state` is set, too.
+    bool awaits_restore = false;
 
     // The first member on the way to a relayed one; else empty.
     [[nodiscard]] std::string way_to(std::string_view member) const;

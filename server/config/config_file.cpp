@@ -165,6 +165,38 @@ public:
             return {};
         };
     }
+    // The table [primary]. `stays` is the default of its `stay_in_region`.
+    auto primary(std::optional<primary_settings>& into, bool stays) const {
+        return [this, &into, stays](const toml::node& there) {
+            primary_settings& how = into.emplace();
+            how.stays_in_region = stays;
+            auto seconds = [this](std::int64_t& ms) {
+                return [this, &ms](const toml::node& one) -> result<void> {
+                    auto part = one.value_exact<double>();
+                    if (!part || !(*part >= 0 && *part <= seconds_max))
+                        return duration(ms, 1'000, seconds_max)(one);
+                    ms = std::llround(*part * 1'000);
+                    return {};
+                };
+            };
+            auto failback = [&](const toml::node& one) {
+                how.failback_ms = -1;
+                return one.value_exact<std::string>() == "never" ? result<void>()
+                                                                 : seconds(how.failback_ms)(one);
+            };
+            std::map<std::string, promotion> ways;
+            for (promotion one :
+                 {promotion::priority, promotion::lag, promotion::load, promotion::hand})
+                ways.emplace(to_string(one), one);
+            return read_table(there, "option of [primary]",
+                              {{"promote", one_of(ways, how.by)},
+                               {"failback_s", failback},
+                               {"stop_s", seconds(how.stop_ms)},
+                               {"heartbeat_s", seconds(how.times.heartbeat_ms)},
+                               {"silence_s", seconds(how.times.silence_ms)},
+                               {"stay_in_region", flag(how.stays_in_region)}});
+        };
+    }
     // The table [dr].
     auto disaster(dr_settings& into) const {
         return [this, &into](const toml::node& there) {
@@ -258,6 +290,8 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
     config_reader reader(file_name);
     replica_options& o = into.options;
     reader.resolvers = o.resolvers;
+    const bool stays_in_region =
+        parsed->contains("dr") && !(*parsed)["dr"]["primary_moves"].value_or(false);
     return reader.read(
         *parsed, "option",
         {{"name", reader.text(o.name)},
@@ -292,6 +326,9 @@ result<void> parse_config(std::string_view text, const std::string& file_name,
          {"attachment_cache_bytes", reader.bytes_of(o.attachment_cache_bytes)},
          {"attachments_on_demand", reader.flag(o.attachments_on_demand)},
          {"dr", reader.disaster(into.dr)},
+         {"primary", reader.primary(o.primary, stays_in_region)},
+         {"service_url", reader.text(o.service_url)},
+         {"http_idle_s", reader.duration(into.http_idle_ms, 1'000, 86'400, 1)},
          {"health", reader.checks(into.checks)},
          {"insecure_listen", reader.flag(into.options.insecure_listen)},
          {"trust_local_users", reader.flag(o.trust_local_users)},
@@ -399,7 +436,8 @@ serve_options serve_options_of(const configuration& from) {
                       .redis = from.redis,
                       .insecure_listen = from.options.insecure_listen,
                       .dr = from.dr,
-                      .editors = from.editors};
+                      .editors = from.editors,
+                      .http_idle_ms = from.http_idle_ms};
     for (const configured_check& one : from.checks) out.checks.push_back(check_of(one));
     return out;
 }

@@ -14,6 +14,7 @@ struct configuration {
     std::vector<std::string> http_names = {}; // host names under which proxies ask for `http`
     std::vector<configured_check> checks = {};
     dr_settings dr = {};
+    std::uint32_t http_idle_ms = limits::http_idle_ms_max;
     bool must_exist = false;      // refuse a directory without a replica
     std::string config_text = {}; // as it was read
     log_settings log = {};

@@ -189,18 +189,19 @@ void api::answer(const http_request& asked, const reply_function& reply) {
             return reply(refusal(
                 405, {errc::invalid_argument, here->method + " is not allowed for this path"}));
         return reply(refusal(
-            404, {errc::not_found,
-                  "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-                  "watch, tree, tree/KEY, yjs/KEY, sql, tables, indexes, import, snapshot, "
-                  "compact, backup, "
-                  "revert, verify, "
-                  "claim, reset, void, pending, pending/keys, conflicts, "
-                  "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
-                  "members, members/NAME, topology, primary, health, rights, dr, tokens, "
-                  "devices, devices/NAME, resume/devices, resume/tokens, attachments, "
-                  "attachments/KEY, collect, "
-                  "presence, presence/NAME, messages, bundle, apply, reload, stop and "
-                  "link/PEER/pause or resume"}));
+            404,
+            {errc::not_found,
+             "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
+             "watch, tree, tree/KEY, yjs/KEY, sql, tables, indexes, import, snapshot, "
+             "compact, backup, "
+             "revert, verify, "
+             "claim, reset, void, pending, pending/keys, conflicts, "
+             "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
+             "members, members/NAME, topology, primary, health, rights, dr, fail-over, tokens, "
+             "devices, devices/NAME, resume/devices, resume/tokens, attachments, "
+             "attachments/KEY, collect, "
+             "presence, presence/NAME, messages, bundle, apply, reload, stop and "
+             "link/PEER/pause or resume"}));
     }
     if (auto good = check_request(*here, *to); !good) return reply(refusal(good.error()));
     auto allowed = permitted(std::move(*here), *to);
@@ -264,6 +265,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
                                      {"prefix", request.by.prefix},
                                      {"writes", writes}}));
     }
+    if (path[1] == "fail-over") return fail_over(request, reply);
     if (path[1] == "dr") {
         if (request.method == "GET") return reply(disaster_report(request.by));
         return run_runbook(request, reply);
@@ -523,6 +525,8 @@ http_response api::object_at(const http_request& request) const {
         if (auto here = request.area->check_synced(); !here) return refusal(here.error());
     }
     auto status = area_of(request).status();
+    if (status && status->awaits_restore)
+        return refusal({errc::not_here_yet, why_restore_is_awaited(status->name)});
     return refusal({errc::not_found,
                     "no " + (what.empty() ? "object" : what) + " under the key " + to->at.place() +
                         (status && status->awaits_state

@@ -9,6 +9,7 @@
 #include "server/http/query_memory.hpp"
 #include "server/http/request.hpp"
 #include "server/http/write_history.hpp"
+#include "server/runbooks/runbook.hpp"
 #include "server/serve_options.hpp"
 
 #include <boost/json.hpp>
@@ -93,7 +94,8 @@ public:
     std::function<void(const stop_request&)> on_stop;
     // Called by POST /v1/reload.
     std::function<http_response()> on_reload;
-    runbook_format runbooks;
+    // Whether this member can work through that runbook. Without it, none is taken.
+    std::function<result<void>(const runbook&)> check_runbook;
     // Gives the fingerprint of the cluster's key (transport/tls_keys.hpp), which new access tokens carry so
     // that clients know that key.
     std::function<std::string()> key_pin;
@@ -210,6 +212,7 @@ private:
     void tokens(const http_request& request, const reply_function& reply);
     [[nodiscard]] http_response disaster_report(const grant& by) const;
     void run_runbook(const http_request& request, const reply_function& reply);
+    void fail_over(const http_request& request, const reply_function& reply);
     void change_primary(const http_request& request, const reply_function& reply);
     [[nodiscard]] std::function<void()>
     run_on_primary(const http_request& request,

@@ -188,7 +188,7 @@ net::awaitable<std::optional<http_response>> http_connection::pass_body(http_res
 net::awaitable<bool> http_connection::read() {
     refused_.reset();
     reader_ = std::make_unique<http_reader>();
-    stream_->expires_after(asked_before_ && !entrance_.crowded() ? http_idle : silence);
+    stream_->expires_after(asked_before_ && !entrance_.crowded() ? entrance_.idle : silence);
     while (!reader_->has_header() && !reader_->refused()) {
         bool lives = co_await read_some();
         if (!lives) co_return false;

@@ -3,6 +3,7 @@
 #include "server/http/api.hpp"
 #include "server/http/archive_json.hpp"
 #include "server/http/primary_json.hpp"
+#include "server/runbooks/runbook_runner.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -67,9 +68,16 @@ json::object json_of(const region_exposure& one, const primary_status& primary,
 
 // The output of a runbook's programs may hold anything, also a fresh access token. So only those who may run
 // a runbook see it.
-json::value runbook_of(const runbook_format& reader, const std::string& kept, const grant& by) {
-    if (kept.empty() || !reader.describe) return nullptr;
-    return json::parse(reader.describe(kept, by.role >= access_role::operate));
+json::value runbook_of(const std::string& kept, const grant& by) {
+    if (kept.empty()) return nullptr;
+    auto progress = decode_runbook(kept);
+    auto what = progress ? parse_runbook(progress->text, progress->file, progress->variables)
+                         : fail(progress.error());
+    if (!what) return json::object{{"error", what.error().detail}};
+    if (by.role < access_role::operate) {
+        for (auto& one : progress->steps) one.message.clear();
+    }
+    return json_of(*progress, *what);
 }
 
 } // namespace
@@ -100,11 +108,19 @@ http_response api::disaster_report(const grant& by) const {
                            {"places", std::move(places)},
                            {"configured", dr_.configured},
                            {"stores", std::move(stores)},
-                           {"runbook", runbook_of(runbooks, primary.runbook, by)},
+                           {"runbook", runbook_of(primary.runbook, by)},
                            {"runbook_runs", primary.runbook_runs},
                            {"last_failover", primary.past.empty()
                                                  ? json::value()
                                                  : json::value(json_of(primary.past.front()))}});
+}
+
+void api::fail_over(const http_request& request, const reply_function& reply) {
+    auto asked = read_fail_over_request(request.body);
+    if (!asked) return reply(refusal(asked.error()));
+    weft::fail_over(node_, *asked, [reply](const result<fail_over_report>& done) {
+        reply(done ? ok(json_of(*done)) : refusal(done.error()));
+    });
 }
 
 void api::run_runbook(const http_request& request, const reply_function& reply) {
@@ -113,16 +129,22 @@ void api::run_runbook(const http_request& request, const reply_function& reply) 
             refusal({errc::over_limit, "a runbook of " + std::to_string(request.body.size()) +
                                            " bytes with its variables, limit " +
                                            std::to_string(limits::runbook_bytes_max)}));
-    if (!runbooks.accept)
-        return reply(refusal(
-            {errc::not_found,
-             "this replica's application works through no runbooks: use 'weft dr run --here'"}));
-    auto text = runbooks.accept(request.body, node_.wall_ms());
-    if (!text) return reply(refusal(text.error()));
-    node_.run_runbook(std::move(*text), [this, alive = alive_, reply,
-                                         by = request.by](const result<void>& begun) {
-        alive->pass([&] { reply(begun ? disaster_report(by) : refusal(begun.error())); });
-    });
+    if (!check_runbook)
+        return reply(refusal({errc::not_found,
+                              "this replica's application works through no runbooks: use 'weft dr "
+                              "run --here', or let it set serve_options::weft_program"}));
+    auto asked = decode_runbook(request.body.substr(0, request.body.find('\n')));
+    auto what =
+        asked ? parse_runbook(asked->text, asked->file, asked->variables) : fail(asked.error());
+    if (auto good = what ? check_runbook(*what) : fail(what.error()); !good)
+        return reply(refusal(good.error()));
+    asked->asked = std::to_string(node_.wall_ms());
+    const std::string whole = encode_runbook(*asked);
+    node_.run_runbook(whole.substr(0, whole.find('\n')),
+                      [this, alive = alive_, reply, by = request.by](const result<void>& begun) {
+                          alive->pass(
+                              [&] { reply(begun ? disaster_report(by) : refusal(begun.error())); });
+                      });
 }
 
 } // namespace weft

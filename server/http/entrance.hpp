@@ -7,6 +7,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include <atomic>
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -27,6 +28,8 @@ struct entrance {
     bool open = false;    // other machines reach it: each request needs an access token
     bool missing = false; // this machine did not have its address at the start
     std::unique_ptr<socket_users> users = nullptr; // on loopback, unless all users are trusted
+
+    std::chrono::milliseconds idle{limits::http_idle_ms_max}; // between two requests
 
     // Why a client that was just accepted needs an access token; empty if it needs none. The text fits into
     // the reason with which a WebSocket is closed.

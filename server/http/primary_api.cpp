@@ -62,13 +62,18 @@ void api::change_primary(const http_request& request, const reply_function& repl
     primary_status now = node_.primary();
     bool is_first = asked->enable && !(asked->again && now.enabled);
     primary_settings how = is_first ? primary_settings{} : now.settings;
-    if (is_first && dr_.configured) how.stays_in_region = !dr_.primary_moves;
+    if (is_first)
+        how.stays_in_region = dr_.keeps_primary_in_region(); // unless the request overrides it
     if (asked->settings.is_object()) {
         if (auto read = read_primary_settings(asked->settings, how); !read)
             return reply(refusal(read.error()));
     }
-    if (asked->enable) return node_.enable_primary(how, asked->again, done);
-    node_.change_primary(how, done);
+    if (!asked->enable) return node_.change_primary(how, done);
+    const bool overrides = is_first && dr_.keeps_primary_in_region() && !how.stays_in_region;
+    node_.enable_primary(how, asked->again, [=, this, alive = alive_](const result<void>& enabled) {
+        if (!enabled || !overrides) return done(enabled);
+        alive->pass([&] { node_.change_primary(how, done); });
+    });
 }
 
 bool api::is_supervisor(const http_request& request) {

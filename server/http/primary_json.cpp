@@ -65,8 +65,14 @@ json::object json_of(const primary_status& now) {
     }
     json::array past;
     for (const failover& one : now.past) past.push_back(json_of(one));
+    json::array jobs;
+    for (const job_status& one : now.jobs)
+        jobs.push_back(json::object{
+            {"name", one.name}, {"running", one.is_running}, {"fenced", one.is_fenced}});
     json::object out{{"enabled", now.enabled},
                      {"primary", text_or_null(now.name)},
+                     {"url", text_or_null(now.url)},
+                     {"jobs", std::move(jobs)},
                      {"here", now.here},
                      {"heard", now.heard},
                      {"token", now.token},
@@ -101,6 +107,29 @@ result<void> read_primary_settings(const json::value& input, primary_settings& h
                             {"silence_s", seconds("silence_s", how.times.silence_ms)},
                             {"stay_in_region", flag("stay_in_region", how.stays_in_region)}});
     return read ? check(how) : read;
+}
+
+result<fail_over_options> read_fail_over_request(std::string_view body) {
+    fail_over_options out;
+    auto read =
+        read_fields(body, {{"to_region", text("to_region", out.to_region)},
+                           {"to", text("to", out.to)},
+                           {"majority_is_lost", flag("majority_is_lost", out.majority_is_lost)},
+                           {"timeout_s", seconds("timeout_s", out.timeout_ms)}});
+    if (!read) return fail(read.error());
+    return out;
+}
+
+json::object json_of(const fail_over_report& report) {
+    return {{"from", report.from},
+            {"to", report.to},
+            {"took_ms", report.took_ms},
+            {"recovery_ms", report.recovery_ms},
+            {"missing_operations", report.missing_operations},
+            {"missing_ms", report.missing_ms ? json::value(*report.missing_ms) : json::value()},
+            {"away", json::array(report.away.begin(), report.away.end())},
+            {"meets_rto", report.meets_rto},
+            {"meets_rpo", report.meets_rpo}};
 }
 
 result<primary_args> read_primary_request(std::string_view body) {

@@ -1,4 +1,5 @@
 #pragma once
+#include "recovery/fail_over.hpp"
 #include "replica/types/primary_status.hpp"
 
 #include <boost/json.hpp>
@@ -25,5 +26,9 @@ struct primary_args {
     boost::json::value settings; // an object, or null
 };
 [[nodiscard]] result<primary_args> read_primary_request(std::string_view body);
+
+// The body of POST /v1/fail-over, and its answer.
+[[nodiscard]] result<fail_over_options> read_fail_over_request(std::string_view body);
+[[nodiscard]] boost::json::object json_of(const fail_over_report& report);
 
 } // namespace weft

@@ -152,6 +152,7 @@ const std::vector<route>& routes() {
         {"GET", "rights", 2, as::read, about::operations},
         {"GET", "dr", 2, as::read},
         {"POST", "dr", 2, as::operate, about::cluster, {}, true},
+        {"POST", "fail-over", 2, as::operate, about::cluster, {}, true},
         {"GET", "bundle", 2, as::operate, about::cluster, {"since", "area"}},
         {"POST", "apply", 2, as::operate, about::cluster, {"area"}, true},
         {"GET", "tokens", 2, as::operate},

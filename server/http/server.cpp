@@ -211,6 +211,7 @@ net::awaitable<void> http_server::state::accept(Acceptor* from, entrance* at) {
 
 result<std::unique_ptr<http_server>> http_server::open(api& routes, const places& where) {
     auto owned = std::make_unique<state>(routes, where);
+    owned->by_tcp.idle = std::chrono::milliseconds(where.idle_ms);
     for (auto [at, address, into] : {std::tuple(&owned->by_tcp, &where.tcp, &owned->tcp),
                                      std::tuple(&owned->by_probe, &where.probe, &owned->probe)}) {
         if (address->empty()) continue;

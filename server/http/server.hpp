@@ -36,6 +36,7 @@ public:
         bool plain = false;                                  // such a port is allowed without keys
         std::vector<std::string> names = {}; // of the proxies before `tcp`, as --http-name has them
         bool trusts_local_users = false;
+        std::uint32_t idle_ms = limits::http_idle_ms_max; // of the connections at `tcp`
         bool threads = true; // if false, work is done only in `run_ready`
     };
     // invalid_argument: no TLS where it is needed, or a path over 107 bytes. io_failed: in use, no right

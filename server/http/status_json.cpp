@@ -334,6 +334,7 @@ json::object json_of(const replica_status& status) {
         {"writers_waiting", status.writers_waiting},
         {"usage", json_of(status.usage)},
         {"awaits_state", status.awaits_state},
+        {"awaits_restore", status.awaits_restore},
         {"join_warnings", json::array(status.join_warnings.begin(), status.join_warnings.end())},
         {"damage", status.damage.empty() ? json::value() : json::value(status.damage)},
         {"dir_key", status.dir_key_name.empty() ? json::value() : json::value(status.dir_key_name)},

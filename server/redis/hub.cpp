@@ -34,7 +34,8 @@ result<std::shared_ptr<replica>> redis_hub::area(int database) {
     if (auto whole = one.area->check_synced(); !whole) return fail(whole.error());
     if (!one.was_whole && one.area->area_name().empty()) { // nearly every write reads first
         if (auto now = node.status(); now && now->awaits_state)
-            return fail(errc::not_here_yet, why_awaited({}));
+            return fail(errc::not_here_yet,
+                        now->awaits_restore ? why_restore_is_awaited(now->name) : why_awaited({}));
     }
     one.was_whole = true;
     return one.area;

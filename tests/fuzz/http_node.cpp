@@ -1,7 +1,6 @@
 #include "tests/fuzz/http_node.hpp"
 
 #include "base/check.hpp"
-#include "node/runbooks/runbook_runner.hpp"
 
 #include <algorithm>
 #include <arpa/inet.h>
@@ -63,7 +62,7 @@ http_node::http_node() : world_({.seed = 1}), store_(world_.timeline(), 1) {
     one.set_archive(store_.environment());   // so no address in a request is reached
     WEFT_CHECK(one.start().has_value());
     routes_ = std::make_unique<api>(*one);
-    routes_->runbooks = toml_runbooks();
+    routes_->check_runbook = [](const runbook&) { return result<void>(); };
     WEFT_CHECK(::mkdtemp(place_.data()) != nullptr);
     http_server::places where{place_ + "/control"};
     where.tcp = where.probe = "127.0.0.1:0";

@@ -12,6 +12,7 @@
 #include "recovery/archive/backup_marker.cpp"
 #include "recovery/archive/backup_schedule.cpp"
 #include "recovery/archive/contacts.cpp"
+#include "recovery/archive/empty_start.cpp"
 #include "recovery/archive/full_members.cpp"
 #include "recovery/archive/gap_backup.cpp"
 #include "recovery/archive/known_archives.cpp"

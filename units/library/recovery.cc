@@ -3,6 +3,8 @@
 #include "recovery/durable_replica.cpp"
 #include "recovery/keys.cpp"
 #include "recovery/memory_claim.cpp"
+#include "recovery/fail_over.cpp"
+#include "recovery/primary_option.cpp"
 #include "recovery/open_area.cpp"
 #include "recovery/open_device.cpp"
 #include "recovery/open_replica.cpp"

@@ -13,5 +13,4 @@
 #include "node/prompt.cpp"
 #include "node/redis_import/redis_link.cpp"
 #include "node/redis_import/redis_records.cpp"
-#include "node/service_state.cpp"
 #include "node/wait_notice.cpp"

@@ -15,3 +15,4 @@
 #include "server/import/value_records.cpp"
 #include "server/import/written_number.cpp"
 #include "server/serve.cpp"
+#include "server/service_state.cpp"

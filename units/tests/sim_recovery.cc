@@ -14,6 +14,7 @@
 #include "tests/sim/resumed_test.cpp"
 #include "tests/sim/revert_test.cpp"
 #include "tests/sim/rights_test.cpp"
+#include "tests/sim/service_test.cpp"
 #include "tests/sim/trail_test.cpp"
 #include "tests/sim/false_forks_test.cpp"
 #include "tests/sim/undo_conflicts_test.cpp"

@@ -1,4 +1,4 @@
-#include "node/runbooks/runbook.hpp"
+#include "server/runbooks/runbook.hpp"
 
 #include "server/config/toml_reader.hpp"
 
@@ -66,7 +66,7 @@ public:
     result<void> keep_values_from_options(const toml::node& there, runbook_action::kind what,
                                           const std::vector<std::string>& written,
                                           std::vector<std::string>& filled) const {
-        if (what == runbook_action::kind::http) return {};
+        if (what == runbook_action::kind::http || what == runbook_action::kind::call) return {};
         for (std::size_t i = 0; i < written.size() && written[i] != "--"; ++i) {
             const bool is_option = what == runbook_action::kind::weft ? is_option_of_weft(filled[i])
                                                                       : filled[i].starts_with('-');
@@ -88,7 +88,8 @@ public:
     [[nodiscard]] auto action(runbook_action::kind what, runbook_action& into) const {
         return [this, what, &into](const toml::node& there) -> result<void> {
             if (into.what != runbook_action::kind::none)
-                return fail(at(there, "a step can have only one action: 'weft', 'http' or 'run'"));
+                return fail(
+                    at(there, "a step can have only one action: 'weft', 'http', 'run' or 'call'"));
             into.what = what;
             std::vector<std::string> all;
             if (auto done = texts(all)(there); !done) return done;
@@ -155,7 +156,8 @@ private:
     [[nodiscard]] setters actions(runbook_action& into) const {
         return {{"weft", action(runbook_action::kind::weft, into)},
                 {"http", action(runbook_action::kind::http, into)},
-                {"run", action(runbook_action::kind::run, into)}};
+                {"run", action(runbook_action::kind::run, into)},
+                {"call", action(runbook_action::kind::call, into)}};
     }
 
     const runbook_variables& values_;
@@ -164,7 +166,9 @@ private:
 } // namespace
 
 std::string to_string(const runbook_action& what) {
-    std::string out = what.what == runbook_action::kind::weft ? "weft" : "";
+    std::string out = what.what == runbook_action::kind::weft   ? "weft"
+                      : what.what == runbook_action::kind::call ? "call"
+                                                                : "";
     for (const std::string& arg : what.argv) out += (out.empty() ? "" : " ") + arg;
     return out;
 }

@@ -1,7 +1,8 @@
-#include "node/runbooks/runbook_runner.hpp"
+#include "server/runbooks/runbook_runner.hpp"
 
 #include "base/limits.hpp"
 #include "base/system/process.hpp"
+#include "base/thrown_text.hpp"
 #include "json/fields.hpp"
 #include "json/text.hpp"
 #include "server/config/outside.hpp"
@@ -18,9 +19,10 @@ namespace weft {
 namespace json = boost::json;
 namespace {
 
-// The `weft` program itself, with `argv` as its arguments and `dir` as WEFT_DIR.
-process_command own_program(const std::vector<std::string>& argv, const std::string& dir) {
-    process_command out{{path_of_program()}, {{"WEFT_DIR", dir}}};
+// The `weft` program, with `argv` as its arguments, for the node.
+process_command own_program(const std::vector<std::string>& argv,
+                            const runbook_surroundings& around) {
+    process_command out{{around.means.weft_program}, {{"WEFT_DIR", around.dir}}};
     out.argv.insert(out.argv.end(), argv.begin(), argv.end());
     return out;
 }
@@ -51,7 +53,7 @@ void wait_for_a_moment(const std::stop_token& stop, std::chrono::milliseconds mo
 }
 
 bool reaches_outside(const runbook_action& action) {
-    return action.what == runbook_action::kind::http || action.what == runbook_action::kind::run;
+    return action.what != runbook_action::kind::none && action.what != runbook_action::kind::weft;
 }
 
 class book_worker {
@@ -171,6 +173,24 @@ private:
         return arrives.get();
     }
 
+    // The function is asked to stop when the role ends, or the step's time is over.
+    result<std::string> call(const runbook_action& what, const runbook_step& step) {
+        std::stop_source ends;
+        const std::stop_callback with_role(stop_, [&] { ends.request_stop(); });
+        const std::jthread limit([&](const std::stop_token& returned) {
+            wait_for_a_moment(returned, step.timeout);
+            ends.request_stop();
+        });
+        result<std::string> out;
+        const auto thrown = thrown_by([&] {
+            out = around_.means.actions.at(what.argv.front())(
+                {what.argv.begin() + 1, what.argv.end()}, ends.get_token());
+        });
+        if (out && !thrown) return last_line(*out);
+        return fail(errc::aborted,
+                    to_string(what) + ": " + (thrown ? *thrown : out.error().detail));
+    }
+
     tl::unexpected<error> leave_out(const runbook_action& what, const std::string& why) {
         around_.drill->left_out.insert(to_string(what) + ": " + why);
         return fail(errc::not_held, why);
@@ -190,6 +210,11 @@ private:
     // Performs an action. Gives the last line that it printed, or why it failed.
     result<std::string> perform(const runbook_action& what, const runbook_step& step) {
         runbook_drill* drill = around_.drill;
+        if (drill != nullptr && what.what == runbook_action::kind::call)
+            return leave_out(what, "it is a function of the application");
+        if (auto good = around_.means.check(what); !good) return fail(good.error());
+        if (what.what == runbook_action::kind::call) return call(what, step);
+
         if (drill != nullptr && reaches_outside(what))
             drill->outside_checks.insert(to_string(what));
         if (what.what == runbook_action::kind::http) {
@@ -203,11 +228,11 @@ private:
         }
         process_command argv{what.argv, {{"WEFT_DIR", around_.dir}}};
         if (what.what == runbook_action::kind::weft) {
-            argv = own_program(what.argv, around_.dir);
+            argv = own_program(what.argv, around_);
         } else if (around_.supervised) {
             std::vector<std::string> all{"primary", "run", "--once", "--"};
             all.insert(all.end(), what.argv.begin(), what.argv.end());
-            argv = own_program(all, around_.dir);
+            argv = own_program(all, around_);
         }
         if (drill != nullptr) argv.environment[runbook_drill::variable] = drill->fence;
         auto ended = run_to_end(argv, step.timeout, stop_);
@@ -235,6 +260,30 @@ private:
 
 std::string_view to_string(step_state state) {
     return state_names.at(static_cast<std::size_t>(state)).second;
+}
+
+result<void> runbook_means::check(const runbook_action& action) const {
+    using kind = runbook_action::kind;
+    if (action.what == kind::call && !actions.contains(action.argv.front()))
+        return fail(errc::not_found,
+                    to_string(action) +
+                        ": this program has no such function. Only an application's primary can "
+                        "call those in its serve_options::actions");
+    if ((action.what == kind::weft || action.what == kind::run) && weft_program.empty())
+        return fail(errc::not_found,
+                    to_string(action) +
+                        ": this replica's application starts no programs: use 'weft dr run "
+                        "--here', or let it set serve_options::weft_program");
+    return {};
+}
+
+result<void> runbook_means::check(const runbook& book) const {
+    for (const runbook_step& step : book.steps) {
+        for (const runbook_action* one : {&step.before, &step.action, &step.after, &step.undo}) {
+            if (auto good = check(*one); !good) return good;
+        }
+    }
+    return {};
 }
 
 bool runbook_progress::is_done() const {
@@ -343,9 +392,8 @@ result<void> keep_at_voters(replica& node, runbook_progress now) {
 }
 
 // On the primary, until no runbook is in progress.
-void work_as_primary(replica& node, const std::string& dir, const std::stop_token& stop) {
-    runbook_surroundings around{
-        dir, [&](const runbook_progress& now) { return keep_at_voters(node, now); }, nullptr, true};
+void work_as_primary(replica& node, const runbook_surroundings& around,
+                     const std::stop_token& stop) {
     while (!stop.stop_requested()) {
         primary_status now = node.primary();
         if (!now.runbook_runs) return;
@@ -360,33 +408,13 @@ void work_as_primary(replica& node, const std::string& dir, const std::stop_toke
     }
 }
 
-result<std::string> accept_runbook(std::string_view body, std::uint64_t wall_ms) {
-    auto asked = decode_runbook(body.substr(0, body.find('\n')));
-    if (!asked) return fail(asked.error());
-    auto good = parse_runbook(asked->text, asked->file, asked->variables);
-    if (!good) return fail(good.error());
-    asked->asked = std::to_string(wall_ms);
-    std::string whole = encode_runbook(*asked);
-    return whole.substr(0, whole.find('\n'));
-}
-
-std::string describe_runbook(const std::string& kept, bool with_output) {
-    auto progress = decode_runbook(kept);
-    auto what = progress ? parse_runbook(progress->text, progress->file, progress->variables)
-                         : fail(progress.error());
-    if (!what) return to_text(json::object{{"error", what.error().detail}});
-    if (!with_output) {
-        for (auto& one : progress->steps) one.message.clear();
-    }
-    return to_text(json_of(*progress, *what));
-}
-
 } // namespace
 
-runbook_format toml_runbooks() { return {accept_runbook, describe_runbook}; }
-
-runbook_worker::runbook_worker(replica& node, std::string dir)
-    : node_(node), dir_(std::move(dir)),
+runbook_worker::runbook_worker(replica& node, std::string dir, runbook_means means)
+    : node_(node),
+      around_{std::move(dir), std::move(means),
+              [&node](const runbook_progress& now) { return keep_at_voters(node, now); }, nullptr,
+              true},
       poller_([this](const std::stop_token& stop) { poll(stop); }) {}
 
 void runbook_worker::poll(const std::stop_token& stop) {
@@ -398,7 +426,7 @@ void runbook_worker::poll(const std::stop_token& stop) {
         if (!work && now.runbook_runs) {
             auto begun = node_.while_primary(
                 [&](std::uint64_t, const std::stop_token& ends) {
-                    work_as_primary(node_, dir_, ends);
+                    work_as_primary(node_, around_, ends);
                     over = !ends.stop_requested();
                 },
                 {.name = "runbook"});

@@ -13,7 +13,10 @@ namespace weft {
 //   source  sd_notify(3), sd_watchdog_enabled(3)
 class service_state {
 public:
-    service_state();
+    // The first call reads the environment.
+    [[nodiscard]] static const service_state& of_process();
+    // Keeps the variables from the programs that this process starts. Call it before any thread starts.
+    static void hide_from_children();
 
     // Sends lines such as "READY=1" and "STATUS=…". Never waits.
     void notify(const std::string& lines) const;
@@ -22,9 +25,14 @@ public:
     [[nodiscard]] bool is_enabled() const { return !socket_.empty(); }
 
 private:
+    service_state();
+
     std::string socket_;
     std::optional<std::chrono::milliseconds> watchdog_;
 };
+
+// Feeds the service manager's watchdog whenever `lives` answers true, until the thread is destroyed.
+[[nodiscard]] std::jthread feed_watchdog(const service_state& service, std::function<bool()> lives);
 
 // Notifies the service manager repeatedly that a start or a stop is still in progress, for as long as this
 // object exists and `lives` answers true. The manager would otherwise kill the node once the unit's

@@ -15,12 +15,13 @@ namespace weft {
 struct runbook_action {
     enum class kind : std::uint8_t {
         none,
-        weft, // a command of this program, at the node that works through the runbook
+        weft, // a command of the program `weft`, at the node that works through the runbook
         http, // a request; it succeeds with a status of 2xx
         run,  // a program
+        call, // a function of the application: serve_options::actions
     };
     kind what = kind::none;
-    std::vector<std::string> argv; // of weft and run; of http: method, URL and body
+    std::vector<std::string> argv; // of weft, run and call; of http: method, URL and body
 };
 [[nodiscard]] std::string to_string(const runbook_action& what);
 

@@ -1,12 +1,13 @@
 #pragma once
-#include "node/runbooks/runbook.hpp"
 #include "replica/api/replica.hpp"
+#include "server/runbooks/runbook.hpp"
 #include "server/serve_options.hpp"
 
 #include <boost/json.hpp>
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <stop_token>
 #include <string>
@@ -46,8 +47,16 @@ struct runbook_progress {
 [[nodiscard]] std::string encode_runbook(const runbook_progress& what);
 [[nodiscard]] result<runbook_progress> decode_runbook(std::string_view from);
 [[nodiscard]] boost::json::object json_of(const runbook_progress& now, const runbook& what);
-// What the servers need to take and to show such runbooks.
-[[nodiscard]] runbook_format toml_runbooks();
+
+// What the steps of a runbook can use. Both are as in serve_options.
+struct runbook_means {
+    std::string weft_program;
+    std::map<std::string, runbook_function> actions = {};
+
+    // not_found if a step needs something else.
+    [[nodiscard]] result<void> check(const runbook_action& action) const;
+    [[nodiscard]] result<void> check(const runbook& book) const;
+};
 
 // What a drill tells the runbook's commands, and what it learns about them.
 struct runbook_drill {
@@ -62,10 +71,11 @@ struct runbook_drill {
 // How a runbook is worked through.
 struct runbook_surroundings {
     std::string dir; // of the node that weft commands are for
+    runbook_means means;
     // Keeps the progress; called before and after every step, so that no step begins unrecorded.
     std::function<result<void>(const runbook_progress&)> keep;
     // Set in a drill: requests and programs would reach the real world, so they are left out as the action or
-    // the undo of a step. Checks still run.
+    // the undo of a step. Checks still run. Functions of the application are always left out.
     runbook_drill* drill = nullptr;
     bool supervised = false; // programs end with the role of the primary, and with its node
 };
@@ -79,13 +89,14 @@ struct runbook_surroundings {
 // replica::while_primary only while there is a runbook, because a primary without jobs leaves its disk alone.
 class runbook_worker {
 public:
-    runbook_worker(replica& node, std::string dir);
+    runbook_worker(replica& node, std::string dir, runbook_means means);
 
 private:
     void poll(const std::stop_token& stop);
 
     replica& node_;
-    std::string dir_;
+    runbook_surroundings around_;
+
     std::jthread poller_;
 };
 

@@ -1,4 +1,4 @@
-#include "node/runbooks/runbook.hpp"
+#include "server/runbooks/runbook.hpp"
 
 #include <array>
 #include <utility>
@@ -16,19 +16,9 @@ name = "a region is lost"
 to = "the member, elsewhere, that is to be the primary"
 
 [[step]]
-name = "this node answers"
-before = { weft = "status" }
-
-[[step]]
 name = "${to} is the primary"
-weft = "primary transfer ${to} --drain 0"
-after = { weft = "primary is ${to}" }
-timeout = 60
-
-[[step]]
-name = "a write is accepted"
-weft = "set weft-runbook works --ack disk"
-undo = { weft = "delete weft-runbook" }
+weft = "dr fail-over --to ${to}"
+timeout = 90
 )")},
     std::pair{
         std::string_view("lose-majority"),
@@ -38,16 +28,9 @@ undo = { weft = "delete weft-runbook" }
 name = "most voters are lost"
 
 [[step]]
-name = "this node answers"
-before = { weft = "status" }
-
-[[step]]
-name = "the members that are left begin anew"
-weft = "primary enable --again"
-
-[[step]]
-name = "they have a primary"
-after = { weft = "primary is" }
+name = "the members that are left have a primary"
+weft = "dr fail-over --majority-is-lost"
+timeout = 90
 )")},
     std::pair{
         std::string_view("move-primary"),
