@@ -15,10 +15,10 @@ constexpr std::int64_t fail_over_poll_ms = 50;
 constexpr std::int64_t proof_ms = 2'000;      // for the primary to answer
 constexpr std::int64_t link_again_ms = 5'000; // a voter that is away for so long is not waited for
 
+bool is_reached(const voter_status& one) { return one.self || one.linked || one.relayed; }
+
 bool has_majority(const primary_status& now) {
-    const auto there = std::ranges::count_if(
-        now.voters, [](const voter_status& one) { return one.self || one.linked || one.relayed; });
-    return 2 * there > std::ssize(now.voters);
+    return 2 * std::ranges::count_if(now.voters, is_reached) > std::ssize(now.voters);
 }
 
 // Looks at the cluster, takes one step, and looks again. Loop thread only.
@@ -140,7 +140,11 @@ private:
         out.to = now.past.empty() ? now.name : now.past.front().to;
         out.recovery_ms = out.took_ms = port_.now().ms_since(began_);
         for (const member_status& one : member_->cluster().value_or(cluster_status()).members) {
-            if (one.state == member_state::away) out.away.push_back(one.name);
+            // The map of links may not show the loss yet.
+            const auto voter = std::ranges::find(now.voters, one.name, &voter_status::name);
+            if (one.state == member_state::away ||
+                (voter != now.voters.end() && !is_reached(*voter)))
+                out.away.push_back(one.name);
         }
         // The voters may have replaced the lost primary before this call.
         const auto loss = std::ranges::find_if(now.past, [&](const failover& one) {

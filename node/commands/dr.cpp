@@ -105,9 +105,10 @@ int fail_over_at_node(const dr_command& args) {
     std::string line = plain(report->at("to")) + " is the primary after " +
                        plain(report->at("recovery_ms")) + " ms";
     if (report->at("meets_rto") == false) line += ", which misses the RTO";
-    line += "; " +
-            counted(report->at("missing_operations").to_number<std::uint64_t>(), "operation") +
-            " of " + plain(report->at("from")) + " known to be missing";
+    const auto missing = report->at("missing_operations").to_number<std::uint64_t>();
+    line += missing == 0 ? "; nothing is known to be missing"
+                         : "; missing: " + counted(missing, "operation") + " of " +
+                               plain(report->at("from"));
     if (report->at("meets_rpo") == false) line += ", which misses the RPO";
     if (!report->at("away").as_array().empty()) line += "; away: " + plain_list(report->at("away"));
     print_line(line);

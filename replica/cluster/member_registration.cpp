@@ -43,6 +43,12 @@ void member_registration::is_served_at(std::string url) {
     step_.again();
 }
 
+void member_registration::wait_for_archive(bool waits) {
+    if (!std::exchange(waits_for_archive_, waits) || waits) return;
+    membership_.mark(stale::own_entry);
+    step_.again();
+}
+
 void member_registration::tick() {
     if (history_.reserved_changed()) read_list();
     if (step_.now >= enlists_at_ && membership_.take(stale::own_entry) && enlist()) read_list();
@@ -80,7 +86,7 @@ instant member_registration::writes_from() const {
 bool member_registration::enlist() {
     if (!membership_.follows_list() || initial_sync_.awaits() || durability_.disk_full())
         return false;
-    if (!membership_.listed().exists && !membership_.begins_list())
+    if (!membership_.listed().exists && (!membership_.begins_list() || waits_for_archive_))
         return false; // a joining member waits for the list
     instant from = writes_from();
     if (from == instant::never() || membership_.was_removed(options_.name, ids_.id(), ids_.past()))
@@ -220,6 +226,9 @@ result<void> member_registration::check_joined() const {
             "list of members and a primary. Try again when its status says that it awaits "
             "no state");
     }
+    if (waits_for_archive_ && !membership_.listed().exists)
+        return fail(errc::outdated, "this replica started empty, and its archive may have its "
+                                    "cluster's data: see 'weft health'");
     bool alone = std::none_of(sessions_.begin(), sessions_.end(),
                               [](const auto& e) { return e.second.caught_up; });
     if (membership_.listed().exists || options_.join.empty() || options_.new_cluster || !alone)

@@ -30,6 +30,9 @@ public:
 
     // Where programs reach this replica by HTTP, which it tells all members.
     void is_served_at(std::string url);
+    // While the archive may have this member's lost cluster, no list begins here. It would keep that cluster
+    // out.
+    void wait_for_archive(bool waits);
     // Reads the list if it changed, and writes what the list lacks of this replica.
     void tick();
     [[nodiscard]] instant due() const;
@@ -68,6 +71,7 @@ private:
     addresses& addresses_;
 
     std::string own_http_;
+    bool waits_for_archive_ = false;
     instant enlists_at_; // this replica's entry is not written before this time
 };
 

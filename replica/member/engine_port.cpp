@@ -328,6 +328,9 @@ recovery_targets engine_port::targets() const {
 void engine_port::set_empty_start(bool awaits_archive, bool awaits_restore) {
     ties_of(driver_).all->awaits_restore = awaits_restore;
     awaits_archive_ = awaits_archive;
+    driver_.with_core([&](core& c) {
+        c.common->member_registration.wait_for_archive(awaits_archive || awaits_restore);
+    });
 }
 
 std::optional<std::uint64_t>

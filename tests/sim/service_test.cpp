@@ -112,6 +112,7 @@ BOOST_DATA_TEST_CASE(empty_members_wait_beside_their_archive,
         }
         BOOST_TEST(s.at("s1")->counter("orders").increment().error().detail.find("weft restore") !=
                    std::string::npos);
+        BOOST_TEST(s.at("s1")->status().value().vector.empty());
         BOOST_TEST(!s.at("w1")->area("site").counter("orders").increment().has_value());
     }
     if (!one_survives) return;
