@@ -101,7 +101,7 @@ BOOST_DATA_TEST_CASE(empty_members_wait_beside_their_archive,
                                                : std::vector<std::string>{"n1", "s1", "w1"};
     std::uint64_t inode = 70;
     for (const std::string& name : empty)
-        s.at(name).replace_directory(std::make_unique<sim_directory>(s.fresh_facts(++inode)));
+        s.at(name).replace_directory(std::make_unique<sim_directory>(fresh_facts(++inode)));
     for (int start = 0; start < 2; ++start) {
         for (const std::string& name : empty) {
             if (s.at(name).up()) s.at(name).kill(false);
