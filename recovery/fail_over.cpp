@@ -148,7 +148,7 @@ private:
         }
         // The voters may have replaced the lost primary before this call.
         const auto loss = std::ranges::find_if(now.past, [&](const failover& one) {
-            return std::ranges::count(out.away, one.from) > 0;
+            return one.missing > 0 || std::ranges::count(out.away, one.from) > 0;
         });
         if (loss != now.past.end() && loss - now.past.begin() < 2) add_loss(*loss, out);
         const recovery_targets targets = port_.targets();

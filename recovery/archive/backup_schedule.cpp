@@ -21,6 +21,7 @@ constexpr std::int64_t poll_ms_max = 60'000; // whether one is due
 constexpr std::int64_t polls_an_interval = 20;
 constexpr std::int64_t polls_between_members = 2; // so each one leaves time to those before it
 constexpr std::int64_t missed_ms_min = 60'000; // by so much a backup is overdue before it is late
+constexpr std::int64_t first_start_ms = 2'000;
 constexpr std::int64_t close_poll_ms = 50;
 constexpr std::int64_t a_day_ms = 86'400'000;
 constexpr std::int64_t ahead_ms_max = 300'000; // of the clock that dated a backup
@@ -261,6 +262,12 @@ private:
     }
 
     void fail_to_begin(engine_port& engine, const error& why) {
+        // Members that start together may just be beginning the repository.
+        if (!is_transient(why) && holds_.empty() &&
+            engine.now().ms_since(started_) < first_start_ms) {
+            is_looking_ = false;
+            return later(engine, first_start_ms, &regular_backups::poll);
+        }
         if (std::exchange(record_.error, to_string(why)).empty())
             warn(engine, "backup.failed", "no backup can be made: " + record_.error);
         wait(engine);

@@ -2,6 +2,7 @@
 
 #include "base/shell_word.hpp"
 #include "recovery/archive/area_objects.hpp"
+#include "recovery/archive/expiry.hpp"
 #include "recovery/archive/foreign_objects.hpp"
 #include "recovery/archive/parcel.hpp"
 #include "recovery/archive/parcel_store.hpp"
@@ -20,6 +21,15 @@ std::string note_of_replaced(std::uint64_t id) { return std::string(replaced_pre
 result<void> write_now(object_store& into, const std::string& name, byte_view content) {
     auto put = into.put(name, content);
     return put ? result<void>{} : fail(put.error());
+}
+
+// Without those that expiry has marked.
+result<std::vector<stored_object>> staying_marks(object_store& store) {
+    auto expired = marked_objects(store);
+    auto out = expired ? store.list(marks_prefix) : fail(expired.error());
+    if (out)
+        std::erase_if(*out, [&](const stored_object& one) { return expired->contains(one.name); });
+    return out;
 }
 
 } // namespace
@@ -352,9 +362,9 @@ result<version_vector> repository::expired_runs() {
     auto all = backups();
     if (!all) return fail(all.error());
     if (all->empty()) return version_vector();
-    auto marks = store_->list(marks_prefix);
+    auto marks = staying_marks(*store_);
     if (marks && marks->empty() && common_)
-        marks = whole_store().list(marks_prefix); // an idle area has none
+        marks = staying_marks(whole_store()); // an idle area has none
     if (!marks) return fail(marks.error());
     std::uint64_t begin_ms = marks->empty() ? 0 : UINT64_MAX;
     for (const stored_object& one : *marks)

@@ -45,11 +45,6 @@ void run_for_a_month(std::string_view area, std::int64_t run_ms) {
         s.run_ms(run_ms);
         must_be(s.answer<void>([&](const auto& done) { s.hub->close_then(done); }));
         must_be(s.hub.stop());
-        if (getenv("DBG") && hour > 160 && hour < 175) {
-            printf("== %d\n", (int)hour);
-            for (auto& [n, c] : s.store.objects)
-                if (!n.starts_with("states")) puts(n.c_str());
-        }
         for (std::string& name : s.objects_at(backups_prefix)) made.insert(std::move(name));
     }
     BOOST_TEST(made.size() == 30U);
