@@ -278,7 +278,8 @@ void servers::stop(const stop_request& asked, const std::stop_token& hurry) {
                 *all.service, [&all] { return all.checks.alive().has_value(); }, most);
     };
     if (parts_->service != nullptr) parts_->service->notify("STOPPING=1");
-    health().drain("it is stopping");
+    health().drain("its service stops");
+    parts_->watchdog = {}; // the notices below feed it
     ask_for_time(hours(24 * 365));
     const auto end = steady_clock::now() + milliseconds(asked.after_ms);
     const bool has_no_end = asked.when_idle && asked.after_ms == 0;

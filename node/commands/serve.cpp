@@ -119,13 +119,14 @@ int run(const serve_command& args) {
     live_config config(args, node, log);
     std::mutex stop_mutex;
     std::optional<stop_request> asked;
+    std::stop_source hurry;
 
     serve_options serving = serve_options_of(args);
     serving.on_stop = [&](const stop_request& what) {
-        {
-            std::lock_guard hold(stop_mutex);
-            asked = what;
-        }
+        std::lock_guard hold(stop_mutex);
+        if (asked && what.after_ms == 0 && !what.when_idle) hurry.request_stop();
+        if (asked) return;
+        asked = what;
         signal_own_stop();
     };
     serving.on_reload = [&config] { return config.reload(); };
@@ -161,10 +162,10 @@ int run(const serve_command& args) {
     print_event({severity::info, "node.stopping",
                  "it was asked to stop; a second signal stops it at once"});
     std::unique_lock hold(stop_mutex);
-    const stop_request how = asked.value_or(stop_request());
-    const std::stop_source hurry;
+    const int signals_seen = asked ? 0 : 1;
+    const stop_request how = asked ? *asked : asked.emplace();
     const std::jthread signals =
-        watch_signals(asked ? 0 : 1, how.after_ms > 0 || how.when_idle, hurry);
+        watch_signals(signals_seen, how.after_ms > 0 || how.when_idle, hurry);
     hold.unlock();
     server->stop(how, hurry.get_token());
     auto closed = node.close();

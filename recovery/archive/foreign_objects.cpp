@@ -70,7 +70,7 @@ result<bool> is_foreign(object_store& store, const std::string& name) {
     if (!front && is_transient(front.error())) return fail(front.error());
     if (!front) return false;
     const std::string_view text = as_text(*front);
-    if (text.empty() || text.front() == '\0') return has_extension;
+    if (text.size() < manifest_magic.size() || text.front() == '\0') return has_extension;
     return !text.starts_with(manifest_magic.substr(0, 4)) &&
            !text.ends_with(manifest_magic.substr(4));
 }

@@ -70,7 +70,8 @@ void member_registration::read_list() {
 // replica id keep closing each other's links, so a long-lived link shows that there is no second one. A
 // replica that has written for a caller since its start need not wait: one more write does no more harm.
 instant member_registration::writes_from() const {
-    if (initial_sync_.awaits() || durability_.disk_full()) return instant::never();
+    if (initial_sync_.awaits() || durability_.disk_full() || waits_for_archive_)
+        return instant::never();
     if (peers_.empty()) return {};
     instant since = instant::never(); // when the oldest link opened
     for (const auto& [id, s] : sessions_) {
@@ -86,7 +87,7 @@ instant member_registration::writes_from() const {
 bool member_registration::enlist() {
     if (!membership_.follows_list() || initial_sync_.awaits() || durability_.disk_full())
         return false;
-    if (!membership_.listed().exists && (!membership_.begins_list() || waits_for_archive_))
+    if (!membership_.listed().exists && !membership_.begins_list())
         return false; // a joining member waits for the list
     instant from = writes_from();
     if (from == instant::never() || membership_.was_removed(options_.name, ids_.id(), ids_.past()))

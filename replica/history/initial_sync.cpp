@@ -62,7 +62,7 @@ bool initial_sync::poll(const version_vector& applied, dialed_peers dialed) {
 }
 
 std::string why_restore_is_awaited(const std::string& member) {
-    return "this member started empty, and its archive holds a cluster of the same name. If all "
+    return "this member started empty, and its archive holds data that it lacks. If all "
            "disks were "
            "lost, stop it, empty its directory, and run 'weft restore URL --dir DIR --replace " +
            member +

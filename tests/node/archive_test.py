@@ -297,7 +297,10 @@ class Backups(Archiving):
         a.do("set", "customer", "Ada")
         self.archived(a)
         b = self.archiving("b")
-        b.do("set", "robot", "7")
+        self.refused(b.weft("set", "robot", "7"), DATA, "weft restore", "--new-cluster")
+        self.assertEqual(b.weft("health").returncode, DATA)
+        b.stop()
+        b.start("--new-cluster").do("set", "robot", "7")
         eventually("it is told", lambda: "another cluster" in self.error_of(b))
         self.refused(b.weft("backup", store), DATA, "another cluster")
         # One that lost its data is no better: what it writes now has nothing to do with what is there.

@@ -472,7 +472,7 @@ class Probes(Electing):
         self.assertEqual(a.reap(), DONE)
         self.assertIn("primary.hands_over", a.events())
         eventually("another is the primary", lambda: self.primary(b)["primary"] in ("b", "c"))
-        self.assertIn("'a' cannot serve: it is stopping", self.primary(b)["why"])
+        self.assertIn("'a' cannot serve: its service stops", self.primary(b)["why"])
 
 
 class Disasters(Electing):

@@ -118,6 +118,37 @@ class Alerts(Bucket):
         eventually("it is kept again", lambda: a.status()["rpo"]["age_ms"] == 0)
 
 
+class EmptyStarts(Case):
+    def test_a_wrong_key_or_name_holds_an_empty_member(self):
+        key = self.place / "key"
+        run("key", "new", key)
+        store = ["--archive", self.place / "store", "--archive-interval", "0.2"]
+        a = Node(self, "a", *store, "--key-file", key, cluster="shop")
+        a.do("set", "k", "1")
+        joined = Node(self, "joined", *store, "--key-file", key, "--join", a.url, cluster="shop")
+        eventually("a new member is ready", lambda: joined.weft("health").returncode == DONE)
+        joined.do("set", "k", "2", "--ack", "majority")
+        a.do("backup", self.place / "store")
+        for name, more, cluster in (("keyless", [], "shop"), ("nameless", ["--key-file", key], None)):
+            empty = Node(self, name, *store, *more, cluster=cluster)
+            self.refused(empty.weft("set", "k", "3"), DATA, "weft restore")
+
+    def test_the_table_primary_elects_one(self):
+        config = self.place / "weft.toml"
+        config.write_text('service_url = "shop:80"\n[primary]\nsilence_s = 1.5\nfailback_s = "never"\n[dr]\n')
+        a = Node(self, "a", "--config", config)
+        now = eventually("it serves", lambda: (now := a.http("GET", "/v1/primary")[1])["here"] and now)
+        self.assertEqual([now["settings"][name] for name in ("silence_s", "failback_s", "stay_in_region")],
+                         [1.5, None, True])
+        eventually("its URL is known", lambda: a.http("GET", "/v1/primary")[1]["url"] == "shop:80")
+        a.do("backup", self.place / "store")
+        said = run("restore", self.place / "store", "--dir", self.place / "b").out
+        command = said[said.index("weft primary enable"):].splitlines()[0].split()[1:]
+        b = Node(self, "b")
+        self.assertEqual(run(*command).returncode, DONE, command)
+        self.assertEqual(b.http("GET", "/v1/primary")[1]["settings"], now["settings"])
+
+
 class Stores(Bucket):
     def test_a_renewed_key_is_read_after_401(self):
         a = self.archiving()

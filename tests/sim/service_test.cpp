@@ -107,7 +107,9 @@ BOOST_DATA_TEST_CASE(empty_members_wait_beside_their_archive,
             if (s.at(name).up()) s.at(name).kill(false);
             s.start(s.at(name));
         }
+        s.run_ms(100);
         for (int i = 0; i < 3'000; ++i, s.run_ms(10)) {
+            BOOST_REQUIRE(!s.at("s1")->counter("early").increment().has_value());
             BOOST_REQUIRE(!s.is_ready(s.at("s1")) && s.primary() == nullptr);
         }
         BOOST_TEST(s.at("s1")->counter("orders").increment().error().detail.find("weft restore") !=
@@ -153,6 +155,10 @@ BOOST_DATA_TEST_CASE(the_role_moves_to_another_region,
     BOOST_TEST(report.recovery_ms >= hesitation_ms);
     BOOST_TEST(report.meets_rto == (hesitation_ms == 0));
     BOOST_TEST(report.meets_rpo);
+    const std::string other = report.to == "s1" ? "s2" : "s1";
+    const fail_over_report planned = s.fail_over_at(asked, {.to = other}).value();
+    BOOST_TEST(planned.from == report.to);
+    BOOST_TEST(planned.meets_rto);
     if (hesitation_ms > 0) BOOST_TEST(report.away == (std::vector<std::string>{"n1", "n2"}));
 }
 
@@ -166,9 +172,12 @@ BOOST_AUTO_TEST_CASE(a_new_group_begins_only_if_the_majority_is_declared_lost) {
     for (const char* name : {"n1", "n2", "w1"}) s.at(name).kill(true);
     BOOST_TEST(s.fail_over_at("s1", {.to_region = "s"}).error().detail.find("--majority-is-lost") !=
                std::string::npos);
+    BOOST_TEST(!s.fail_over_at("s1", {.to = "n1", .majority_is_lost = true}).has_value());
     BOOST_TEST(s.primary() == nullptr);
-    BOOST_TEST(s.fail_over_at("s1", {.to_region = "s", .majority_is_lost = true}).value().to ==
-               "s1");
+    const fail_over_report report =
+        s.fail_over_at("s1", {.to_region = "s", .majority_is_lost = true}).value();
+    BOOST_TEST(report.to == "s1");
+    BOOST_TEST(report.recovery_ms >= 10'000); // the two calls that failed
     BOOST_TEST(s.at("s1")->primary().token > token);
 }
 
