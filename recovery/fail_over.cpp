@@ -35,7 +35,8 @@ public:
     failover_run(std::shared_ptr<replica> member, fail_over_options options, callback done)
         : member_(std::move(member)), port_(engine_port::of(*member_)),
           options_(std::move(options)), done_(std::move(done)), began_(port_.now()),
-          next_(port_.run().make_timer([this] { step(); })), limit_(port_.run().make_timer([this] {
+          next_(port_.run().make_timer([this] { shared_from_this()->step(); })),
+          limit_(port_.run().make_timer([this] {
               finish(fail(errc::timed_out, "there is no primary there yet: " + obstacle_));
           })) {
         const primary_status now = member_->primary();

@@ -16,7 +16,7 @@ class primary_option : public std::enable_shared_from_this<primary_option> {
 public:
     explicit primary_option(replica& member)
         : member_(member), port_(engine_port::of(member)),
-          timer_(port_.run().make_timer([this] { poll(); })) {
+          timer_(port_.run().make_timer([this] { shared_from_this()->poll(); })) {
         timer_->set(port_.now());
     }
 

@@ -48,7 +48,7 @@ public:
                 const store_options& how, std::string place)
         : member_(*member), archive_(member, url, how), place_(std::move(place)),
           answers_by_(member->now().after_ms(answer_wait_ms)),
-          poll_(member->run().make_timer([this] { poll(); })) {
+          poll_(member->run().make_timer([this] { shared_from_this()->poll(); })) {
         member_.set_empty_start(true, false);
         poll_->set(member_.now());
     }

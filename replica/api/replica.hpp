@@ -469,9 +469,8 @@ public:
     void discard(std::string_view area, std::function<void(result<void>)> done);
 
     // Every replica takes writes. A primary is for work that may happen in one place only: docs/failover.md.
-    // Set replica_options::primary, or call enable_primary at one member. `again` begins a new group of
-    // voters, for when most are lost for good. The other calls work at every member. Each waits, or calls
-    // `done` once.
+    // Set replica_options::primary, or call enable_primary at one member. `again` is for when most voters are
+    // lost for good. change_primary and disable_primary work at every member. Each waits, or calls `done`.
     //
     //   invalid_argument   there is a primary already; an observer cannot be it
     result<void> enable_primary(const primary_settings& how = {}, bool again = false);

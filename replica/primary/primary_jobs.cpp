@@ -136,7 +136,8 @@ std::vector<job_status> primary_jobs::status() const {
     std::vector<job_status> out;
     for (const auto& [id, one] : jobs_) {
         auto at = std::ranges::lower_bound(out, one.how.name, {}, &job_status::name);
-        if (at == out.end() || at->name != one.how.name) at = out.insert(at, {one.how.name});
+        if (at == out.end() || at->name != one.how.name)
+            at = out.insert(at, {.name = one.how.name, .is_fenced = true});
         at->is_running = at->is_running || one.runs;
         at->is_fenced = at->is_fenced && one.how.fenced;
         at->is_stuck = at->is_stuck || (one.has_overrun && one.has_thread);

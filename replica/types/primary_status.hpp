@@ -25,7 +25,7 @@ struct job_status {
     std::uint32_t failures = 0; // in a row
     std::string failure = {};   // the text of the last one
     bool is_stuck = false;      // its thread still runs, although its time to stop is over
-    bool is_fenced = true;      // all of them are
+    bool is_fenced = false;     // all of them are
 
     // Compares all fields.
     bool operator==(const job_status&) const = default;

@@ -422,7 +422,7 @@ struct replica_status {
     disk_status disk = {};                     // given where `links` is
     std::optional<backup_record> backups = {}; // nothing without a schedule, until a backup is made
     bool awaits_archive = false; // it started empty, and its archive has not said yet whose it is
-    // It started empty, and its archive has the data of a cluster of the same name. Writes are refused, and
+    // It started empty, and its archive has data that it lacks. Writes are refused, and
     // `awaits_state` is set, too.
     bool awaits_restore = false;
 
