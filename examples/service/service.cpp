@@ -32,7 +32,7 @@ std::string take_order(weft::replica& shop, const std::string& order) {
 
 // A real job would give the token to its ledger, which refuses those of earlier primaries.
 void bill(weft::replica& shop, std::uint64_t token, const std::stop_token& stop) {
-    std::cout << "billing with token " << token << std::endl;
+    std::cout << "billing with token " << token << '\n';
     for (; !stop.stop_requested(); std::this_thread::sleep_for(100ms)) {
         const auto orders =
             static_cast<std::int64_t>(shop.set<std::string>("orders").size().value());
@@ -41,15 +41,15 @@ void bill(weft::replica& shop, std::uint64_t token, const std::stop_token& stop)
     }
 }
 
-net::awaitable<void> answer(net::ip::tcp::socket client, weft::replica& shop) {
+net::awaitable<void> answer(net::ip::tcp::socket client, weft::replica* shop) {
     std::string line;
     const std::size_t end = co_await net::async_read_until(client, net::dynamic_buffer(line, 1'024),
                                                            '\n', net::use_awaitable);
-    line = take_order(shop, line.substr(0, end - 1)) + '\n';
+    line = take_order(*shop, line.substr(0, end - 1)) + '\n';
     co_await net::async_write(client, net::buffer(line), net::use_awaitable);
 }
 
-net::awaitable<void> accept(net::ip::tcp::acceptor door, weft::replica& shop) {
+net::awaitable<void> accept(net::ip::tcp::acceptor door, weft::replica* shop) {
     for (;;)
         net::co_spawn(door.get_executor(),
                       answer(co_await door.async_accept(net::use_awaitable), shop), net::detached);
@@ -67,6 +67,7 @@ int main(int count, char** words) try {
     const std::string& host = args[4];
     const int port = std::stoi(args[5]);
     auto address = [&](int offset) { return host + ':' + std::to_string(port + offset); };
+    std::cout << std::unitbuf;
     net::thread_pool clients(1);
     net::io_context signals;
     net::signal_set stops(signals, SIGTERM, SIGINT);
@@ -86,7 +87,7 @@ int main(int count, char** words) try {
     serving.notifies = true;
     serving.weft_program = args[7];
     serving.actions["announce"] = [](const std::vector<std::string>& text, const std::stop_token&) {
-        for (const std::string& word : text) std::cout << "announced " << word << std::endl;
+        for (const std::string& word : text) std::cout << "announced " << word << '\n';
         return "the customers know";
     };
     auto admin = weft::serve(shop, serving).value();
@@ -98,9 +99,9 @@ int main(int count, char** words) try {
     net::co_spawn(
         clients,
         accept({clients, {net::ip::make_address(host), static_cast<std::uint16_t>(port + 2)}},
-               *shop),
+               &*shop),
         net::detached);
-    std::cout << admin.summary() << std::endl;
+    std::cout << admin.summary() << '\n';
     stops.async_wait([](const boost::system::error_code&, int) {});
     signals.run();
     admin.stop(); // unready, hand over, finish

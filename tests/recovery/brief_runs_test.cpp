@@ -29,7 +29,7 @@ std::int64_t oldest_age_ms(archiving_office& s) {
 }
 
 void run_for_a_month(std::string_view area, std::int64_t run_ms) {
-    constexpr std::int64_t hours = 30 * 24;
+    constexpr std::int64_t hours = 30 * brief_day_ms / brief_hour_ms;
     archiving_office s;
     must_be(s.hub.stop());
     s.hub.options().archive.interval_ms = 10'000;
@@ -58,7 +58,7 @@ void run_for_a_month(std::string_view area, std::int64_t run_ms) {
     s.start(s.hub);
     BOOST_TEST(s.count_in(s.restored({.when = {time_text(s.hub->wall_ms() - 5 * brief_day_ms +
                                                          brief_hour_ms / 2)}}),
-                          area) == hours - 5 * 24);
+                          area) == hours - 5 * brief_day_ms / brief_hour_ms);
     // The five days, the two back to a full backup, the day since the last expiry, and one between its two
     // steps.
     BOOST_TEST(oldest_age_ms(s) <= 9 * brief_day_ms);
