@@ -31,6 +31,12 @@ inline constexpr std::string_view paused_devices_field = "paused";
 // In an area: the partial members that hold it, as the fields of a map (replica/cluster/area_holders.hpp).
 inline constexpr std::string_view holders_key{"\0weft-holders", 13};
 
+// The ids of members, by name, where their changes alone would not tell: replica/history/member_ids.hpp.
+inline constexpr std::string_view member_ids_key{"\0weft-ids", 9};
+
+// The bounded counters whose concurrent creations a person has settled: replica/state/hidden_counters.hpp.
+inline constexpr std::string_view settled_counters_key{"\0weft-counters", 14};
+
 // What each holder has seen expire: replica/history/expiry_reports.hpp.
 inline constexpr std::string_view expiry_reports_key{"\0weft-expired", 13};
 

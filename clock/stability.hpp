@@ -34,6 +34,7 @@ public:
     [[nodiscard]] std::size_t members_with(dot d, const std::vector<std::string>& among = {}) const;
     // The members that are not known to have `d` durably, in order.
     [[nodiscard]] std::vector<std::string> members_without(dot d) const;
+    [[nodiscard]] bool has_member(const std::string& name) const { return seen_.contains(name); }
     // How many members there are.
     [[nodiscard]] std::size_t members() const { return seen_.size(); }
 

@@ -181,8 +181,11 @@ result<void> check_stores(replica_home& home, const replica_options& options) {
 
 // The rules that were probably in force at the last stop. The first step lets the rule_keeper choose.
 rules rules_for_replay(const rules& given, std::span<const strategy> resolvers,
-                       const stored_rules& kept) {
+                       const kept_rules& all) {
+    const stored_rules& kept = all.set;
+    if (kept.revision == 0 && all.former.members_have_none) return {};
     if (kept.revision == 0 || kept.revision < given.revision()) return given;
+    if (kept.version == given.version()) return given.at_revision(kept.revision);
     rule_functions known;
     known.add(resolvers);
     known.add(given);
@@ -511,7 +514,7 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
                     environment.time.now());
     if (decisions.common) {
         rule_keeper& keeper = decisions.common->rule_keeper;
-        keeper.give(std::move(place.given_rules));
+        keeper.start(std::move(place.given_rules), place.kept.former);
         if (options.is_device()) keeper.hear(std::move(place.kept.set), place.kept.restored_ms);
     }
     if (!start.damaged.empty() || !missing.empty()) decisions.data.snapshots.replace_lost();
@@ -603,7 +606,7 @@ result<std::unique_ptr<replica>> open_replica(replica_home home,
             .at_revision(options.is_device() || options.read_only ? 0 : options.rules_revision);
     if (!options.rejoin) place.kept = read_kept_rules(environment);
     for (strategy& one : options.resolvers) one = watched(one, environment);
-    options.conflict_rules = rules_for_replay(place.given_rules, options.resolvers, place.kept.set);
+    options.conflict_rules = rules_for_replay(place.given_rules, options.resolvers, place.kept);
     const disk_space space = environment.files.space();
     fit_disk(options, space.size);
     options.disk = std::make_shared<disk_budget>(space, options.keep_snapshot_room);

@@ -146,7 +146,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
         if (common->rule_keeper.tick()) follow_rules(happened.wall_ms);
         common->neighbours.follow_list();
     }
-    links.claims.answer_sent_rights();
+    links.claims.announce_id();
     links.expiry.tick();
     links.tombstone_collection.tick();
     data.history.seal();
@@ -194,7 +194,7 @@ std::vector<effect> core::step(const event& happened, std::vector<effect> spare)
     });
     data.marks.tick();
     data.durability.want_sync();
-    data.durability.answer_callers(links.membership.knows_members());
+    data.durability.answer_callers(links.membership.knows_members(), links.membership.has_list());
     links.progress.poll(basics.step, links.sessions.all(), links.peers, links.detours, applied());
     if (!relayed.sessions.is_idle()) relayed.sessions.tick();
     return end_step(std::move(spare));

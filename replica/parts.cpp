@@ -103,7 +103,7 @@ relay_parts::relay_parts(basic_parts& basics, history_parts& data, link_parts& l
 common_parts::common_parts(basic_parts& basics, history_parts& data, link_parts& links)
     : member_registration(basics.options, basics.random, basics.step, data.ids, data.durability,
                           data.history, data.initial_sync, data.changes, links.membership,
-                          links.peers, links.sessions, links.addresses),
+                          links.peers, links.sessions, links.addresses, basics.formats),
       rule_keeper(basics.options, basics.step, data.history, data.changes, member_registration,
                   links.sessions),
       map_exchange(basics.options, basics.step, data.durability, links.membership, links.peers,

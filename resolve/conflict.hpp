@@ -19,8 +19,9 @@ enum class conflict_kind : std::uint8_t {
 [[nodiscard]] std::string_view to_string(conflict_kind kind);
 
 // One of several writes that did not see each other. A write removes the writes that it has seen. So all
-// siblings are concurrent, and need no version vector. Two kinds of conflict have other siblings:
+// siblings are concurrent, and need no version vector. Some conflicts have other siblings:
 //
+//   write_write of a bounded counter: the value of each counter that was created. Reads give the first
 //   bound       a register's writes, perhaps only one; or what each replica has added to a counter
 //   type_clash  the types, by name, in the order in which reads choose. Who made them is not known
 struct sibling {

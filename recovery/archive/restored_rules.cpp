@@ -24,11 +24,14 @@ stored_rules stored_rules_at(object_store& from, const wanted_moment& when, std:
 result<void> store_rules_in(state_image& common, identity& who, replica_id by,
                             const stored_rules& set, std::uint64_t now_ms) {
     who.earlier.add(by, true);
-    const catalogue_write write = writes_of(set, common.objects).back();
+    const std::vector<catalogue_write> writes = writes_of(set, common.objects);
     auto done = apply_first_change(common, by, who.member, now_ms, [&](run_encoder& run) {
-        const std::array<std::string_view, 2> path{rules_key, write.fields.front()};
-        run.add(operation_at(path, type_kind::lww_register, action::write,
-                             write.content.value_or(value())));
+        for (const catalogue_write& one : writes) {
+            const std::array<std::string_view, 2> path{rules_key, one.fields.front()};
+            run.add(operation_at(path, type_kind::lww_register,
+                                 one.content ? action::write : action::remove,
+                                 one.content.value_or(value())));
+        }
     });
     common.header.floor = common.header.vector();
     return done;

@@ -604,9 +604,9 @@ public:
     // The replica id under which another member writes now, for rights on bounded counters. A new process may
     // have a new one, so ask each time. Members without a link are known, too, once something of them came.
     //
-    //   not_found          names the members
-    //   invalid_argument   it is not linked, and began anew with an empty directory: names its ids; or it is
-    //                      this replica
+    //   not_found          there is no such member, or its id has not arrived yet
+    //   invalid_argument   it is not linked, and has written under several ids of which none is known to be
+    //                      the present one: names them; or it is this replica
     [[nodiscard]] result<replica_id> id_of(std::string_view member) const;
     [[nodiscard]] const std::string& name() const; // of this member
     [[nodiscard]] bool read_only() const;          // it takes no local writes

@@ -46,10 +46,10 @@ struct rules_preview {
 // turn, and holds up no writer.
 [[nodiscard]] result<rules_preview> preview_rules(replica& any_area, const rules& fresh);
 
-// Replaces replica_options::conflict_rules of a running member or device, in all its areas, until it closes.
-// The new rules also decide the conflicts that are there. Indexes, live results, subscribers and the audit
-// trail follow, and frozen states keep the old rules. Other replicas keep theirs, too; health warns while
-// they differ. Under stored rules, `fresh` only supplies functions.
+// Replaces replica_options::conflict_rules of a running member or device, in all its areas, as a restart with
+// these options would. So a member stores them for the cluster, unless that has other rules than the former
+// options; then `fresh` only supplies functions. The new rules also decide the conflicts that are there.
+// Indexes, live results, subscribers and the audit trail follow, and frozen states keep the old rules.
 //
 //   cost    reads and writes of an area wait for one pass over its keys in memory, or over all its keys if a
 //           rule has a bound

@@ -10,6 +10,19 @@
 namespace weft {
 namespace {
 
+// The full members as the common area counts them: see neighbours::count_known.
+std::set<std::string> counted_of(const core& c, std::set<std::string> full) {
+    if (c.links.membership.has_list()) return full;
+    const stability& counted = c.data.durability.of_members();
+    for (const peer_entry& p : c.links.peers) {
+        if (p.name.empty() && !counted.has_member(p.url)) full.erase(p.url);
+    }
+    for (std::string& name : c.basics.formats.counted()) {
+        if (counted.has_member(name) && !c.links.peers.named(name)) full.insert(std::move(name));
+    }
+    return full;
+}
+
 // A peer that never answered may be a full member. So it counts as one.
 member_circle circle_of(const core& c, const std::map<std::string, bool>& is_full) {
     member_circle out;
@@ -27,6 +40,8 @@ member_circle circle_of(const core& c, const std::map<std::string, bool>& is_ful
     }
     out.full.erase(c.name());
     if (!c.basics.options.is_partial()) out.full.insert(c.name());
+    out.has_list = list.exists;
+    out.counted = counted_of(c, out.full);
     for (const removal& one : list.removals) {
         if (list.is_gone(one.member)) out.gone.insert(one.member);
     }

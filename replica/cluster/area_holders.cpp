@@ -82,7 +82,8 @@ void area_holders::count_holders() {
     std::erase_if(holders,
                   [this](const std::string& name) { return circle_->gone.contains(name); });
     holders.insert(options_.name);
-    membership_.take_list(holders, circle_->gone, circle_->complete_mesh, circle_->knows_members);
+    membership_.take_list(holders, circle_->gone, circle_->complete_mesh, circle_->knows_members,
+                          circle_->has_list);
     std::vector<std::string> full(circle_->full.begin(), circle_->full.end());
     std::erase_if(full, [&](const std::string& name) { return !holders.contains(name); });
     full.insert(full.end(), circle_->distant.begin(), circle_->distant.end());
@@ -103,8 +104,13 @@ void area_holders::count_holders() {
         if (!p.session && !circle_->should_link.contains(p.name)) p.blocked.reset();
         if (!p.listed && !p.session) p = {};
     }
-    holders.insert(durability::self_member);
-    durability_.of_members().keep_members(holders);
+    std::set<std::string> counted = circle_->counted;
+    if (!options_.is_device()) counted.insert(partial_.begin(), partial_.end());
+    std::erase_if(counted, [this](const std::string& name) {
+        return name == options_.name || circle_->gone.contains(name);
+    });
+    counted.insert(durability::self_member);
+    durability_.of_members().keep_members(counted);
     for (const peer_entry& p : peers_) {
         if (p.listed) durability_.of_members().seen_by(p.counted_as, p.durable);
     }

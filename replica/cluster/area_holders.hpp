@@ -17,6 +17,8 @@ namespace weft {
 struct member_circle {
     // The members that hold all areas. A peer that never answered is named by its URL.
     std::set<std::string> full;
+    // Those that count for acknowledgements. Without a list, one that was never linked may be full.
+    std::set<std::string> counted;
     std::set<std::string> gone;        // removed for good
     std::set<std::string> should_link; // the members that this one is to link with
     std::set<std::string> other_rules; // as peer_rules::linked_others
@@ -24,6 +26,7 @@ struct member_circle {
     change_ways ways;
     bool complete_mesh = true;
     bool knows_members = true;
+    bool has_list = false;
     std::vector<std::string> distant; // as in expiry::distant_members
     clock_standing clock;
     std::int64_t start_number = 0; // as in core

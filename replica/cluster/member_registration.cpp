@@ -5,6 +5,7 @@
 #include "base/shell_word.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace weft {
 namespace {
@@ -32,10 +33,11 @@ member_registration::member_registration(const replica_options& options, random_
                                          const durability& durability, history& history,
                                          const initial_sync& initial_sync, local_changes& changes,
                                          membership& membership, const peers& peers,
-                                         const sessions& sessions, addresses& addresses)
+                                         const sessions& sessions, addresses& addresses,
+                                         const member_formats& formats)
     : options_(options), random_(random), step_(step), ids_(ids), durability_(durability),
       history_(history), initial_sync_(initial_sync), changes_(changes), membership_(membership),
-      peers_(peers), sessions_(sessions), addresses_(addresses) {}
+      peers_(peers), sessions_(sessions), addresses_(addresses), formats_(formats) {}
 
 void member_registration::is_served_at(std::string url) {
     own_http_ = std::move(url);
@@ -149,20 +151,31 @@ bool member_registration::lacks(const session& s) const {
 }
 
 // A member that has written before does not enter itself at once: see writes_from. Meanwhile the members
-// linked with it enter it, with what its Hello stated.
+// linked with it enter it, with what its Hello stated. A new list gets all members that have counted so far,
+// also those that are off. Each corrects its entry when it has the list.
 std::vector<catalogue_write> member_registration::missing_entries(bool by_command) {
     if (membership_.is_removed()) return {};
     std::vector<catalogue_write> out = own_entry();
+    std::map<std::string, member_settings> entered;
+    if (!membership_.listed().exists && (options_.join.empty() || !history_.applied().empty())) {
+        for (const std::string& name : formats_.counted()) {
+            const auto met = peers_.named(name);
+            entered[name] = {.url = "", .region = "", .partial = met && peers_[*met].is_partial};
+        }
+    }
     for (const auto& [id, s] : sessions_) {
-        bool was_used = s.greeting.their_start.at(s.their_id) > 0;
-        if (!lacks(s) || !(by_command || was_used)) continue;
-        member_settings states = s.greeting.states;
+        const bool has_counted = s.open && entered.erase(s.name) > 0 && !s.greeting.joins;
+        const bool was_used = s.greeting.their_start.at(s.their_id) > 0;
+        if (has_counted || (lacks(s) && (by_command || was_used)))
+            entered[s.name] = s.greeting.states;
+    }
+    for (auto& [name, states] : entered) {
         if (states.partial == true) {
             states.observer = true;
         } else {
             states.partial.reset();
         }
-        for (catalogue_write& one : writes_of(s.name, states, true)) out.push_back(std::move(one));
+        for (catalogue_write& one : writes_of(name, states, true)) out.push_back(std::move(one));
     }
     return out;
 }

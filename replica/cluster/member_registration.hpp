@@ -26,7 +26,7 @@ public:
                         step_context& step, const own_ids& ids, const durability& durability,
                         history& history, const initial_sync& initial_sync, local_changes& changes,
                         membership& membership, const peers& peers, const sessions& sessions,
-                        addresses& addresses);
+                        addresses& addresses, const member_formats& formats);
 
     // Where programs reach this replica by HTTP, which it tells all members.
     void is_served_at(std::string url);
@@ -69,6 +69,7 @@ private:
     const peers& peers_;
     const sessions& sessions_;
     addresses& addresses_;
+    const member_formats& formats_;
 
     std::string own_http_;
     bool waits_for_archive_ = false;

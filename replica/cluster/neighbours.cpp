@@ -60,6 +60,8 @@ neighbours::neighbours(const replica_options& options, random_generator& random,
 
 void neighbours::follow_list() {
     trust_again();
+    if (!membership_.has_list() && std::exchange(counted_news_, formats_.news()) != formats_.news())
+        membership_.mark(stale::count);
     const bool is_map_stale = membership_.take(stale::map);
     if (membership_.take(stale::links)) {
         find_links();
@@ -68,6 +70,7 @@ void neighbours::follow_list() {
     } else if (is_map_stale) {
         follow_map();
     } else {
+        if (!membership_.has_list() && membership_.take(stale::count)) count_members();
         return;
     }
     interests_.refresh();
@@ -335,7 +338,13 @@ bool neighbours::joins(const peer_entry& p) const {
 }
 
 // Members are counted by name; a peer that was given, and that the list does not have, by its URL.
+// Without a list, every member counts that this replica knows of.
 void neighbours::count_members() {
+    std::set<std::string> known;
+    if (!membership_.has_list() && !options_.is_device()) {
+        for (std::string& name : formats_.counted()) known.insert(std::move(name));
+        membership_.note_news(); // areas count them, too
+    }
     std::set<std::string> names{durability::self_member};
     for (const listed_member& one : membership_.listed().members) {
         if (one.what.name == options_.name) continue;
@@ -349,11 +358,10 @@ void neighbours::count_members() {
         bool gone = !p.name.empty() && membership_.listed().is_gone(p.name);
         p.listed = !p.name.empty() && membership_.listed().find(p.name) != nullptr;
         p.configured = !gone && (p.listed || p.given);
-        // A peer that joined counts until the list exists, also while its link is down. Otherwise this disk
-        // alone could be a majority.
-        bool joined = !membership_.listed().exists && !p.name.empty() && p.counted_as == p.name;
         p.counted_as = p.configured && !p.listed ? p.url : "";
-        if (p.listed || (!p.configured && !gone && (joined || joins(p)))) p.counted_as = p.name;
+        if (p.listed || (!p.configured && !gone && (known.contains(p.name) || joins(p))))
+            p.counted_as = p.name;
+        if (p.configured) known.erase(p.name);
         if (!p.counted_as.empty()) names.insert(p.counted_as);
         if (!gone) {
             p.plan.calls_until = {};
@@ -361,10 +369,28 @@ void neighbours::count_members() {
             p.plan.calls_until = step_.now.after_ms(p.session ? 1 : removal_notice_ms);
         }
     }
+    count_known(known, names);
     durability_.of_members().keep_members(names);
     for (const peer_entry& p : peers_) {
         if (!p.counted_as.empty()) durability_.of_members().seen_by(p.counted_as, p.durable);
     }
+}
+
+// Adds the known members that no given peer stands for. A URL without a name is taken for one of them, or a
+// member that is off at a start would count twice. If that URL has never answered, it can only be one that
+// has not dialed this replica either.
+void neighbours::count_known(const std::set<std::string>& known,
+                             std::set<std::string>& names) const {
+    auto spare = std::ssize(known);
+    auto absent =
+        std::ranges::count_if(known, [this](const auto& name) { return !peers_.named(name); });
+    for (const peer_entry& p : peers_) {
+        if (!p.configured || !p.name.empty() || spare == 0 || (!p.met && absent <= 0)) continue;
+        names.erase(p.url);
+        --spare;
+        --absent;
+    }
+    names.insert(known.begin(), known.end());
 }
 
 // ---- links

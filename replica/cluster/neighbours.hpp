@@ -40,7 +40,7 @@ namespace weft {
 //   leave         a link that is needed no longer stays a while. It is closed once neither side wants it, and
 //                 better links join the two (link_survey::spare). So the only way to a member stays open
 //   search        members that the map of links does not reach are dialed in turn, by `link_search`
-//   joins         a joining peer counts as a member until the list of members exists, also without a link
+//   count         until a list of members exists, all known members count, also those that only dial
 class neighbours {
 public:
     neighbours(const replica_options& options, random_generator& random, step_context& step,
@@ -79,6 +79,7 @@ private:
     void enter_neighbours();
     [[nodiscard]] bool joins(const peer_entry& p) const;
     void count_members();
+    void count_known(const std::set<std::string>& known, std::set<std::string>& names) const;
     void find_links();
     void keep_voters_in_touch();
     void trust_again();
@@ -103,6 +104,7 @@ private:
     const member_formats& formats_;
     const map_exchange& map_;
     link_search search_;
+    std::uint64_t counted_news_ = 0; // as in member_formats::news
     struct spare_link {
         instant since;
         std::int64_t wait_ms = 0;

@@ -4,7 +4,7 @@
 #include "base/reserved_key.hpp"
 #include "replica/state/device_list.hpp"
 
-#include <tuple>
+#include <algorithm>
 #include <utility>
 
 namespace weft {
@@ -24,16 +24,57 @@ rule_keeper::rule_keeper(const replica_options& options, step_context& step, his
     functions_.add(given_);
 }
 
+void rule_keeper::start(rules given, former_options former) {
+    former_ = former;
+    const bool counts = !given.empty();
+    give(std::move(given), counts);
+}
+
 void rule_keeper::replace_given(rules given) {
-    give(std::move(given));
+    give(std::move(given), true);
     has_new_functions_ = true;
 }
 
-void rule_keeper::give(rules given) {
-    WEFT_CHECK(given.revision() == 0 || !(options_.is_device() || options_.read_only));
+void rule_keeper::give(rules given, bool counts) {
+    WEFT_CHECK(given.revision() == 0 || may_store());
     given_ = std::move(given);
     functions_.add(given_);
     is_stale_ = true;
+    chooses_revision_ = counts && may_store() && given_.revision() == 0;
+    if (!counts || !may_store() || former_.version == given_.version()) return;
+    // The change replaces only the set that is stored now. So a member that was away cannot bring back rules
+    // that the cluster has tried and taken back meanwhile.
+    const stored_rules now = stored_rules_in(history_.state());
+    const bool replaces = now.version != given_.version() &&
+                          (former_.version == now.version || former_.replaces == now.rank());
+    former_ = {given_.version(), (replaces ? now : stored_rules()).rank()};
+    ++news_;
+}
+
+bool rule_keeper::is_unstored() const {
+    return given_.revision() > stored_.revision ||
+           (chooses_revision_ && stored_.revision == 0 && !given_.empty());
+}
+
+bool rule_keeper::tick() {
+    if (is_unstored()) store_given();
+    return follow_members() || (lower_ && follow_lower());
+}
+
+// A replica that cannot store its rules must not be the only one that reads by them.
+bool rule_keeper::follow_members() {
+    if (may_store() || given_.empty() || stored_.revision > 0) return false;
+    auto is_stated = [this](std::uint64_t version) {
+        return std::ranges::any_of(sessions_, [version](const auto& e) {
+            return e.second.open && e.second.greeting.rules_version == version;
+        });
+    };
+    const bool none = is_stated(0) || (former_.members_have_none && !is_stated(given_.version()));
+    if (none == former_.members_have_none) return false;
+    former_.members_have_none = none;
+    ++news_;
+    is_stale_ = true;
+    return true;
 }
 
 void rule_keeper::hear(stored_rules told, std::uint64_t restored_ms) {
@@ -78,8 +119,15 @@ std::optional<rules> rule_keeper::choose() {
     }
     if (!std::exchange(is_stale_, false)) return std::nullopt;
     unreadable_.reset();
-    rules chosen = given_;
-    if (stored_.revision > 0 && stored_.revision >= given_.revision()) {
+    if (chooses_revision_) {
+        const bool replaces = stored_.revision > 0 && former_.replaces == stored_.rank();
+        given_ = given_.at_revision(replaces ? stored_.revision + 1 : 0);
+    }
+    rules chosen = former_.members_have_none && !may_store() ? rules() : given_;
+    const bool is_stored = stored_.revision > 0 && stored_.revision >= given_.revision();
+    if (is_stored && stored_.version == given_.version()) {
+        chosen = given_.at_revision(stored_.revision);
+    } else if (is_stored) {
         auto decoded = decode_rules(stored_.content, functions_);
         if (!decoded) {
             unreadable_ = decoded.error();
@@ -105,12 +153,15 @@ void rule_keeper::report(const rules& chosen) {
                      chosen.revision() > 0 ? revision + " of the stored conflict rules is in force"
                                            : "the cluster has no stored conflict rules any more");
     }
-    if (!given_.empty() && given_.version() != chosen.version()) {
-        step_.report(severity::warning, "rules.overridden",
-                     "the conflict rules of this replica's options differ from " + revision +
-                         " in the cluster, which holds. To replace it, run 'weft rules set FILE', "
-                         "or raise rules_revision above that number");
-    }
+    if (given_.empty() || given_.version() == chosen.version()) return;
+    step_.report(
+        severity::warning, "rules.overridden",
+        chosen.revision() == 0
+            ? "the members have no conflict rules, so those of this replica's options do not "
+              "hold: it cannot store them. Run 'weft rules set FILE' at a member that may write"
+            : "the conflict rules of this replica's options differ from " + revision +
+                  " in the cluster, which holds. To replace it, run 'weft rules set FILE', or "
+                  "raise rules_revision above that number");
 }
 
 result<rules> rule_keeper::as_next(const rules& fresh) const {
@@ -144,17 +195,26 @@ result<void> rule_keeper::write(const stored_rules& fresh) {
 void rule_keeper::store_given() {
     if (step_.now < due()) return;
     next_try_ = step_.now.after_ms(store_rules_again_ms);
-    if (stored_rules_in(history_.state()).revision >= given_.revision()) return;
-    auto done = changes_.make(step_.wall_ms, [this] { return write(to_stored(given_)); });
-    if (!done)
+    const rules next = given_.at_revision(std::max<std::uint64_t>(given_.revision(), 1));
+    if (stored_rules_in(history_.state()).revision >= next.revision()) return;
+    auto done = changes_.make(step_.wall_ms, [&] { return write(to_stored(next)); });
+    if (done) {
+        next_try_ = {};
+    } else {
         step_.report_rate_limited(severity::warning, "rules.not_stored",
-                                  "revision " + std::to_string(given_.revision()),
+                                  "revision " + std::to_string(next.revision()),
                                   done.error().detail);
+    }
 }
 
 instant rule_keeper::due() const {
     if (lower_) return lower_->due;
-    if (given_.revision() <= stored_.revision) return instant::never();
+    if (!is_unstored()) return instant::never();
+    // An empty member that others dial may replace a lost one, and its cluster may have newer rules.
+    const bool is_empty_and_alone =
+        history_.applied().empty() &&
+        std::ranges::none_of(sessions_, [](const auto& e) { return e.second.caught_up; });
+    if (chooses_revision_ && is_empty_and_alone) return instant::never();
     return std::max(next_try_, registration_.writes_from());
 }
 
@@ -173,9 +233,8 @@ std::vector<std::string> rule_keeper::warnings() const {
     }
     if (rivals_ > 0 && stored_.revision >= given_.revision()) {
         out.push_back(std::to_string(rivals_ + 1) +
-                      " sets of rules were stored at the same time as " + revision +
-                      ", and only one holds. Check it with 'weft rules', and set the "
-                      "right rules again");
+                      " sets of rules were stored at the same time, and only " + revision +
+                      " holds. Check it with 'weft rules', and set the right rules again");
     }
     if (given_.revision() > stored_.revision) {
         out.push_back(
@@ -196,7 +255,7 @@ void rule_keeper::check_invariants() const {
     if (is_stale_ || unreadable_ || history_.reserved_changed()) return;
     WEFT_CHECK(in_force().revision() == std::max(given_.revision(), stored_.revision));
     const bool is_stored = stored_.revision > 0 && stored_.revision >= given_.revision();
-    WEFT_CHECK(is_stored || in_force().version() == given_.version());
+    WEFT_CHECK(is_stored || former_.members_have_none || in_force().version() == given_.version());
 }
 
 } // namespace weft

@@ -15,6 +15,10 @@ namespace weft {
 //
 //   given    the rules of the application. They hold if nothing is stored, or if their revision is higher.
 //            Then a member stores them. They always supply the functions
+//   changed  given rules without a revision take the next one if nothing is stored, or if they replace the
+//            former options of this directory, and those are stored. So a rollout takes effect once, and a
+//            program that restarts with its old options follows. Empty options are no change, because tools
+//            open directories without rules
 //   stored   at a member the set in the state; on a device the one that members have told it
 class rule_keeper {
 public:
@@ -22,8 +26,10 @@ public:
                 local_changes& changes, const member_registration& registration,
                 const sessions& sessions);
 
-    void give(rules given);          // at the start
-    void replace_given(rules given); // later
+    void start(rules given, former_options former);
+    // A change of the options while the replica runs. Here empty rules count, too.
+    void replace_given(rules given);
+    [[nodiscard]] const former_options& former() const { return former_; }
     // On a device. A member's set counts at once if that member's cluster was restored later, or else if the
     // set ranks higher. A lower one counts when all linked members have stated it for a while, as after a
     // disk went back. So two members that are linked at once cannot make a device alternate.
@@ -38,23 +44,24 @@ public:
     [[nodiscard]] result<void> store_next(const rules& fresh);
 
     // Stores the given rules once this member may write. True if `choose` has news.
-    [[nodiscard]] bool tick() {
-        if (given_.revision() > stored_.revision) store_given();
-        return lower_ && follow_lower();
-    }
+    [[nodiscard]] bool tick();
     [[nodiscard]] instant due() const;
 
     // Whether the application has given rules that differ from those in force.
     [[nodiscard]] bool overrides_given() const;
     [[nodiscard]] std::vector<std::string> warnings() const;
-    // Grows whenever `choose` gives rules.
+    // Grows whenever `choose` gives rules, or `former` changes.
     [[nodiscard]] std::uint64_t news() const { return news_; }
     void check_invariants() const;
 
 private:
     [[nodiscard]] const rules& in_force() const { return options_.conflict_rules; }
     [[nodiscard]] result<void> write(const stored_rules& fresh);
+    void give(rules given, bool counts);
+    [[nodiscard]] bool may_store() const { return !options_.is_device() && !options_.read_only; }
+    [[nodiscard]] bool is_unstored() const;
     void store_given();
+    [[nodiscard]] bool follow_members();
     [[nodiscard]] bool follow_lower();
     void report(const rules& chosen);
 
@@ -66,6 +73,8 @@ private:
     const sessions& sessions_;
 
     rules given_;
+    former_options former_;
+    bool chooses_revision_ = false; // `given_` came without one, and may be stored
     rule_functions functions_;
     stored_rules stored_;
     std::size_t rivals_ = 0;          // as in stored_rules_in

@@ -181,9 +181,14 @@ void durability::wait_for_most_of(std::vector<std::string> members, dot last, in
     waiting_.wait(last, most, deadline, std::move(done), std::move(members));
 }
 
-void durability::answer_callers(bool knows_members) {
+void durability::answer_callers(bool knows_members, bool has_list) {
     waiting_.knows_members(knows_members);
     for (auto& over : waiting_.collect(durable_, of_members_, step_.now)) {
+        if (!over.outcome && !has_list && !options_.is_device() && of_members_.members() > 2) {
+            over.outcome.error().detail +=
+                ". Without a list of members, only peers and their peers can confirm: 'weft "
+                "topology set mesh' makes a list";
+        }
         if (!over.outcome && is_stuck_)
             over.outcome.error().detail += ". The disk is full here: it waits for space";
         step_.ask(answer{std::move(over.done), std::move(over.outcome)});

@@ -104,7 +104,7 @@ public:
     void wait_for_most_of(std::vector<std::string> members, dot last, instant deadline,
                           acknowledgements::callback done);
     // Answers the callers whose wait is over.
-    void answer_callers(bool knows_members);
+    void answer_callers(bool knows_members, bool has_list);
     [[nodiscard]] bool has_callers() const { return waiting_.size() > 0; }
     [[nodiscard]] bool waits_for_others() const { return waiting_.for_others(); }
     void cancel(const error& why);

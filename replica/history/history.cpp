@@ -422,7 +422,8 @@ void history::apply_changes(decoded_run& run, const known_origin& from, bool rep
             if (is_reserved(op.path.front())) [[unlikely]]
                 reserved_.note(op);
             if (op.what == action::transfer && ids_.rights().spends(op.extra->to))
-                rights_came_ = true;
+                came_.rights = true;
+            if (op.type.kind == type_kind::bounded_counter) came_.counters = true;
             note_sums(op);
             if (is_of_device || state_.expiries().had_carried()) [[unlikely]]
                 note_late(op, change, {seen, at}, from.who.member, replaying);
@@ -547,7 +548,7 @@ void history::replace(state_image&& joined, const version_vector& durable) {
     arbiter_.before_replacement(state_);
     step_.ask(release_state{std::exchange(state_, std::move(joined.objects))});
     state_.follow_siblings(&arbiter_.listener());
-    rights_came_ = taken_sums_.anywhere = true;
+    came_.rights = came_.counters = taken_sums_.anywhere = true;
     subscribers_.following().note_all();
     for (const image_origin& o : joined.header.origins) {
         known_origin& known = origins_[o.id];

@@ -281,7 +281,9 @@ public:
                 reserved_.attached_bytes(state_, own_.is_open())};
     }
     // Whether somebody may have sent rights to this replica since the last call.
-    [[nodiscard]] bool take_rights_came() { return std::exchange(rights_came_, false); }
+    [[nodiscard]] bool take_rights_came() { return std::exchange(came_.rights, false); }
+    // The same for new bounded counters of others.
+    [[nodiscard]] bool take_counters_came() { return std::exchange(came_.counters, false); }
 
     // The registers in which writes replaced increments since the last take_taken_sums.
     struct taken_sums {
@@ -350,7 +352,7 @@ private:
     part_gate parts_;
     bool retries_ = false;
     reserved_news reserved_;
-    bool rights_came_ = true; // at the start: the log and snapshots may hold some
+    bounded_news came_;
 };
 
 } // namespace weft

@@ -483,6 +483,11 @@ result<void> local_changes::write_reserved(std::string_view key, const catalogue
     op.type = {type_kind::lww_register};
     op.what = what.content ? action::write : action::remove;
     if (what.content) op.argument = *what.content;
+    return apply_reserved(std::move(op));
+}
+
+result<void> local_changes::apply_reserved(operation&& op) {
+    const std::string_view key = op.path.front();
     if (device_.is_one && key == attachments_key) {
         if (auto may = check_attaching_on_device(op); !may) return may;
     } else if (device_.is_one && key != starts_key && !is_note_of_device(op, options_.name)) {

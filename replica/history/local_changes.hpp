@@ -59,6 +59,7 @@ public:
     void note_log(bool is_full) { device_.is_log_full = is_full; }
     // In the open change, below a key of weft's own.
     [[nodiscard]] result<void> write_reserved(std::string_view key, const catalogue_write& what);
+    [[nodiscard]] result<void> apply_reserved(operation&& op);
     // In the open change, whether the objects are hidden or not.
     [[nodiscard]] result<void> remove_expired(std::string_view key);
     [[nodiscard]] result<void> remove_moment(std::string_view key);

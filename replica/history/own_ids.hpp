@@ -20,6 +20,12 @@ void for_each_bounded(const keyspace& state, Visit visit) {
     }
 }
 
+// What others may have done to bounded counters. At the start, the log and snapshots may hold both.
+struct bounded_news {
+    bool rights = true; // were sent to this replica
+    bool counters = true;
+};
+
 // replica_identity::unsent for a start under `id`, from what the last identity said.
 [[nodiscard]] version_vector unsent_at_start(const version_vector& before, replica_id id,
                                              const version_vector& applied);

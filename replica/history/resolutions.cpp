@@ -2,8 +2,12 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "base/reserved_key.hpp"
 #include "crdt/sequence/sequence_edit.hpp"
+#include "replica/state/hidden_counters.hpp"
 #include "replica/state/object_content.hpp"
+
+#include <array>
 
 namespace weft {
 namespace {
@@ -59,6 +63,7 @@ result<void> resolutions::resolve(const conflict& seen, const resolution& how) {
     if (how.take && taken == nullptr)
         return fail(errc::not_found, "no sibling " + to_string(*how.take) + "; look again");
     if (clash) return resolve_clash(now->what, how);
+    if (seen.type.kind == type_kind::bounded_counter) return resolve_creations(now->what, how);
 
     operation settles =
         resolving(path, seen.type, seen.kind, how.who.empty() ? options_.name : how.who);
@@ -177,6 +182,23 @@ result<void> resolutions::find_content(const object& here, type_id type,
         }
     }
     return fits;
+}
+
+// It books nothing: two people who did so at once would create the missing rights twice.
+result<void> resolutions::resolve_creations(const conflict& seen, const resolution& how) {
+    const std::string_view key = seen.path.front();
+    if (how.take != seen.siblings.front().at) {
+        return fail(errc::invalid_argument,
+                    "bounded_counter '" + std::string(key) +
+                        "' was created several times at once, and only the first sibling counts. "
+                        "Take that one, and add what it lacks with an increment");
+    }
+    const std::array path{settled_counters_key, key};
+    operation settles = resolving(path, {type_kind::lww_register}, seen.kind,
+                                  how.who.empty() ? options_.name : how.who);
+    settles.argument =
+        mark_of_hidden(history_.objects().find({&key, 1}, seen.type)->as<bounded_store>());
+    return changes_.apply_reserved(std::move(settles));
 }
 
 // Removes the other types under the name, and writes the chosen one again. So it survives if somebody else

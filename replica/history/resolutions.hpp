@@ -30,6 +30,7 @@ private:
     [[nodiscard]] result<void> find_content(const object& here, type_id type,
                                             std::vector<std::string>& path,
                                             std::vector<piece>& out) const;
+    [[nodiscard]] result<void> resolve_creations(const conflict& seen, const resolution& how);
     [[nodiscard]] result<void> resolve_clash(const conflict& seen, const resolution& how);
 
     const replica_options& options_;

@@ -80,12 +80,18 @@ void acks::tick() {
     for (auto& [id, s] : sessions_) {
         if (s.open && (everybody || step_.now >= s.acks.next_request)) send(s);
     }
+    if (step_.now < next_question_ || !asks_beyond_peers()) return;
+    next_question_ = step_.now.after_ms(limits::ack_at_once_ms / 2);
+    for (auto& [id, s] : sessions_) {
+        if (s.open) sessions_.send(s, relay_message{{ids_.id()}, {}});
+    }
 }
 
 instant acks::due() const {
     instant out = is_relaying() ? std::min(next_acks_, forgets_at_) : next_acks_;
     bool waiting = durability_.waits_for_others();
     bool relaying = relays();
+    if (asks_beyond_peers()) out = std::min(out, next_question_);
     for (const auto& [id, s] : sessions_) {
         if (!s.open) continue;
         if (waiting) out = std::min(out, s.acks.next_request);
@@ -96,14 +102,28 @@ instant acks::due() const {
 
 // ---- members without a link
 
+bool acks::asks_beyond_peers() const {
+    if (membership_.has_list() || options_.is_device() || !durability_.waits_for_others())
+        return false;
+    const auto linked = static_cast<std::size_t>(
+        std::ranges::count_if(sessions_, [](const auto& e) { return e.second.open; }));
+    return linked > 0 && durability_.of_members().members() > linked + 1;
+}
+
 // On a complete mesh whose links all work, no acknowledgement has to be relayed.
 bool acks::relays() const {
+    if (!membership_.has_list()) {
+        return std::ranges::any_of(
+            sessions_, [this](const auto& e) { return step_.now < e.second.acks.asks_until; });
+    }
     return (!membership_.complete_mesh() || !interests_.ways().not_linked_with_all.empty()) &&
            membership_.listed().find(options_.name) != nullptr;
 }
 
 // A member that is linked with all others gets their Acks directly.
 bool acks::needs_relay(const session& asker, replica_id whose) const {
+    if (!membership_.has_list())
+        return whose == asker.their_id && step_.now < asker.acks.asks_until;
     return whose != asker.their_id || !membership_.complete_mesh() ||
            interests_.ways().not_linked_with_all.contains(asker.name);
 }
@@ -125,10 +145,12 @@ void acks::on_relay(session& s, const relay_message& incoming) {
         if (one.origin == ids_.id() && one.counter <= history_.applied().at(ids_.id()))
             lags_.hear_of_unlinked(s.id, one);
     }
-    // An origin that waits says so in its Acks. With this question it only measures lag.
-    if (membership_.complete_mesh() && std::ranges::count(incoming.awaited, s.their_id) > 0)
+    // With a list, an origin that waits says so in its Acks. With this question it only measures lag.
+    if (membership_.complete_mesh() && std::ranges::count(incoming.awaited, s.their_id) > 0) {
+        s.acks.asks_until = step_.now.after_ms(limits::ack_at_once_ms);
         return answer_origin(s);
-    if (membership_.listed().find(options_.name) == nullptr) return;
+    }
+    if (membership_.has_list() && membership_.listed().find(options_.name) == nullptr) return;
     std::vector<replica_id> whose;
     std::ranges::copy_if(incoming.awaited, std::back_inserter(whose),
                          [&](replica_id id) { return is_on_way(s, id); });

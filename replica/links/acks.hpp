@@ -20,7 +20,8 @@ namespace weft {
 //
 // Members without a link, such as two leaves of a star, acknowledge through relays. A member that waits for
 // others tells its neighbours. They pass the question on, and pass back which members have the change on
-// their disks. All of that is forgotten when nobody waits.
+// their disks. All of that is forgotten when nobody waits. Without a list of members nobody knows the
+// links. Then a member asks explicitly, and its question goes only to the peers of its peers.
 class acks {
 public:
     acks(const replica_options& options, const step_context& step, const own_ids& ids,
@@ -48,6 +49,7 @@ public:
 private:
     void ack_at_once(session& s);
     void await(session& s, const std::vector<replica_id>& whose);
+    [[nodiscard]] bool asks_beyond_peers() const;
     [[nodiscard]] bool relays() const;
     [[nodiscard]] bool is_on_way(const session& s, replica_id origin) const;
     [[nodiscard]] bool needs_relay(const session& asker, replica_id whose) const;
@@ -65,6 +67,7 @@ private:
     lags& lags_;
 
     instant next_acks_ = instant::never();
+    instant next_question_; // see asks_beyond_peers
     // Replica id -> member without a link to this one -> the newest operation that it has on its disk.
     std::map<replica_id, std::map<std::string, std::uint64_t>> confirmed_;
     instant forgets_at_; // these confirmations

@@ -341,6 +341,7 @@ void handshake::give_way(session& s, const hello_message& hello, session& stays)
         stays.peer = s.peer;
         sessions_.note_durable(stays);
         p.session = stays.id;
+        membership_.mark(stale::count);
         membership_.note_news(); // areas count the member by its name from now on
     }
     teardown_.drop(s.id, {errc::closed, "a second link with " + hello.name + " is not needed"},
@@ -468,6 +469,7 @@ void handshake::leave_out(session& s) {
     }
     if (dialed->configured) durability_.of_members().remove_member(dialed->counted_as);
     *dialed = {};
+    membership_.mark(stale::count);
     membership_.note_news();
 }
 

@@ -12,6 +12,7 @@ membership::membership(const replica_options& options, step_context& step, const
 
 void membership::read_list() {
     catalogue_ = read_catalogue(history_.objects());
+    has_list_ = catalogue_.exists;
     ++news_;
     stale_.fill(true);
     std::size_t only_dial = 0;
@@ -38,8 +39,9 @@ void membership::read_list() {
 }
 
 void membership::take_list(const std::set<std::string>& holders, const std::set<std::string>& gone,
-                           bool complete_mesh, bool knows) {
+                           bool complete_mesh, bool knows, bool has_list) {
     catalogue_ = {};
+    has_list_ = has_list;
     for (const std::string& name : holders) catalogue_.members.emplace_back().what.name = name;
     for (const std::string& name : gone) catalogue_.removals.push_back({name, {}, {}});
     complete_mesh_ = complete_mesh;

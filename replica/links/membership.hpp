@@ -36,8 +36,10 @@ public:
     void read_list();
     // An area has no list of its own: its members are its holders. `knows` is what knows_members says.
     void take_list(const std::set<std::string>& holders, const std::set<std::string>& gone,
-                   bool complete_mesh, bool knows);
+                   bool complete_mesh, bool knows, bool has_list);
     [[nodiscard]] const catalogue& listed() const { return catalogue_; }
+    // Whether the cluster has a list. Unlike `listed().exists`, this also holds in an area.
+    [[nodiscard]] bool has_list() const { return has_list_; }
     // All listed members, for plans.
     [[nodiscard]] std::vector<member> planned_members() const;
     // Whether the plan links every two members.
@@ -91,6 +93,7 @@ private:
     const initial_sync& initial_sync_;
 
     catalogue catalogue_;
+    bool has_list_ = false;
     bool complete_mesh_ = true;
     bool begins_list_ = false;
     bool knows_holders_ = true;

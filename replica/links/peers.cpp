@@ -1,6 +1,7 @@
 #include "replica/links/peers.hpp"
 
 #include "base/limits.hpp"
+#include "replica/history/member_ids.hpp"
 
 #include <algorithm>
 #include <array>
@@ -324,31 +325,34 @@ result<peer_id> peers::find(std::string_view name_url_or_id) const {
                                      "'; known: " + (known.empty() ? "none" : known));
 }
 
-// A peer that is or was linked has told its id. That id holds unless another id names it as its predecessor.
-// For other members it is the last id of their chain of predecessors. An empty directory begins a second
-// chain under the same name, and then it is not known here which chain is the live one.
+// A linked peer has told its id. Once the link has ended, that id holds until the history knows better.
 result<replica_id> peers::replica_of(std::string_view member) const {
     if (member == options_.name)
         return fail(errc::invalid_argument, "'" + options_.name + "' is this member itself");
-    std::set<replica_id> ids;
-    std::set<replica_id> followed;
-    for (const auto& [id, known] : history_.origins()) {
-        followed.insert(known.who.predecessor);
-        if (known.who.member == member) ids.insert(id);
-    }
-    if (membership_.listed().is_gone(member)) ids.clear();
+    auto is_outdated = [&](replica_id id) {
+        return announced_id(history_, member) ||
+               std::ranges::any_of(history_.origins(),
+                                   [id](const auto& e) { return e.second.who.predecessor == id; });
+    };
     std::set<std::string> names;
     for (const peer_entry& p : *this) {
         if (p.id == replica_id{}) continue;
         names.insert(p.name);
-        if (p.name == member && (p.session || !followed.contains(p.id))) return p.id;
+        if (p.name == member && (p.session || !is_outdated(p.id))) return p.id;
     }
-    std::erase_if(ids, [&](replica_id id) { return followed.contains(id); });
+    std::set<replica_id> ids = newest_ids(history_, member);
+    if (membership_.listed().is_gone(member)) ids.clear();
     if (ids.size() == 1) return *ids.begin();
     std::string all;
     auto list = [&all](const std::string& one) { all += (all.empty() ? "" : ", ") + one; };
     if (ids.empty()) {
         for (const std::string& name : other_members()) names.insert(name);
+        if (names.contains(std::string(member)) && !membership_.listed().is_gone(member)) {
+            return fail(errc::not_found,
+                        "member '" + std::string(member) +
+                            "' is not linked with this one, and its replica id has not arrived "
+                            "yet: try again, or give the id that its own status shows");
+        }
         for (const std::string& name : names) list(name);
         return fail(errc::not_found,
                     "no other member '" + std::string(member) +

@@ -1,6 +1,8 @@
 #include "replica/links/rights_claims.hpp"
 
 #include "base/plain_text.hpp"
+#include "base/reserved_key.hpp"
+#include "replica/history/member_ids.hpp"
 
 namespace weft {
 
@@ -134,6 +136,9 @@ result<void> rights_claims::check_gone(std::span<const std::string> gone) const 
 // Finds out which ids the claim is for, and has all links tell of it.
 result<void> rights_claims::announce_claim() {
     if (auto good = check_gone(claim_->gone); !good) return good;
+    if (!membership_.has_list() && !has_written()) {
+        if (auto written = write_id(); !written) return written;
+    }
     claim_->ids.insert(ids_.rights().earlier().ids.begin(), ids_.rights().earlier().ids.end());
     for (const auto& [id, known] : history_.origins()) {
         const std::string& member = known.who.member;
@@ -239,6 +244,23 @@ std::string rights_claims::claim_waits_for() {
                 return "changes of replica id " + to_string(old) + " that '" + s.name + "' has";
         }
     }
+    return membership_.has_list() ? std::string() : unknown_claimer();
+}
+
+// Claimers must know of each other. A change of an unknown id may be that of an earlier claimer.
+std::string rights_claims::unknown_claimer() const {
+    const version_vector own = history_.known_of(options_.name);
+    for (const session* s : sessions_.with_detours()) {
+        if (!s->open) continue;
+        for (const auto& e : s->their_applied.entries()) {
+            if (!history_.origins().contains(e.replica))
+                return "changes of replica id " + to_string(e.replica) + " that '" + s->name +
+                       "' has";
+        }
+        if (std::ranges::none_of(own.entries(),
+                                 [s](const auto& e) { return s->their_durable.at(e.replica) > 0; }))
+            return "'" + s->name + "' to have a change of this member on its disk";
+    }
     return {};
 }
 
@@ -282,34 +304,51 @@ bool rights_claims::drop_ids_that_never_wrote() {
            }) > 0;
 }
 
-// A claim waits for all members, and members become known only through their changes. So a member that was
-// sent rights and never wrote writes a change that adds 0. Otherwise its rights would look like those of a
-// lost id.
-void rights_claims::answer_sent_rights() {
-    if (durability_.disk_full() || !history_.take_rights_came() || options_.read_only) return;
-    bool known =
-        std::any_of(history_.origins().begin(), history_.origins().end(),
-                    [this](const auto& e) { return e.second.who.member == options_.name; });
-    if (known) return;
-    std::string key;
-    bounded_spec spec;
-    for_each_bounded(history_.objects(),
-                     [&](std::string_view name, const bounded_store::instance& one) {
-                         if (!key.empty() || one.rights_of(ids_.rights().spendable()) == 0) return;
-                         key = name;
-                         spec = one.spec;
-                     });
-    if (key.empty()) return;
-    (void)changes_.make(step_.wall_ms, [&] {
-        std::string_view name = key;
-        operation op;
-        op.path = {&name, 1};
-        op.type = {type_kind::bounded_counter};
-        op.what = action::increment;
-        op.extra = std::make_unique<operation_extra>();
-        op.extra->spec = spec;
-        return changes_.apply(std::move(op));
+// ---- the own id
+
+// Two live members with one name would answer each other for ever, so a process announces an id once.
+void rights_claims::announce_id() {
+    if (options_.read_only || options_.is_device() || durability_.disk_full() ||
+        announced_ == ids_.id())
+        return;
+    if (was_sent_rights() || is_misnamed()) (void)write_id();
+}
+
+result<void> rights_claims::write_id() {
+    announced_ = ids_.id();
+    step_.again();
+    return changes_.make(step_.wall_ms, [this] {
+        return changes_.write_reserved(member_ids_key, announcement_of(options_.name));
     });
+}
+
+// The rights of a member that never wrote would look like those of a lost id.
+bool rights_claims::was_sent_rights() {
+    if (!history_.take_rights_came() || has_written()) return false;
+    bool out = false;
+    for_each_bounded(history_.objects(), [&](std::string_view, const bounded_store::instance& one) {
+        out = out || one.rights_of(ids_.rights().spendable()) > 0;
+    });
+    return out;
+}
+
+// Whether a member without a link would send this member's rights to a wrong id, or to none. Without a list,
+// a member that never wrote stays silent: once it has written, each claim waits for it.
+bool rights_claims::is_misnamed() {
+    // A directory that was put back from a copy must hear its peers before it writes.
+    if (initial_sync_.awaits() ||
+        std::ranges::none_of(sessions_, [](const auto& e) { return e.second.caught_up; }))
+        return false;
+    const std::tuple now(ids_.id(), history_.origins().size(), membership_.has_list());
+    if (std::exchange(judged_, now) != now) {
+        const std::set<replica_id> ids = newest_ids(history_, options_.name);
+        is_unknown_ = (membership_.has_list() || has_written()) &&
+                      (ids.size() != 1 || !ids_.rights().spends(*ids.begin()));
+    }
+    if (!is_unknown_) return false;
+    if (!has_counters_ && history_.take_counters_came())
+        for_each_bounded(history_.objects(), [this](auto&&...) { has_counters_ = true; });
+    return has_counters_ && !membership_.knows_removal();
 }
 
 } // namespace weft

@@ -19,6 +19,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace weft {
@@ -31,7 +32,8 @@ namespace weft {
 // read that Hello and sent its Interest. By then each member has said whose rights it spends, and which
 // changes of the claimed ids it has. A member without a link does all that over a detour.
 // Of two concurrent claims at most one succeeds: each would need the other member's Interest from before that
-// member began its own claim.
+// member began its own claim. Without a list of members, a later claim knows of this member only by its
+// changes. So the claim also waits until all who have answered have one of them on their disks.
 //
 // A member that others are linked with is not gone. Only the common area can find that out, so the caller
 // provides the check. It runs when the claim begins, to refuse early, and again once all have answered.
@@ -53,8 +55,8 @@ public:
     [[nodiscard]] bool in_progress() const { return claim_.has_value(); }
     // The ids whose rights are being claimed.
     [[nodiscard]] std::vector<replica_id> claimed_ids() const;
-    // Makes this replica known to all members once it was sent rights.
-    void answer_sent_rights();
+    // Writes this replica's id into the history, if others need it for a claim or a transfer.
+    void announce_id();
     void tick();
     [[nodiscard]] instant due() const {
         return claim_ ? std::min(claim_->deadline, claim_->relinked_at) : instant::never();
@@ -91,6 +93,11 @@ private:
     [[nodiscard]] std::string claim_waits_for();
     [[nodiscard]] result<void> check_spent() const;
     [[nodiscard]] bool drop_ids_that_never_wrote();
+    [[nodiscard]] std::string unknown_claimer() const;
+    [[nodiscard]] bool has_written() const { return !history_.known_of(options_.name).empty(); }
+    [[nodiscard]] bool was_sent_rights();
+    [[nodiscard]] bool is_misnamed();
+    [[nodiscard]] result<void> write_id();
 
     const replica_options& options_;
     step_context& step_;
@@ -108,6 +115,12 @@ private:
 
     std::optional<rights_claim> claim_;
     std::uint64_t checks_ = 0;
+
+    replica_id announced_{}; // by this process
+    bool has_counters_ = false;
+    // What `is_misnamed` has seen last: the own id, the number of ids, and whether there is a list.
+    std::tuple<replica_id, std::size_t, bool> judged_;
+    bool is_unknown_ = false; // the history does not tell others this replica's id
 };
 
 } // namespace weft

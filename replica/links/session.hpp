@@ -188,6 +188,7 @@ struct session_acks {
     std::vector<replica_id> awaits;
     // What the peer was told that other members have of these ids.
     std::map<std::pair<replica_id, std::string>, std::uint64_t> confirmed;
+    instant asks_until; // without a list: the peer wants to hear of this replica's other peers
     std::vector<replica_id> relayed; // ids that others await, as the peer was told
     instant next_relay;              // when the peer is told of these again
 };

@@ -13,6 +13,7 @@ class driver;
 struct kept_rules {
     stored_rules set;
     std::uint64_t restored_ms = 0; // as in rule_keeper::hear
+    former_options former = {};
 
     bool operator==(const kept_rules&) const = default;
 };

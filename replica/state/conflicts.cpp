@@ -1,6 +1,7 @@
 #include "replica/state/conflicts.hpp"
 
 #include "base/check.hpp"
+#include "replica/state/hidden_counters.hpp"
 #include "replica/state/object_path.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/types/devices.hpp"
@@ -171,7 +172,19 @@ std::optional<open_conflict> conflict_index::conflict_at(const keyspace& state, 
     if (const auto* writes = there->writes()) return conflict_at(path, type, *writes);
     if (const auto* rows = std::get_if<counter_store>(&there->data()))
         return conflict_at(path, type, *rows);
-    return std::nullopt;
+    const auto* created = std::get_if<bounded_store>(&there->data());
+    if (created == nullptr || !hides_unsettled(state, path.front(), *created)) return std::nullopt;
+    open_conflict out;
+    out.what = {conflict_kind::write_write, owned_path(path), type, {}};
+    for (const bounded_store::instance& one : created->instances()) {
+        const auto own =
+            std::ranges::find(one.rows, one.spec.creator, &bounded_store::row::replica);
+        out.what.siblings.push_back(
+            written_by({one.spec.creator, own == one.rows.end() ? 0 : own->last_op}));
+        out.what.siblings.back().content = value(one.read());
+    }
+    out.made.strategy = "manual";
+    return out;
 }
 
 open_conflict conflict_index::shown(const keyspace& state, open_conflict one) {
@@ -309,6 +322,8 @@ reading conflict_index::read(const keyspace& state, const place& where) const {
         }
     } else if (const auto* rows = std::get_if<counter_store>(&there->data())) {
         out.values.emplace_back(rows->read());
+    } else if (const auto* created = std::get_if<bounded_store>(&there->data())) {
+        out.values.emplace_back(created->chosen()->read());
     }
     return out;
 }
@@ -324,10 +339,11 @@ void conflict_index::note(touched&& at, std::optional<open_conflict> now, const 
     // written again.
     if (!resolved && (unchanged || (!was && !now))) return;
     // A bound that stays crossed was decided when it was crossed. Further writes by the same replicas decide
-    // nothing.
+    // nothing. The same holds for bounded counters that were created at once.
     bool stays_crossed = was && now && !resolved &&
-                         known->second.what.kind == conflict_kind::bound &&
-                         now->what.kind == conflict_kind::bound;
+                         (at.where.type.kind == type_kind::bounded_counter ||
+                          (known->second.what.kind == conflict_kind::bound &&
+                           now->what.kind == conflict_kind::bound));
     if (out.records && (resolved || (was && known->second.waits() && !now))) {
         const conflict* known_as = was ? &known->second.what : nullptr;
         reading left = read(state, at.where);
@@ -445,6 +461,8 @@ void conflict_index::walk(const map_store& parent, std::vector<std::string_view>
             walk(*map, path, visit);
         } else if (std::holds_alternative<counter_store>(child.value.data())) {
             if (rules_.may_bound(path, child.key.type())) visit(child.key.type());
+        } else if (const auto* created = std::get_if<bounded_store>(&child.value.data())) {
+            if (created->instances().size() > 1) visit(child.key.type());
         }
         path.pop_back();
     }

@@ -231,7 +231,9 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
             apply_here(child, here, op, std::move(argument), seen, stamp,
                        undo == nullptr ? nullptr : &undo->steps.back());
         }
-        where.object = before || (writes && is_contested(child)) || op.what == action::resolve;
+        where.object = before || (writes && is_contested(child)) || op.what == action::resolve ||
+                       (op.type.kind == type_kind::bounded_counter &&
+                        child.as<bounded_store>().instances().size() > 1);
     } else {
         last_map_ = {&child.as<map_store>(), here};
         apply_at(child.as<map_store>(), here, depth + 1, op, std::move(argument), seen, stamp, undo,

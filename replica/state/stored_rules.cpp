@@ -5,6 +5,7 @@
 
 #include <charconv>
 #include <memory>
+#include <set>
 
 namespace weft {
 namespace {
@@ -41,13 +42,14 @@ stored_rules to_stored(const rules& all) {
 stored_rules stored_rules_in(const keyspace& state, std::size_t* rivals) {
     stored_rules out;
     const register_store<value>* holder = nullptr;
-    std::size_t others = 0;
+    std::set<std::uint64_t> versions;
     for_each_rule_set(state, [&](const stored_rules& one, const register_store<value>& writes) {
-        others = one.revision == out.revision ? others + 1 : 0;
+        versions.insert(one.version);
         out = one;
         holder = &writes;
     });
-    if (rivals != nullptr) *rivals = others;
+    versions.erase(out.version);
+    if (rivals != nullptr) *rivals = versions.size();
     if (holder == nullptr) return out;
     const byte_view content = latest(*holder)->payload.content.as_binary().value_or(byte_view());
     out.content.assign(content.begin(), content.end());

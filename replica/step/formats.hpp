@@ -44,6 +44,8 @@ public:
     [[nodiscard]] std::vector<member_format> stated_in_hello() const;
     // Grows with each new statement. It tells whether a peer has been told all of them.
     [[nodiscard]] std::uint64_t revision() const { return revision_; }
+    // Grows whenever `counted` may have changed.
+    [[nodiscard]] std::uint64_t news() const { return revision_ + names_.size(); }
 
 private:
     struct knowledge {

@@ -111,8 +111,8 @@ struct replica_options {
     // is this large. After that, a member that lacks it fetches the state.
     std::uint64_t log_bytes_max = limits::log_bytes_max;
     std::uint64_t log_segment_bytes = limits::segment_bytes_target;
-    // The rules that settle concurrent writes. They must be the same on every replica, and replicas compare
-    // them. If the cluster has stored rules, those hold, and these only supply functions.
+    // The rules that settle concurrent writes. A member stores them in the cluster: see `rules_revision`. If
+    // the cluster has other rules, those hold, and these only supply functions.
     rules conflict_rules = {};
     // Segments of the audit trail are dropped beyond this age or this size. The least values are
     // limits::audit_age_ms_min and limits::audit_bytes_min.
@@ -213,7 +213,8 @@ struct replica_options {
     std::vector<std::string> advertise_also = {};
     // Above 0, a member stores `conflict_rules` in the cluster under this revision, unless the cluster has
     // this revision or a higher one. All members and devices then read by them. A device or a read-only
-    // member ignores this.
+    // member ignores this. With 0, weft chooses the revision: it stores the rules if the cluster has none, or
+    // if the cluster has those that this directory was given before.
     std::uint64_t rules_revision = 0;
     // Functions that stored rules may name, beside those in `conflict_rules`.
     std::vector<strategy> resolvers = {};

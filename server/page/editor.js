@@ -26,7 +26,8 @@ async function readAgain(as = "") {
 async function hasConflict() {
     const asked = new URLSearchParams({prefix: object.key, limit: 100});
     const {conflicts} = await read(`/v1/conflicts?${asked}`);
-    return conflicts.some(one => one.key === object.key && !["bound", "type_clash"].includes(one.kind));
+    return conflicts.some(one => one.key === object.key && one.type !== "bounded_counter"
+        && !["bound", "type_clash"].includes(one.kind));
 }
 
 function sendToConflicts() {

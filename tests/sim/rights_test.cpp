@@ -267,10 +267,103 @@ BOOST_AUTO_TEST_CASE(rights_go_by_name_also_to_a_member_without_a_link) {
     b.replace_directory(std::make_unique<sim_directory>(fresh_facts(4), "b"));
     s.start(b);
     s.run_ms(1'000);
-    BOOST_REQUIRE(b->counter("visits").increment());
     s.expect_equal();
-    BOOST_CHECK(a->id_of("b").error().code == errc::invalid_argument); // two began as `b`
-    BOOST_REQUIRE((hub->id_of("b") == b->id()));
+    BOOST_TEST(a->id_of("b").value() == b->id());
+    BOOST_TEST(hub->id_of("b").value() == b->id());
+}
+
+BOOST_AUTO_TEST_CASE(rights_reach_a_relayed_member_that_never_wrote_or_has_a_new_disk) {
+    sellers_around_a_hub s;
+    auto& [hub, a, b] = s.all;
+    s.run_ms(1'000);
+    BOOST_REQUIRE(hub->set_topology({.kind = plan_kind::star, .hub = "hub"}));
+    s.run_ms(60'000);
+    BOOST_REQUIRE(a->area("shop").bounded_counter("seats").create_at_least(0, 10));
+    for (std::uint64_t disk = 1; disk <= 3; ++disk) {
+        BOOST_TEST_INFO_SCOPE("disk " << disk);
+        s.run_ms(60'000);
+        BOOST_REQUIRE(a->area("shop").bounded_counter("seats").transfer("b", 1));
+        s.run_ms(5'000);
+        BOOST_TEST(b->area("shop").bounded_counter("seats").decrement().has_value());
+        s.run_ms(5'000);
+        b.kill(true);
+        b.replace_directory(std::make_unique<sim_directory>(fresh_facts(40 + disk), "b"));
+        s.start(b);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_claimer_that_never_wrote_is_known_to_the_next_one) {
+    sellers_around_a_hub s;
+    auto& [hub, a, b] = s.all;
+    host& gone = s.open_seller("gone", {"hub"});
+    s.create_seats(gone);
+    s.expect_equal();
+    BOOST_REQUIRE(gone.stop());
+    s.run_ms(10'000);
+    BOOST_REQUIRE(b.stop());
+    BOOST_REQUIRE(s.claim(a, {"gone"}));
+    a.kill(true);
+    hub.kill(true);
+    s.start(hub);
+    s.start(b);
+    const auto second = s.claim(b, {"gone"});
+    BOOST_REQUIRE(!second);
+    BOOST_TEST(second.error().detail.find("'a'") != std::string::npos, second.error().detail);
+    BOOST_TEST(s.rights(b) == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(counters_that_were_created_at_once_wait_for_a_person) {
+    sellers_around_a_hub s;
+    auto& [hub, a, b] = s.all;
+    s.run_ms(1'000);
+    s.isolate(a);
+    for (host* one : {&a, &b}) {
+        BOOST_REQUIRE((*one)->bounded_counter("seats").create_at_least(0, one == &a ? 10 : 7));
+        BOOST_REQUIRE((*one)->bounded_counter("empty").create_at_least(0, 0));
+    }
+    host& shown = a->id() < b->id() ? a : b;
+    host& hidden = &shown == &a ? b : a;
+    s.heal();
+    s.expect_equal();
+    const std::vector<open_conflict> all = hub->conflicts().value();
+    BOOST_REQUIRE(all.size() == 1U);
+    const conflict& seen = all.front().what;
+    BOOST_TEST(seen.path.front() == "seats");
+    BOOST_TEST(seen.siblings.at(0).member == shown.name());
+    BOOST_TEST(seen.siblings.at(1).content->as_int().value() == (&hidden == &a ? 10 : 7));
+    BOOST_TEST(!hub->resolve(seen, {.take = seen.siblings.at(1).at}).has_value());
+    BOOST_TEST(!hub->resolve(seen, {.content = value(17)}).has_value());
+    BOOST_REQUIRE(hub->resolve(seen, {.take = seen.siblings.at(0).at, .who = "Ada"}));
+    BOOST_TEST(s.sell(shown, 2) == 2);
+    s.expect_equal();
+    BOOST_REQUIRE(hidden.stop());
+    s.start(hidden);
+    for (host* one : {&hub, &a, &b}) BOOST_TEST((*one)->status()->conflicts_waiting == 0U);
+}
+
+BOOST_AUTO_TEST_CASE(a_sale_from_a_hidden_counter_opens_its_conflict_again) {
+    sellers_around_a_hub s;
+    auto& [hub, a, b] = s.all;
+    s.run_ms(1'000);
+    host& shown = a->id() < b->id() ? a : b;
+    host& hidden = &shown == &a ? b : a;
+    s.isolate(shown);
+    for (host* one : {&a, &b}) s.create_seats(*one);
+    s.run_ms(1'000);
+    s.heal();
+    s.cut("hub", hidden.name());
+    s.wait_until([&] { return hub->status()->conflicts_waiting == 1; });
+    const conflict seen = hub->conflicts().value().front().what;
+    BOOST_REQUIRE(hub->resolve(seen, {.take = seen.siblings.front().at}));
+    BOOST_TEST(hub->status()->conflicts_waiting == 0U);
+    BOOST_TEST(s.sell(hidden, 3) == 3);
+    s.heal();
+    s.expect_equal();
+    BOOST_REQUIRE(shown.stop());
+    s.start(shown);
+    for (host* one : {&hub, &a, &b})
+        BOOST_TEST(
+            (*one)->conflicts().value().at(0).what.siblings.at(1).content->as_int().value() == 7);
 }
 
 BOOST_AUTO_TEST_CASE(a_claim_takes_nothing_from_who_was_sent_rights_and_never_wrote) {

@@ -64,6 +64,10 @@ struct contested_office : archiving_office {
         must_be(one.stop());
         start(one);
     }
+    void restart(host& one, rules given) {
+        one.options().conflict_rules = std::move(given);
+        restart(one);
+    }
 
     host& shop;
 };
@@ -201,6 +205,84 @@ BOOST_AUTO_TEST_CASE(of_two_sets_with_one_revision_one_holds_and_health_warns) {
     must_be(set_rules(*s.shop, for_all("min")));
     s.run_ms(5'000);
     BOOST_TEST(rule_checks_at(s.hub) + rule_checks_at(s.shop) == "");
+}
+
+BOOST_AUTO_TEST_CASE(a_concurrent_set_with_a_lower_revision_is_reported_too) {
+    contested_office s;
+    s.cut("hub", "shop");
+    for (const char* how : {"max", "min"}) must_be(set_rules(*s.hub, for_all(how)));
+    must_be(set_rules(*s.shop, for_all("sum")));
+    s.heal();
+    s.run_ms(30'000);
+    BOOST_TEST(limit_at(s.shop) == 5);
+    for (host* one : {&s.hub, &s.shop})
+        BOOST_TEST(rule_checks_at(*one).starts_with("2 sets of rules"));
+}
+
+BOOST_AUTO_TEST_CASE(a_rollout_and_a_rollback_of_options_take_effect_once) {
+    contested_office s;
+    host& tab = s.device("tab");
+    auto expect = [&](int limit, std::uint64_t revision) {
+        s.run_ms(60'000);
+        for (host* one : {&s.hub, &s.shop, &tab}) {
+            BOOST_TEST_INFO_SCOPE(one->name() << " at revision " << revision);
+            BOOST_TEST(limit_at(*one, "site") == limit);
+            BOOST_TEST(must_be((*one)->status()).rules_revision == revision);
+        }
+        BOOST_TEST(rule_checks_at(s.hub) + rule_checks_at(s.shop) == "");
+    };
+    s.cut("hub", "shop");
+    for (host* one : {&s.hub, &s.shop}) s.restart(*one, for_all("min"));
+    s.heal();
+    expect(5, 1);
+    s.restart(s.shop, for_all("sum"));
+    BOOST_TEST(limit_at(s.shop) == 85);
+    expect(85, 2);
+    s.restart(s.hub, for_all("min")); // an old program
+    s.restart(s.shop, {});            // a tool
+    expect(85, 2);
+    BOOST_TEST(reported(s.hub, "rules.overridden", "revision 2"));
+    s.restart(s.shop, for_all("min"));
+    expect(5, 3);
+    s.restart(s.shop, for_all("sum")); // it ends before it has stored them
+    s.restart(s.shop, for_all("average"));
+    s.restart(s.shop, for_all("max"));
+    expect(80, 4);
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_was_away_brings_back_no_rules) {
+    contested_office s;
+    for (host* one : {&s.hub, &s.shop}) s.restart(*one, for_all("min"));
+    s.run_ms(60'000);
+    s.isolate(s.shop);
+    s.restart(s.shop, for_all("sum"));
+    for (const char* how : {"sum", "min"}) must_be(set_rules(*s.hub, for_all(how)));
+    s.run_ms(60'000);
+    s.heal();
+    s.run_ms(60'000);
+    s.restart(s.shop);
+    s.run_ms(60'000);
+    for (host* one : {&s.hub, &s.shop}) BOOST_TEST(limit_at(*one) == 5);
+    BOOST_TEST(must_be(s.hub->status()).rules_revision == 3U);
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_that_cannot_store_its_rules_reads_as_its_members_do) {
+    contested_office s;
+    host& reader = s.add("reader", {});
+    reader.options().join = {"sim:hub"};
+    reader.options().read_only = true;
+    story::start(reader);
+    for (host* one : {&reader, &s.device("tab")}) {
+        BOOST_TEST_INFO_SCOPE(one->name());
+        s.restart(*one, for_all("min"));
+        s.run_ms(30'000);
+        BOOST_TEST(limit_at(*one, "site") == 80);
+        BOOST_TEST(reported(*one, "rules.overridden", "the members have no conflict rules"));
+        s.isolate(*one);
+        s.restart(*one);
+        BOOST_TEST(limit_at(*one, "site") == 80);
+        s.heal();
+    }
 }
 
 BOOST_AUTO_TEST_CASE(a_member_without_the_function_overwrites_no_conflict) {

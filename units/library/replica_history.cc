@@ -1,6 +1,7 @@
 #include "replica/history/acknowledgement.cpp"
 #include "replica/history/arbiter.cpp"
 #include "replica/history/history_losses.cpp"
+#include "replica/history/member_ids.cpp"
 #include "replica/history/merge_losses.cpp"
 #include "replica/history/removed_documents.cpp"
 #include "replica/history/durability.cpp"

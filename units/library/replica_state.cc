@@ -19,6 +19,7 @@
 #include "replica/state/field_index.cpp"
 #include "replica/state/field_value.cpp"
 #include "replica/state/fork_notes.cpp"
+#include "replica/state/hidden_counters.cpp"
 #include "replica/state/index_cursor.cpp"
 #include "replica/state/index_entries.cpp"
 #include "replica/state/keyspace.cpp"

@@ -18,4 +18,5 @@
 #include "tests/sim/trail_test.cpp"
 #include "tests/sim/false_forks_test.cpp"
 #include "tests/sim/undo_conflicts_test.cpp"
+#include "tests/sim/counted_members_test.cpp"
 #include "tests/sim/unheard_members_test.cpp"
