@@ -25,7 +25,7 @@ def finish(task: Task) -> None:
 
 
 def work(place: Path) -> None:
-    with weft.open(place / "r2d2", name="r2d2", peer=f"unix:{place}/office.sock") as r:
+    with weft.open(place / "r2d2", name="r2d2", join=f"unix:{place}/office.sock") as r:
         r.wait_until_synced(timeout=None)
         tasks = r.collection(Task, "task:")
         changes = r.watch("task:")  # before the read, so that no task is missed

@@ -61,7 +61,6 @@ inline weft::replica_options member_options(const std::string& name, const std::
     options.advertise = scheme + name;
     if (name != "depot") options.join = {scheme + "depot"};
     options.conflict_rules = conflict_rules();
-    options.rules_revision = 1; // raise it whenever the rules change
     return options;
 }
 

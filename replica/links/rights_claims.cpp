@@ -345,10 +345,12 @@ bool rights_claims::is_misnamed() {
         is_unknown_ = (membership_.has_list() || has_written()) &&
                       (ids.size() != 1 || !ids_.rights().spends(*ids.begin()));
     }
-    if (!is_unknown_) return false;
+    if (!is_unknown_ || options_.stands_in || membership_.knows_removal()) return false;
+    // A removal names the ids that have written. Any other id would enter the list again.
+    if (membership_.listed().exists && membership_.is_listed() && has_written()) return true;
     if (!has_counters_ && history_.take_counters_came())
         for_each_bounded(history_.objects(), [this](auto&&...) { has_counters_ = true; });
-    return has_counters_ && !membership_.knows_removal();
+    return has_counters_;
 }
 
 } // namespace weft

@@ -1,4 +1,4 @@
-// Clusters without a list of members: who counts for a majority.
+// Who counts for a majority, mostly in clusters without a list of members.
 #include "tests/sim/member_story.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -122,6 +122,19 @@ BOOST_AUTO_TEST_CASE(a_new_list_has_the_members_that_are_off) {
     expect_majority(office, true);
     const cluster_status now = office->cluster().value();
     BOOST_TEST(now.members.at(1).url == "sim:shop1");
+}
+
+BOOST_AUTO_TEST_CASE(a_removal_holds_for_a_member_that_has_not_written_on_its_new_disk) {
+    join_all({"a", "b", "c"});
+    host& c = at("c");
+    c.kill(true);
+    c.replace_directory(std::make_unique<sim_directory>(fresh_facts(7), "c"));
+    start(c);
+    run_ms(30'000);
+    must(at("a")->remove_member("c"));
+    run_ms(60'000);
+    BOOST_TEST(at("a")->cluster()->members.size() == 2U);
+    BOOST_TEST(reported(c, "member.removed"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()
