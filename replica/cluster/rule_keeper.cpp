@@ -26,7 +26,7 @@ rule_keeper::rule_keeper(const replica_options& options, step_context& step, his
 
 void rule_keeper::start(rules given, former_options former) {
     former_ = former;
-    const bool counts = !given.empty();
+    const bool counts = !given.empty() || former.version == given.version();
     give(std::move(given), counts);
 }
 

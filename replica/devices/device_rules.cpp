@@ -4,7 +4,6 @@
 #include "replica/core.hpp"
 #include "replica/state/device_list.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace weft {
@@ -20,16 +19,6 @@ void device_rules::hear(core& common, const hello_message& hello, const std::str
             "the device settles conflicts by other rules than this member: both may read the same "
             "siblings differently");
     }
-    if (own_.revision > 0) return; // stored rules do not see the region of a device
-    const std::span<const rule> all = common.conflicts().rules().all();
-    const auto favouring =
-        std::ranges::find_if(all, [&](const rule& one) { return one.prefers(hello.region); });
-    if (hello.region.empty() || favouring == all.end()) return;
-    common.basics.step.report_rate_limited(
-        severity::warning, "rules.device_region", hello.name,
-        "the device states the region '" + hello.region + "', so rule '" + to_string(*favouring) +
-            "' gives its writes the priority of that region. If that is not meant, start it "
-            "without a region, or list members by name in the rule");
 }
 
 void device_rules::follow(core& common, bool rereads) {

@@ -78,7 +78,8 @@ void arbiter::decide_anew(log_index run, std::uint64_t at_ms) {
 void arbiter::adopt(const keyspace& state, log_index run, std::uint64_t at_ms) {
     WEFT_CHECK(touched_.empty() && decided_.records);
     const read_gate::change meanwhile(readers_);
-    if (options_.conflict_rules.version() != conflicts_.rules().version()) {
+    const bool are_new = options_.conflict_rules.version() != conflicts_.rules().version();
+    if (are_new) {
         adopted_at_ = run;
         step_.store_identity_before_runs(); // a replay must know which rules decided them
     }
@@ -86,7 +87,7 @@ void arbiter::adopt(const keyspace& state, log_index run, std::uint64_t at_ms) {
     std::vector<std::string> keys =
         conflicts_.adopt(state, options_.conflict_rules, at_ms, decided_);
     follow_rules();
-    unmatched_.sample(state);
+    if (are_new) unmatched_.sample(state);
     end_decisions(before, run, hlc::at_ms(at_ms));
     if (keys.empty()) return;
     subscribers_.following().note_all();

@@ -438,8 +438,8 @@ class Configuration(Case):
         self.assertIn("cannot be read: it is a directory", outcome.err)
 
     def test_who_has_other_rules_is_named(self):
-        a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "max"'))
-        b = Node(self, "b", "--config", self.config('[[rule]]\nresolve = "min"'), "--peer", a.url)
+        a = Node(self, "a", "--read-only", "--config", self.config('[[rule]]\nresolve = "max"'))
+        b = Node(self, "b", "--read-only", "--config", self.config('[[rule]]\nresolve = "min"'), "--peer", a.url)
         eventually("linked", lambda: (b.peer("a") or {}).get("state") == "active")
         self.assertTrue(b.peer("a")["other_rules"])
         self.assertIn("a settles conflicts by other rules", b.do("status"))
@@ -455,10 +455,15 @@ class Configuration(Case):
     def test_a_sender_of_bundles_with_other_rules_is_named(self):
         a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "max"'))
         b = Node(self, "b")
-        a.do("set", "limit", "5")
-        a.do("bundle", self.place / "a.bundle")
-        b.do("apply", self.place / "a.bundle")
+        a.do("set", "limit", "5", "--area", "shop")
+        a.do("bundle", self.place / "shop.bundle", "--area", "shop")
+        b.do("apply", self.place / "shop.bundle", "--area", "shop")
         self.assertIn("rules: 'a' has other conflict rules", b.do("status"))
+        a.do("set", "limit", "5")
+        eventually("the rules are stored", lambda: a.status()["rules_revision"] == 1)
+        a.do("bundle", self.place / "common.bundle")
+        b.do("apply", self.place / "common.bundle")
+        eventually("they have come", lambda: b.status()["rules_version"] == a.status()["rules_version"])
 
     def test_each_restore_names_the_rules_of_its_backup(self):
         a, backups = Node(self, "a"), self.place / "backups"
@@ -466,7 +471,7 @@ class Configuration(Case):
         a.do("backup", backups, "--name", "plain")
         a.stop()
         a.start("--config", self.config('[[rule]]\nkey = "limit"\nresolve = "min"'))
-        a.do("set", "other", "1")
+        a.do("set", "other", "1", "--area", "shop")  # alone and with an empty common area, it stores no rules
         a.do("backup", backups, "--name", "ruled")
 
         def restore(*words):
@@ -478,8 +483,9 @@ class Configuration(Case):
             self.assertEqual(json.loads(restore("--json", *words))["rules"], ["limit: min"], words)
         self.assertNotIn("rules", restore("--at", "plain"))
         self.assertIn("made under conflict rules", restore().splitlines()[-1], "a runbook shows that line")
-        vector = ",".join(f"{id}:{n}" for id, n in a.status()["version_vector"].items())
-        self.assertIn("made under conflict rules", restore("--at", "{" + vector + "}"))
+        vector = ",".join(f"{id}:{n}" for id, n in json.loads(
+            a.do("status", "--json", "--area", "shop"))["version_vector"].items())
+        self.assertIn("made under conflict rules", restore("--area", "shop", "--at", "{" + vector + "}"))
 
         a.stop()
         a.start()
@@ -493,6 +499,7 @@ class Configuration(Case):
         archive = self.place / "archive"
         a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "min"'))
         a.do("set", "limit", "5")
+        eventually("the rules are stored", lambda: a.status()["rules_revision"] == 1)
         change = a.ops({"op": "set", "key": "limit", "value": 6})[1]["change"]
         a.stop()
         a.start("--archive", archive)
@@ -502,7 +509,7 @@ class Configuration(Case):
         self.assertEqual((b.stop(), a.stop()), (DONE, DONE))
         for words in [(), ("--before", change)]:
             outcome = run("restore", archive, "--dir", self.place / "copy", "--dry-run", *words)
-            self.assertIn("made under conflict rules", outcome.out, outcome.err)
+            self.assertIn("revision 1 of the stored conflict rules", outcome.out, outcome.err)
 
 
 class UnderRules(Pair):
@@ -541,24 +548,26 @@ class Stored(Pair):
     def setUp(self):
         super().setUp()
         self.apart(lambda a: a.do("set", "limit", "5"), lambda b: b.do("set", "limit", "80"))
+        eventually("the rules of the options are stored",
+                   lambda: self.a.status()["rules_revision"] == self.b.status()["rules_revision"] == 1)
 
     def file(self, text):
         (self.place / "rules.toml").write_bytes(text.encode())
         return self.place / "rules.toml"
 
     def test_rules_are_tried_set_and_restored(self):
-        self.assertIn("4 rules of this node's own", self.a.do("rules"))
+        self.assertIn("revision 1, stored in the cluster: 4 rules", self.a.do("rules"))
         rules = self.file("\ufeff" + self.MIN.replace("\n", "\r\n"))
         self.assertRegex(self.a.do("rules set", rules, "--dry-run"), r"1 value would read.*\n.*\n- +limit +80 +5\n")
         self.assertEqual(self.a.value("limit"), 80)
-        self.assertIn("revision 1, stored in the cluster: 1 rule\n  limit: min", self.a.do("rules set", rules))
+        self.assertIn("revision 2, stored in the cluster: 1 rule\n  limit: min", self.a.do("rules set", rules))
         self.assertEqual(self.a.value("limit"), 5)
         eventually("oslo follows", lambda: self.b.value("limit") == 5)
         self.assertTrue(json.loads(self.b.do("rules", "--json"))["overrides"])
 
         self.a.do("backup", self.place / "backups")
         restored = run("restore", self.place / "backups", "--dir", self.place / "copy", "--name", "copy")
-        self.assertIn("revision 1 of the stored conflict rules", restored.out)
+        self.assertIn("revision 2 of the stored conflict rules", restored.out)
         self.assertEqual(Node(self, "copy").value("limit"), 5)
 
     def test_a_bad_file_is_refused_whole_with_its_line(self):
@@ -568,14 +577,14 @@ class Stored(Pair):
             outcome = self.a.weft("rules set", self.file(self.MIN + text))
             self.assertNotEqual(outcome.returncode, DONE)
             self.assertIn(f"rules.toml:{why}", outcome.err)
-        self.assertEqual(self.a.status()["rules_revision"], 0)
+        self.assertEqual(self.a.status()["rules_revision"], 1)
 
     def test_the_settings_of_the_route_give_the_same_rules_again(self):
         self.a.do("rules set", self.file(RULES.replace('region = "eu"', "") + "max = 5.0\n" +
                                          '[[rule]]\nresolve = "custom(own) > max"\ncheck = "even"'))
         _, before = self.a.http("GET", "/v1/rules")
         _, after = self.a.http("POST", "/v1/rules", json.dumps(before["settings"]))
-        self.assertEqual((after["revision"], after["version"]), (2, before["version"]))
+        self.assertEqual((after["revision"], after["version"]), (3, before["version"]))
         self.assertIn("to 5.0", " ".join(after["rules"]))
         for body in ["", "{}", "[1]", '[{"reslove": "min"}]', '[{"min": "1"}]', '[{"type": "set"}]']:
             self.assertEqual(self.a.http("POST", "/v1/rules", body)[0], 400, body)
@@ -653,7 +662,7 @@ class Stored(Pair):
         c.start("--rejoin")
         eventually("it is back", lambda: "rejoin.done" in c.events())
         self.converged(self.a, c)
-        self.assertEqual([(one.value("limit"), one.status()["rules_revision"]) for one in (self.a, c)], [(5, 1)] * 2)
+        self.assertEqual([(one.value("limit"), one.status()["rules_revision"]) for one in (self.a, c)], [(5, 2)] * 2)
 
     def test_the_kept_rules_are_encrypted_and_may_be_damaged(self):
         key = self.place / "dir.key"

@@ -45,6 +45,7 @@ class OwnUrl(Case):
                      listen=f"unix:{self.place}/{name}.sock")
             self.counts_as_three(a, b, own)
             a.stop()
+            b.do("member remove", name)
 
     def test_over_tcp_in_any_spelling(self):
         b = Node(self, "b")

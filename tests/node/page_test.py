@@ -821,10 +821,10 @@ class Settle(Page):
         self.reads("#figures", "Conflicts\n1", "for you to settle; 3 decided by rules")
         a.do("conflicts resolve", "visits", "--take", "1")
         self.reads("#figures", "Conflicts\nnone waits", "3 decided by rules")
-        self.reads("#rules", "1 rule in force: this node's own")
-        a.do("rules set", config)
         self.reads("#rules", "revision 1, stored in the cluster")
-        self.browser.click("#rules summary", "1 rule in force: revision 1, stored in the cluster")
+        a.do("rules set", config)
+        self.reads("#rules", "revision 2, stored in the cluster")
+        self.browser.click("#rules summary", "1 rule in force: revision 2, stored in the cluster")
         self.reads("#rules", "limit:*: min")
         self.clean()
 

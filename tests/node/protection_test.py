@@ -10,7 +10,7 @@ import shutil
 import subprocess
 
 import s3_service
-from program import DATA, DONE, Case, Node, UnixConnection, eventually, main, needs, run
+from program import DATA, DONE, Case, Node, UnixConnection, eventually, main, run
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/health.md"
 ALERTS = re.findall(r"^\| `([^`]*weft_(?:backup|archive|rpo)_[^`]*)` \|", MANUAL.read_text(), re.MULTILINE)
@@ -65,7 +65,8 @@ class Alerts(Bucket):
         return {re.search(r"weft_\w+", alert).group() for alert in ALERTS if has_count(alert, 1)}
 
     def test_each_one_fires_also_after_a_restart(self):
-        needs("promtool")
+        if shutil.which("promtool") is None:
+            self.skipTest("no promtool here: './dev setup metrics' installs it, as CI does")
         a = self.archiving("[backup]\nevery_s = 1\nverify_every_days = 1\n[dr]\nrpo_s = 4\n")
         a.do("set", "k", "1")
         eventually("a verification", lambda: a.status()["backups"]["verified"])

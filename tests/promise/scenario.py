@@ -374,7 +374,7 @@ def stored_rules():
     office.command("rules set rules.toml --dry-run", "get limit:speed")
     office.command("rules set rules.toml", output=False)
     branch.meet(office, "")
-    wait_until("the branch has the rules", lambda: branch.r.rules()["revision"] == 1)
+    wait_until("the branch has the rules", lambda: branch.r.rules()["revision"] == office.r.rules()["revision"])
     branch.command("get limit:speed", "rules set nothing.toml")
     show("an unknown strategy", office.r.set_rules, [{"key": "k", "resolve": "dice"}])
     office.command("compact", output=False)

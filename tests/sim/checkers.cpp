@@ -260,17 +260,21 @@ problems check_decisions(const host& one, std::span<const audit_entry> trail) {
         [](core& c) { return std::pair(c.conflicts().all(), c.conflicts().rules().version()); });
     std::set<std::array<std::uint64_t, 2>> known;
     // A bound is decided when it is crossed, and when writes of somebody else come to stand beside others.
+    // So are bounded counters that were created at once.
+    auto is_decided_once = [](conflict_kind kind, type_id type) {
+        return kind == conflict_kind::bound || type.kind == type_kind::bounded_counter;
+    };
     std::map<std::vector<std::string>, std::set<replica_id>> crossed;
     for (const audit_entry& entry : trail) {
         known.insert(entry.id);
-        if (entry.kind != conflict_kind::bound) continue;
+        if (!is_decided_once(entry.kind, entry.type)) continue;
         if (entry.outcome == audit_outcome::settled) crossed.erase(entry.path);
         if (entry.outcome != audit_outcome::waits) continue;
         for (const auto& s : entry.siblings) crossed[entry.path].insert(s.at.replica);
     }
     auto knows_all_of = [&](const conflict& what) {
         auto by = crossed.find(what.path);
-        if (what.kind != conflict_kind::bound || by == crossed.end()) return false;
+        if (!is_decided_once(what.kind, what.type) || by == crossed.end()) return false;
         return what.siblings.size() == 1 ||
                std::all_of(what.siblings.begin(), what.siblings.end(),
                            [&](const sibling& s) { return by->second.contains(s.at.replica); });

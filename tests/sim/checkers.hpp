@@ -70,6 +70,7 @@ struct promise {
     ack_level level;
     bool void_now = false;         // the disks that it stood on were taken away
     std::size_t losses_before = 0; // of disks in that world, when the change was made
+    std::size_t members = 1;       // that a majority must count at least
 };
 
 // Every acknowledged change is everywhere, and is what it was. All hosts are up and quiet.

@@ -73,8 +73,10 @@ BOOST_AUTO_TEST_CASE(a_shop_counts_the_shops_behind_its_office) {
     open_star(3);
     host& shop = at("shop1");
     for (const char* area : all_areas) {
+        must(write(shop, area, ack_level::replicated(4)));
         run_ms(5'000);
-        BOOST_TEST(write(shop, area, ack_level::replicated(4), 200).has_value(), area);
+        // Unasked, the other shops would acknowledge only after limits::ack_delay_ms.
+        BOOST_TEST(write(shop, area, ack_level::replicated(4), 100).has_value(), area);
     }
     must(at("shop2").stop());
     expect_majority(shop, true);
@@ -133,7 +135,7 @@ BOOST_AUTO_TEST_CASE(a_removal_holds_for_a_member_that_has_not_written_on_its_ne
     run_ms(30'000);
     must(at("a")->remove_member("c"));
     run_ms(60'000);
-    BOOST_TEST(at("a")->cluster()->members.size() == 2U);
+    BOOST_TEST(linked(at("a")) == "b");
     BOOST_TEST(reported(c, "member.removed"));
 }
 

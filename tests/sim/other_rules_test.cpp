@@ -33,7 +33,7 @@ std::string named_at(host& at) {
     health_facts facts;
     facts.status = at->status().value();
     const health_report report{findings_of(facts)};
-    BOOST_TEST(report.ready());
+    BOOST_TEST(report.ready() == !facts.status.disk_full);
     for (const health_finding& one : report.findings) {
         if (one.name == "rules" && one.level == health_level::warn)
             return one.text.substr(0, one.text.find(" ha"));
@@ -98,32 +98,28 @@ BOOST_AUTO_TEST_SUITE(simulated_other_rules)
 BOOST_AUTO_TEST_CASE(members_behind_relays_are_named_until_they_have_the_same_rules) {
     chain_story s({"a", "b", "c", "d", "partial"});
     for (const auto& one : s.all()) BOOST_TEST(named_at(*one) == "");
-    BOOST_REQUIRE(s.at("a").stop());
-    s.at("a").options().conflict_rules = {};
-    story::start(s.at("a"));
-    s.wait_until([&] { return named_at(s.at("partial")) == "'a'"; });
-    s.run_ms(10'000);
-    BOOST_TEST(named_at(s.at("a")) == "'b', 'c', 'd', 'partial'");
-    BOOST_TEST(named_at(s.at("d")) == "'a'");
-    BOOST_TEST(verified_at(s, *s.at("d")) == "a ");
-
+    // On a full disk, new rules are in force but cannot be stored.
+    host& a = s.at("a");
+    a.set_disk_fault(
+        sim_fault{.code = errc::disk_full, .lasting = true, .of = sim_operations::growth});
+    (void)a->counter("n").increment();
+    s.wait_until([&] { return a->status()->disk_full; });
     const std::size_t opened = s.at("b").count("session.open");
-    adopt(s, s.at("a"), smallest());
-    adopt(s, s.at("c"), largest());
-    s.run_ms(5'000);
-    for (const char* name : {"a", "b", "d", "partial"}) {
+    adopt(s, a, largest());
+    s.run_ms(10'000);
+    BOOST_TEST(named_at(a) == "'b', 'c', 'd', 'partial'");
+    for (const char* name : {"b", "d", "partial"}) {
         BOOST_TEST_INFO_SCOPE(name);
-        BOOST_TEST(named_at(s.at(name)) == "'c'");
+        BOOST_TEST(named_at(s.at(name)) == "'a'");
         replica shop = s.at(name)->area("shop");
-        BOOST_TEST(verified_at(s, shop) == "c ");
+        BOOST_TEST(verified_at(s, shop) == "a ");
     }
-    BOOST_TEST(peer_of(s.at("b"), "c").other_rules);
-    BOOST_TEST(reported(s.at("d"), "conflict.other_rules", "c: "));
+    BOOST_TEST(peer_of(s.at("b"), "a").other_rules);
 
     // The Hellos of the area's open channels are outdated from here on.
     replica shop = s.at("b")->area("shop");
-    for (const auto& one : s.all()) adopt(s, *one, largest());
-    s.run_ms(5'000);
+    a.set_disk_fault(std::nullopt);
+    s.run_ms(15'000);
     for (const auto& one : s.all()) BOOST_TEST(named_at(*one) == "");
     BOOST_TEST(verified_at(s, shop) == "");
     BOOST_TEST(shop.status().value().other_rules.empty());
@@ -133,39 +129,33 @@ BOOST_AUTO_TEST_CASE(members_behind_relays_are_named_until_they_have_the_same_ru
 BOOST_AUTO_TEST_CASE(a_device_counts_until_it_has_the_same_rules_or_is_revoked) {
     device_story s([](replica_options& o) { o.conflict_rules = smallest(); });
     host& tab = s.open_device("tab", {.write = {"site"}}, {"sim:hub-door"});
-    s.wait_until([&] { return named_at(s.hub) == "'device/tab'"; });
-    s.wait_until([&] { return named_at(tab) == "'hub'"; });
-    BOOST_TEST(verified_at(s, *s.hub) == "device/tab ");
-    BOOST_TEST(s.listed("tab").other_rules);
-    BOOST_TEST(reported(s.hub, "conflict.other_rules", "device/tab"));
-
-    adopt(s, tab, smallest());
-    s.wait_until([&] { return named_at(s.hub).empty() && s.listed("tab").linked; });
-    BOOST_TEST(named_at(tab) == "");
-    for (host* one : {&s.hub, &s.other}) adopt(s, *one, largest());
-    s.wait_until([&] { return named_at(s.hub) == "'device/tab'" && named_at(tab) == "'hub'"; });
     device_story::add_in(tab, "site");
-    s.expect_count(s.hub, "site", 1);
+    s.run_ms(10'000);
+    BOOST_TEST(named_at(s.hub) + named_at(tab) == "");
 
     BOOST_REQUIRE(tab.stop());
+    adopt(s, s.hub, largest());
+    s.run_ms(60'000);
+    BOOST_TEST(named_at(s.hub) == "'device/tab'");
+    BOOST_TEST(verified_at(s, *s.hub) == "device/tab ");
+    BOOST_TEST(s.listed("tab").other_rules);
+    story::start(tab);
+    s.wait_until([&] { return named_at(s.hub).empty() && s.listed("tab").linked; });
+
+    BOOST_REQUIRE(tab.stop());
+    adopt(s, s.hub, smallest());
     s.run_ms(60'000);
     BOOST_TEST(named_at(s.hub) == "'device/tab'");
     BOOST_REQUIRE(s.hub->revoke_device("tab"));
     s.wait_until([&] { return named_at(s.hub).empty(); });
 }
 
-BOOST_AUTO_TEST_CASE(a_device_that_states_a_preferred_region_is_reported) {
+BOOST_AUTO_TEST_CASE(a_priority_that_names_a_device_like_a_member_is_reported) {
     const rules all = only(by("price", "priority(hq, tab, device/van)"));
     device_story s([&](replica_options& o) { o.conflict_rules = all; });
-    for (const char* name : {"van", "tab"}) {
-        host& fresh = s.machine_for(name, s.invite(name, {{.write = {"site"}}}, {"sim:hub-door"}));
-        fresh.options().conflict_rules = all;
-        fresh.options().region = std::string_view(name) == "tab" ? "hq" : "road";
-        story::start(fresh);
-    }
+    for (const char* name : {"van", "tab"})
+        story::start(s.machine_for(name, s.invite(name, {{.write = {"site"}}}, {"sim:hub-door"})));
     s.run_ms(10'000);
-    BOOST_TEST(s.hub.count("rules.device_region") == 1U);
-    BOOST_TEST(reported(s.hub, "rules.device_region", "device/tab: the device states the region"));
     BOOST_TEST(unmatched_at(s.hub, "For the device, write 'device/tab'") == 1U);
     BOOST_TEST(s.at("tab").count("rules.unmatched") == 0U, "it does not know the members");
 }

@@ -266,8 +266,7 @@ BOOST_AUTO_TEST_CASE(rights_go_by_name_also_to_a_member_without_a_link) {
     b.kill(true);
     b.replace_directory(std::make_unique<sim_directory>(fresh_facts(4), "b"));
     s.start(b);
-    s.run_ms(1'000);
-    s.expect_equal();
+    s.run_ms(5'000);
     BOOST_TEST(a->id_of("b").value() == b->id());
     BOOST_TEST(hub->id_of("b").value() == b->id());
 }

@@ -43,6 +43,8 @@ std::optional<commit> workload::resolve(replica& at) {
     std::uint64_t way = random_.below(4);
     if (!is_register(seen.type.kind) && seen.kind == conflict_kind::bound) {
         how.content = random_.between(0, 20);
+    } else if (seen.kind == conflict_kind::write_write && !is_register(seen.type.kind)) {
+        how.take = siblings.front().at;
     } else if (way < 2 || seen.kind == conflict_kind::type_clash) {
         how.take = siblings[static_cast<std::size_t>(random_.below(siblings.size()))].at;
     } else if (way == 2) {

@@ -6,6 +6,7 @@
 #include "replica/areas/driver_ties.hpp"
 #include "replica/core.hpp"
 #include "replica/runtime/driver.hpp"
+#include "replica/types/devices.hpp"
 #include "tests/sim/cache_budgets.hpp"
 #include "transport/registry.hpp"
 
@@ -235,6 +236,22 @@ void world::write() {
     write_at(*index, level, timeout_ms, std::move(made));
 }
 
+namespace {
+
+// Its given peers, or without a list all whose changes it has, if those are more.
+std::size_t members_known_to(host& one) {
+    std::set<std::string> writers{one.options().name};
+    one->engine().with_core([&](core& c) {
+        if (c.links.membership.has_list()) return;
+        for (const auto& [id, known] : c.data.history.origins()) {
+            if (!is_device_name(known.who.member)) writers.insert(known.who.member);
+        }
+    });
+    return std::max(writers.size(), 1 + one.options().peers.size());
+}
+
+} // namespace
+
 void world::write_at(std::size_t index, ack_level level, std::int64_t timeout_ms,
                      std::optional<commit> made) {
     if (!made || made->end() == made->id().counter) return;
@@ -243,8 +260,14 @@ void world::write_at(std::size_t index, ack_level level, std::int64_t timeout_ms
     wait->host = index;
     wait->life = machines_[index].life;
     waits_.push_back(wait);
-    promise fresh{at(index).name(), made->id(), made->end(), made->stamp(), level, false,
-                  losses_.size()};
+    promise fresh{at(index).name(),
+                  made->id(),
+                  made->end(),
+                  made->stamp(),
+                  level,
+                  false,
+                  losses_.size(),
+                  members_known_to(at(index))};
     made->when(level, timeout_ms, [this, wait, fresh](result<void> outcome) {
         if (wait->answered) problem("an acknowledgement came twice");
         note(fresh.host + ": change " + to_string(fresh.first) + ": " +
@@ -262,22 +285,19 @@ void world::write_at(std::size_t index, ack_level level, std::int64_t timeout_ms
 // As many disks hold it as was said; that of one that is down, or whose disk failed, may.
 void world::check_members(const promise& given) {
     if (cloned_ || given.losses_before != losses_.size()) return;
-    const host& one = cluster_.at(given.host);
-    std::size_t members = 1 + one.options().peers.size();
-    std::size_t needed = given.level.what == ack_level::kind::majority     ? members / 2 + 1
-                         : given.level.what == ack_level::kind::replicated ? given.level.members
-                                                                           : 1;
-    std::size_t without = 0;
-    for (const std::string& peer : one.options().peers) {
-        const host& other = cluster_.at(url_rest(peer));
-        bool has = !other.up() || other.failed() ||
-                   other.durable().at(given.first.replica) >= given.end - 1;
-        without += has ? 0 : 1;
-    }
-    if (members - without >= needed) return;
+    const std::size_t needed = given.level.what == ack_level::kind::majority ? given.members / 2 + 1
+                               : given.level.what == ack_level::kind::replicated
+                                   ? given.level.members
+                                   : 1;
+    const auto holders =
+        static_cast<std::size_t>(std::ranges::count_if(cluster_.all(), [&](const auto& one) {
+            return !one->up() || one->failed() ||
+                   one->durable().at(given.first.replica) >= given.end - 1;
+        }));
+    if (holders >= needed) return;
     problem("change " + to_string(given.first) + ", which " + given.host +
-            " acknowledged as durable at " + std::to_string(needed) + " members, is not at " +
-            std::to_string(without) + " of its " + std::to_string(members - 1) + " peers");
+            " acknowledged as durable at " + std::to_string(needed) + " members, is only at " +
+            std::to_string(holders));
 }
 
 // Once a virtual second everyone who lives takes a write, whatever has become of the others.

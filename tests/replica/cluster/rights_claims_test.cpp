@@ -20,6 +20,11 @@ struct claiming_engine : engine {
                                      [](const result<void>&) {});
         happens(woken{});
     }
+    void peer_confirms() {
+        ack_message has_it;
+        has_it.applied = has_it.durable = {{decisions.id(), 1}};
+        happens(received{wire, has_it, 100});
+    }
     [[nodiscard]] bool answered(std::optional<errc> failure = {}) const {
         auto all = effects<answer>();
         if (all.size() != 1) return false;
@@ -43,6 +48,8 @@ BOOST_AUTO_TEST_CASE(a_claim_takes_effect_once_every_member_has_read_it_on_a_new
     a.happens(received{wire, hello_of("b", replica_id{20}), 100});
     BOOST_TEST(!a.spends_earlier());
     a.happens(received{wire, interest_message{}, 100});
+    BOOST_TEST(!a.spends_earlier(), "without a list, 'b' must first have a change of the claimer");
+    a.peer_confirms();
     BOOST_TEST(a.answered());
     BOOST_TEST(a.spends_earlier());
     BOOST_TEST(!a.decisions.links.claims.in_progress());
@@ -54,6 +61,7 @@ BOOST_AUTO_TEST_CASE(a_claim_does_not_take_what_another_member_spends) {
     hello_message hello = hello_of("b", replica_id{20});
     hello.rights = {claiming_engine::earlier};
     a.opens(wire, hello);
+    a.peer_confirms();
     BOOST_TEST(!a.decisions.links.claims.in_progress());
     BOOST_TEST(!a.spends_earlier());
 }

@@ -42,8 +42,8 @@ BOOST_AUTO_TEST_CASE(one_disk_is_one_member_for_acknowledgements) {
     a.happens(received{wire, has_it, 100});
     answer();
     BOOST_TEST(three == 1U);
-    BOOST_TEST(a.decisions.check(ack_level::replicated(3)).has_value());
-    BOOST_TEST(!a.decisions.check(ack_level::replicated(4)).has_value());
+    BOOST_TEST(a.decisions.check(ack_level::replicated(4)).has_value(), "'b1' is a known member");
+    BOOST_TEST(!a.decisions.check(ack_level::replicated(5)).has_value());
     BOOST_TEST(!a.decisions.links.peers.find("").has_value(),
                "no entry is left that nobody stands for");
 }
