@@ -22,7 +22,7 @@ struct claiming_engine : engine {
     }
     void peer_confirms() {
         ack_message has_it;
-        has_it.applied = has_it.durable = {{decisions.id(), 1}};
+        has_it.applied = has_it.durable = {{replica_id{10}, 1}};
         happens(received{wire, has_it, 100});
     }
     [[nodiscard]] bool answered(std::optional<errc> failure = {}) const {
