@@ -103,8 +103,10 @@ inline constexpr std::uint32_t close_ms_max = 5'000;
 
 // Checks whether the states of two replicas are equal (replica/links/checks.hpp).
 inline constexpr std::size_t checks_max = 4; // at the same time; each holds a copy of the state
-// How long one check may take. It may wait as long before it begins.
+// How long one check may take.
 inline constexpr std::uint32_t check_ms_max = 60'000;
+// How long a check of `weft verify` may wait for its turn, here and at the peer.
+inline constexpr std::uint32_t check_queue_ms_max = 600'000;
 inline constexpr std::uint32_t mismatch_check_ms = 10'000; // between checks that heartbeats cause
 // The search for the keys that differ.
 inline constexpr std::size_t digest_ranges_max = 16;    // parts of the keyspace in one message

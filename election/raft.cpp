@@ -109,12 +109,19 @@ void raft::take(const raft_message& received, instant now) {
     if (received.to != mine_.self) return; // it is for an earlier vote file of this member
     if (received.group != mine_.group) {
         // A newer group takes this voter in, also from an older one that was given up.
-        if (received.what != raft_step::append || received.answer ||
-            received.group < std::max(mine_.group, left_group_ + 1))
+        if (received.answer || received.group < std::max(mine_.group, left_group_ + 1)) return;
+        if (received.what == raft_step::append) {
+            auto entry = decode_entry(received.entry);
+            if (!entry || !entry->has(mine_.self)) return;
+            mine_ = {received.group, mine_.self, received.term, {}, {}};
+        } else if ((received.what == raft_step::pre_vote || received.what == raft_step::vote) &&
+                   mine_.term < received.group) {
+            // The leader that added this voter may have died before it reached it. The voter has never
+            // been in a term of that group, so it has forgotten no vote and no entry.
+            mine_ = {received.group, mine_.self, received.group, {}, {}};
+        } else {
             return;
-        auto entry = decode_entry(received.entry);
-        if (!entry || !entry->has(mine_.self)) return;
-        mine_ = {received.group, mine_.self, received.term, {}, {}};
+        }
         committed_ = {};
         held_.clear();
         changed();

@@ -1,6 +1,7 @@
 #include "health/report.hpp"
 
 #include "base/bytes_text.hpp"
+#include "base/name_list.hpp"
 #include "clock/time_text.hpp"
 
 #include <algorithm>
@@ -489,6 +490,14 @@ std::vector<health_finding> findings_of(const health_facts& now) {
         if (peer.state != peer_state::paused) out.push_back(peer_of(peer, status));
     }
     if (auto found = distant_of(status.distant)) out.push_back(*std::move(found));
+    if (!status.behind_partial.empty()) {
+        out.push_back({"relays", health_level::warn, false,
+                       "only ways through partial members lead to " +
+                           first_names(status.behind_partial) +
+                           ", so the areas that those do not hold do not arrive. Repair or add a "
+                           "link between the full members",
+                       static_cast<double>(status.behind_partial.size()), "members"});
+    }
     if (!status.devices.listening.empty() || status.devices.paused)
         out.push_back(devices_of(status.devices));
     if (status.device) out.push_back(waits_of(*status.device));

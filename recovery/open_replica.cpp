@@ -363,8 +363,16 @@ result<std::unique_ptr<audit_log>> open_trail(env& environment, const replica_op
             check_and_date(entry);
         });
     };
+    auto ended = [&](const audit_entry& last) {
+        auto entry = decisions.conflicts().ended_by_rules(decisions.state(), last);
+        if (entry) {
+            entry->run = decisions.data.history.tail().end();
+            sign(*entry);
+        }
+        return entry;
+    };
     if (auto taken = (*trail)->take_replayed_with(replayed, for_each_open,
-                                                  decisions.data.arbiter.decides_anew());
+                                                  decisions.data.arbiter.decides_anew(), ended);
         !taken) {
         environment.events.on({severity::warning, "audit.not_written", to_string(taken.error())});
         decisions.data.arbiter.give_back_audits(std::move(replayed));
@@ -476,6 +484,8 @@ result<std::shared_ptr<driver>> open_engine(replica_home home, replica_options o
     bool may_be_copy = false;
     identity who = identify(environment, options, *known, *facts, (*snapshots)->kept(), *there,
                             place, may_be_copy);
+    if (*known && (*known)->member != options.name && same_directory((*known)->where, *facts))
+        member_formats::uncount(who.formats, (*known)->member); // it was renamed
     // The areas learn of a copy before the identity that is stored next forgets it.
     std::shared_ptr<local_member> opened_member; // only for the common area
     if (options.area.empty()) {

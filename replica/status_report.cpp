@@ -307,6 +307,7 @@ replica_status status_of(const basic_parts& basics, const history_parts& data,
         if (p.metered && !is_refused(p)) out.metered_peers.push_back(p.name);
         out.peers.push_back(status_of(p, data, links, now));
     }
+    out.behind_partial = links.peers.reach.behind_partial();
     if (basics.options.is_common()) out.distant = distant_members(out, basics, links, now);
     return out;
 }

@@ -299,12 +299,6 @@ bool rule::fits_key(std::string_view of_object) const {
     return exact(*this) ? of_object == key : of_object.starts_with(stem(*this));
 }
 
-bool rule::prefers(std::string_view name) const {
-    return how && std::ranges::any_of(how->chain(), [name](const strategy& one) {
-               return std::ranges::count(one.prefers, name) > 0;
-           });
-}
-
 std::string rule::outside(const value& read) const {
     if ((min || max) && !is_number(read))
         return to_string(read) + " is no number, and the rule states a bound";

@@ -51,8 +51,6 @@ struct rule {
     [[nodiscard]] bool bounded() const { return min || max || check; }
     // Whether `key` matches that key of an object.
     [[nodiscard]] bool fits_key(std::string_view of_object) const;
-    // Whether a priority of `how` lists that member or region.
-    [[nodiscard]] bool prefers(std::string_view name) const;
 };
 
 // All rules of a replica. The most specific rule applies to an object: by key (the exact one, then the

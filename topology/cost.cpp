@@ -105,13 +105,37 @@ result<void> check_names(const std::vector<member>& members, const plan_shape& s
     return {};
 }
 
+namespace {
+
+result<void> check_full_joined(const std::vector<member>& members, const link_plan& made) {
+    if (!has_both_kinds(members)) return {};
+    link_graph graph(members, made);
+    for (std::size_t at = 0; at < members.size(); ++at) {
+        if (members[at].partial) graph.end_ways_at(at);
+    }
+    const auto first = std::ranges::find(members, false, &member::partial);
+    link_graph::ways ways;
+    graph.find_ways(static_cast<std::size_t>(first - members.begin()), ways);
+    for (std::size_t at = 0; at < members.size(); ++at) {
+        if (members[at].partial || ways.hops[at] != link_graph::unreached) continue;
+        return fail(errc::invalid_argument,
+                    "only partial members would join the full members '" + first->name + "' and '" +
+                        members[at].name +
+                        "', and those pass on only the areas that they hold. Add a link between "
+                        "full members");
+    }
+    return {};
+}
+
+} // namespace
+
 result<void> check_possible(const std::vector<member>& members, const plan_shape& shape) {
     if (auto known = check_names(members, shape); !known) return known;
     if (auto full = check_hub(members, shape); !full) return full;
     auto made = plan(members, shape, 0);
     if (!made) return fail(made.error());
     std::uint64_t lost = members.empty() ? 0 : cost_of(members, *made).cut_off;
-    if (lost == 0) return {};
+    if (lost == 0) return check_full_joined(members, *made);
     return fail(errc::invalid_argument, std::to_string(lost) + " of " +
                                             std::to_string(members.size()) +
                                             " members would be cut off: no path leads to them");

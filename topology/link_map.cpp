@@ -36,6 +36,7 @@ struct reached_process {
     std::uint8_t lag = 0;
     std::uint32_t edges = 0; // on the way, with this one
     std::uint64_t rules_version = 0;
+    bool is_edge = false;
     bool is_followed = false;
 
     [[nodiscard]] bool is_better_than(const reached_process& other) const {
@@ -120,7 +121,8 @@ map_reach link_map::reach(way_over links) const {
                                       from.hops + 1,
                                       std::max(from.lag, link.lag),
                                       from.edges + (link.is_edge ? 1 : 0),
-                                      link.rules_version};
+                                      link.rules_version,
+                                      link.is_edge};
             const bool leads_on = link.relays && !(avoids_edges && link.is_edge);
             auto known = places.find(link.nonce);
             if (known != places.end()) {
@@ -146,9 +148,10 @@ map_reach link_map::reach(way_over links) const {
     }
     for (const reached_process& one : all) {
         if (one.name == name_) continue;
-        out.members.try_emplace(
-            std::string(one.name),
-            member_way{one.nonce, std::string(one.via), one.hops, one.lag, one.rules_version});
+        out.members.try_emplace(std::string(one.name),
+                                member_way{one.nonce, std::string(one.via), one.hops, one.lag,
+                                           one.rules_version, one.is_edge,
+                                           one.edges > (one.is_edge ? 1U : 0U)});
     }
     return out;
 }

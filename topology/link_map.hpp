@@ -19,6 +19,8 @@ struct member_way {
     std::uint32_t hops = 0;
     std::uint8_t lag = 0;            // the worst one on the way, as in stated_link
     std::uint64_t rules_version = 0; // as in stated_link
+    bool is_edge = false;            // the same
+    bool passes_edge = false;        // a partial or metered member relays on this way
 
     bool operator==(const member_way&) const = default;
 };

@@ -254,7 +254,8 @@ result<void> audit_log::take_replayed(std::vector<audit_entry>& decided,
 }
 
 result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
-                                           const open_entries& for_each_open, bool anew) {
+                                           const open_entries& for_each_open, bool anew,
+                                           const ended_entry& ended) {
     std::uint64_t now_ms = environment_.time.wall_ms();
     std::uint64_t since_ms = kept_since_ms();
     bool some_went = !segments_.empty() && segments_.front().start > 0;
@@ -293,7 +294,9 @@ result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
         // write tells how old it is.
         bool may_have_gone = some_went && newest_write(e) <= oldest.at;
         if (!here && !anew && !too_old(e) && !may_have_gone) missing.push_back(e);
+        if (since != since_.end()) since_.erase(since);
     });
+    if (anew && ended) add_ended(decided, ended);
     known_.clear();
     since_.clear();
     // Entries are in the order of their times, so that times tell what retention removed.
@@ -305,6 +308,18 @@ result<void> audit_log::take_replayed_with(std::vector<audit_entry>& decided,
     auto done = append(decided);
     retain();
     return done;
+}
+
+// `since_` has only conflicts that are not open by now.
+void audit_log::add_ended(std::vector<audit_entry>& decided, const ended_entry& ended) {
+    for (std::optional<std::uint64_t> from = 0; from && !since_.empty();) {
+        const audit_page page = find({.from = *from}).value_or(audit_page());
+        for (const audit_entry& one : page.entries) {
+            if (since_.erase(conflict_of(one)) == 0) continue;
+            if (auto settled = ended(one)) decided.push_back(std::move(*settled));
+        }
+        from = page.next;
+    }
 }
 
 result<void> audit_log::begin_segment() {

@@ -48,9 +48,13 @@ public:
                                              std::span<audit_entry> open, bool anew = false);
     // Calls its argument with the entry of each open conflict.
     using open_entries = std::function<void(const std::function<void(audit_entry&)>&)>;
-    // The same, without all entries of open conflicts in memory at once.
+    // Gets an entry about a conflict that is neither open nor known to be settled. Gives the entry that
+    // settles it, if the new rules have ended it.
+    using ended_entry = std::function<std::optional<audit_entry>(const audit_entry&)>;
+    // The same, without all entries of open conflicts in memory at once. `ended` is used with `anew`.
     [[nodiscard]] result<void> take_replayed_with(std::vector<audit_entry>& decided,
-                                                  const open_entries& for_each_open, bool anew);
+                                                  const open_entries& for_each_open, bool anew,
+                                                  const ended_entry& ended = {});
 
     [[nodiscard]] result<void> append(std::vector<audit_entry>& entries) override;
     void sync_later(std::function<void(result<void>)> done) override;
@@ -72,6 +76,7 @@ private:
     [[nodiscard]] result<void> read_segments();
     [[nodiscard]] result<void> read_segment(std::uint64_t start, bool last);
     void remember(const audit_entry& entry);
+    void add_ended(std::vector<audit_entry>& decided, const ended_entry& ended);
     [[nodiscard]] result<void> begin_segment();
     [[nodiscard]] result<void> append_some(std::span<const audit_entry> entries,
                                            std::size_t& written);

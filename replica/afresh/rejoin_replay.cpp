@@ -326,7 +326,7 @@ result<void> rejoin_replay::apply_reserved(const attempt& at, const operation& o
     const object* there = history_.state().find(op.path, op.type);
     const auto* writes = there == nullptr ? nullptr : there->writes();
     const auto* newest = writes == nullptr ? nullptr : latest(*writes);
-    bool is_write = op.what == action::write;
+    bool is_write = op.what == action::write || op.what == action::resolve;
     if (newest == nullptr ? !is_write
                           : !was_seen(at, op.path.front(), newest->at) &&
                                 newest->payload.at > at.old.change.stamp)

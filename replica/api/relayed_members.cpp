@@ -23,6 +23,18 @@ std::vector<std::string> relayed_among(driver& area, std::vector<std::string> me
     return std::move(out).value_or(std::vector<std::string>());
 }
 
+std::set<std::string> relayed_by_map(driver& area) {
+    std::set<std::string> out;
+    const std::shared_ptr<driver> common = common_driver_of(area);
+    if (!common || common->closed() || holds_an_area_lock(*common)) return out;
+    common->with_core([&](core& c) {
+        for (const auto& [name, is_relayed] : c.links.peers.reach.distant()) {
+            if (is_relayed) out.insert(name);
+        }
+    });
+    return out;
+}
+
 void ask_members(driver& area, std::vector<std::string> members, detour_purpose purpose,
                  std::int64_t timeout_ms, const poll_callers::callback& done) {
     if (members.empty()) return done({});

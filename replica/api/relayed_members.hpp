@@ -2,6 +2,7 @@
 #include "replica/links/poll_callers.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,8 @@ class driver;
 // Those of the members that have no link with this one, and are not known to be out of reach.
 [[nodiscard]] std::vector<std::string> relayed_among(driver& area,
                                                      std::vector<std::string> members);
+// The members that the map of links reaches through others.
+[[nodiscard]] std::set<std::string> relayed_by_map(driver& area);
 
 // Asks these members what they have of that area. `done` is called once: on the loop, or at once if there is
 // nobody to ask, or if the area is closed. Then the outcome is empty.

@@ -352,7 +352,7 @@ public:
     // It covers only this area, and neither devices nor the bytes of attachments.
     // Both sides compare frozen copies, at a version vector that both reach, while writes go on. A copy costs
     // memory for the pages that are overwritten meanwhile.
-    // Waits for all outcomes, at most twice limits::check_ms_max, and as much again for each GiB of state.
+    // Waits for all outcomes, at most limits::check_queue_ms_max, and check_ms_max for each GiB.
     // not_found lists the known peers.
     //
     //   unreachable   no way leads to the peer    timed_out   what it has did not come here, or it is slow

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <set>
 
 namespace weft {
 namespace {
@@ -15,7 +16,8 @@ using verification_callback = std::function<void(result<verification>)>;
 
 struct verify_plan {
     std::vector<digests::compared_peer> all;
-    std::size_t expected = 0; // the first so many are never left out
+    std::size_t expected = 0;           // the first so many are never left out
+    std::set<std::string> reached = {}; // nor are these
 };
 
 // `member` is the name that `how.peer` stands for, if the common area knows one.
@@ -59,6 +61,24 @@ void take_detours(verify_plan& plan, const poll_outcome& asked) {
     }
 }
 
+// A member that runs and cannot be compared may differ. The map of links learns of a death later than the
+// last relay does.
+void note_reached(driver& engine, verify_plan& plan, const std::vector<std::string>& names,
+                  const poll_outcome& asked) {
+    const std::set<std::string> mapped = relayed_by_map(engine);
+    for (const std::string& name : names) {
+        const auto found = asked.answers.find(name);
+        const error* why =
+            found == asked.answers.end() || found->second ? nullptr : &found->second.error();
+        const bool has_answered =
+            found != asked.answers.end() && (why == nullptr || why->code != errc::unreachable);
+        if (why != nullptr &&
+            (why->code == errc::not_held || why->detail.ends_with(no_way_to(name).detail)))
+            continue;
+        if (has_answered || mapped.contains(name)) plan.reached.insert(name);
+    }
+}
+
 // One call's comparisons. Linked peers come in a batch of their own, because a link may close while the
 // detours open. A batch can end on the caller's thread or on the loop, and each fills other places.
 struct verify_run {
@@ -75,7 +95,8 @@ verification sorted_out(verify_run& run) {
     out.other_rules = run.devices;
     for (std::size_t at = 0; at < run.outcomes.size(); ++at) {
         peer_verification& one = run.outcomes[at];
-        if (at < run.plan.expected || one.outcome || one.outcome.error().code == errc::dot_reused) {
+        if (at < run.plan.expected || run.plan.reached.contains(one.peer) || one.outcome ||
+            one.outcome.error().code == errc::dot_reused) {
             out.peers.push_back(std::move(one));
         } else if (one.outcome.error().code != errc::not_held) {
             out.left_out.push_back(std::move(one));
@@ -99,7 +120,7 @@ void compare_batch(driver& engine, const std::shared_ptr<verify_run>& run,
             const session* s = one.over ? c.links.sessions.find(*one.over) : nullptr;
             one.other_rules = s != nullptr && c.links.handshake.rules_of_peers().differs(*s);
         }
-        c.links.digests.verify(batch, engine.now().after_ms(limits::check_ms_max), take);
+        c.links.digests.verify(batch, engine.now().after_ms(limits::check_queue_ms_max), take);
         return {};
     });
     if (!asked && !run->has_failed.exchange(true)) run->done(fail(asked.error()));
@@ -127,8 +148,10 @@ void verify_now(driver& engine, const verify_options& how, const verification_ca
     }
     compare_batch(engine, run, linked, {});
     // The engine's own core keeps the callback.
-    ask_members(engine, relayed_among(engine, std::move(to_ask)), detour_purpose::call,
-                limits::detour_open_ms_max, [&engine, run, unlinked](const poll_outcome& asked) {
+    ask_members(engine, relayed_among(engine, to_ask), detour_purpose::call,
+                limits::detour_open_ms_max,
+                [&engine, run, unlinked, to_ask](const poll_outcome& asked) {
+                    note_reached(engine, run->plan, to_ask, asked);
                     take_detours(run->plan, asked);
                     compare_batch(engine, run, unlinked, asked.lease);
                 });

@@ -17,9 +17,9 @@ struct verify_options {
 // What verify_members has found.
 struct verification {
     // What replica::verify gives: the members that were compared, and those that should have been, because
-    // they are named, linked, configured, or neighbours by the plan, or have a fork.
+    // they are named, reached, configured, or neighbours by the plan.
     std::vector<peer_verification> peers;
-    // The other holders that could not be compared. Each `outcome` says why.
+    // The other holders, which are away or were not asked. Each `outcome` says why.
     std::vector<peer_verification> left_out;
     // Devices are not compared, but their rules are known. Empty if one peer was asked for.
     devices_with_other_rules other_rules = {};

@@ -54,7 +54,9 @@ bool area_set::begin_closing(held_area& area, bool must) {
     // Just after a start, the core has not counted its void changes yet.
     if (hooks_->has_set_aside(*open.engine)) return false;
     if (open.engine->with_core([must](core& c) {
-            return why_in_use(c) != nullptr || (!must && is_costly_to_link(c));
+            return why_in_use(c) != nullptr ||
+                   (!must &&
+                    (is_costly_to_link(c) || (c.links.devices && c.links.devices->has_waiting())));
         }))
         return false;
     area_summary summary = summary_now(*this, area);

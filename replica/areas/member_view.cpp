@@ -12,11 +12,11 @@ namespace {
 
 // The full members as the common area counts them: see neighbours::count_known.
 std::set<std::string> counted_of(const core& c, std::set<std::string> full) {
-    if (c.links.membership.has_list()) return full;
     const stability& counted = c.data.durability.of_members();
     for (const peer_entry& p : c.links.peers) {
         if (p.name.empty() && !counted.has_member(p.url)) full.erase(p.url);
     }
+    if (c.links.membership.has_list()) return full;
     for (std::string& name : c.basics.formats.counted()) {
         if (counted.has_member(name) && !c.links.peers.named(name)) full.insert(std::move(name));
     }

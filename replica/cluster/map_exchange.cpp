@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/limits.hpp"
+#include "topology/relay_ways.hpp"
 
 #include <algorithm>
 
@@ -270,10 +271,34 @@ void map_exchange::report(const map_reach& alive) {
     }
     found.listed.erase(options_.name);
     found.alive.erase(options_.name);
+    if (!options_.is_partial() && wants_records_)
+        found.behind_partial = behind_partial(found.working);
     adopt_stops(found.working);
     if (reach_.follow(std::move(found), step_.now)) membership_.note_news();
     peers_.forget_stops();
     wake_at(reach_.next_away(step_.now));
+}
+
+// Without a list, only a neighbour is known to be partial, and only a member that is no edge to be full.
+std::vector<std::string> map_exchange::behind_partial(const map_reach& working) const {
+    const catalogue& list = membership_.listed();
+    std::vector<std::string> out;
+    for (const auto& [name, way] : working.members) {
+        const listed_member* one = way.passes_edge ? list.find(name) : nullptr;
+        if (way.passes_edge && (one != nullptr ? !one->what.partial : !way.is_edge))
+            out.push_back(name);
+    }
+    if (out.empty()) return out;
+    const auto around = first_relays(
+        options_.name, map_.links(way_over::working_links), [&](std::string_view name) {
+            const listed_member* one = list.find(name);
+            const auto met = peers_.named(std::string(name));
+            const bool is_partial =
+                one != nullptr ? one->what.partial : met && peers_[*met].is_partial;
+            return is_partial ? relay_kind::none : relay_kind::free;
+        });
+    std::erase_if(out, [&](const std::string& name) { return around.contains(name); });
+    return out;
 }
 
 // When those that have seen a member stop are gone themselves, relays say it in their place.

@@ -95,6 +95,7 @@ private:
     [[nodiscard]] const link_record* record_of(const session& s, const neighbour& n) const;
     void forget_and_miss(const map_reach& alive);
     void report(const map_reach& alive);
+    [[nodiscard]] std::vector<std::string> behind_partial(const map_reach& working) const;
     void adopt_stops(const map_reach& working);
     void add_view(const session& s, const neighbour& n, member_reach::findings& to);
     void find_bridges();

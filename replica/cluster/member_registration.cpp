@@ -3,6 +3,7 @@
 #include "base/limits.hpp"
 #include "base/reserved_key.hpp"
 #include "base/shell_word.hpp"
+#include "replica/state/device_list.hpp"
 
 #include <algorithm>
 #include <map>
@@ -83,6 +84,11 @@ instant member_registration::writes_from() const {
     if (since == instant::never()) return since;
     bool may_be_copy = history_.wrote_only_before();
     return since.after_ms(may_be_copy ? alone_ms : 0);
+}
+
+bool member_registration::has_readers() const {
+    return !options_.archive.url.empty() || !options_.backups.url.empty() ||
+           !formats_.counted().empty() || !devices_in(history_.objects(), {.limit = 1}).empty();
 }
 
 // Writes what the list lacks of this replica, and of members that cannot do so yet. True if it did.

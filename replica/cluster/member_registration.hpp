@@ -49,6 +49,8 @@ public:
     [[nodiscard]] result<void> write_catalogue(std::span<const catalogue_write> writes);
     // An error until this replica has reached its cluster: a list of its own would keep it out.
     [[nodiscard]] result<void> check_joined() const;
+    // Whether another member, a device or an archive reads what this replica stores.
+    [[nodiscard]] bool has_readers() const;
 
 private:
     void read_list();

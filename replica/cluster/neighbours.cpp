@@ -135,7 +135,7 @@ void neighbours::follow_plan(std::vector<member> members) {
         dialed = wanted;
     };
     const plan_shape shape = followed_shape(membership_.listed(), formats_);
-    for (bool more = true; more;) {
+    for (bool more = true, is_first = true; more; is_first = false) {
         auto made = plan(members, shape, 0);
         if (!made) {
             constexpr std::int64_t failure_lasts_ms = 5'000;
@@ -156,6 +156,7 @@ void neighbours::follow_plan(std::vector<member> members) {
             bool dials = std::binary_search(made->links().begin(), made->links().end(),
                                             planned_link{options_.name, name});
             if (dials) dialed.insert(name);
+            if (!is_first && !wanted.contains(name)) planned_.stand_ins.insert(name);
             wanted.insert(std::move(name));
         }
         planned_.all = std::move(*made);
@@ -349,6 +350,9 @@ void neighbours::count_members() {
     for (const listed_member& one : membership_.listed().members) {
         if (one.what.name == options_.name) continue;
         names.insert(one.what.name);
+        if (const auto entry = peers_.named(one.what.name);
+            one.what.url.empty() && !(entry && (peers_[*entry].ever_open || peers_[*entry].given)))
+            known.insert(one.what.name);
         auto unnamed = std::find_if(peers_.begin(), peers_.end(), [&](const peer_entry& p) {
             return p.given && p.name.empty() && one.is_at(p.url);
         });
@@ -361,7 +365,7 @@ void neighbours::count_members() {
         p.counted_as = p.configured && !p.listed ? p.url : "";
         if (p.listed || (!p.configured && !gone && (known.contains(p.name) || joins(p))))
             p.counted_as = p.name;
-        if (p.configured) known.erase(p.name);
+        if (p.given) known.erase(p.name);
         if (!p.counted_as.empty()) names.insert(p.counted_as);
         if (!gone) {
             p.plan.calls_until = {};
@@ -378,12 +382,12 @@ void neighbours::count_members() {
 
 // Adds the known members that no given peer stands for. A URL without a name is taken for one of them, or a
 // member that is off at a start would count twice. If that URL has never answered, it can only be one that
-// has not dialed this replica either.
+// has not dialed this replica either. With a list, `known` are the listed members without an address.
 void neighbours::count_known(const std::set<std::string>& known,
                              std::set<std::string>& names) const {
     auto spare = std::ssize(known);
-    auto absent =
-        std::ranges::count_if(known, [this](const auto& name) { return !peers_.named(name); });
+    auto absent = std::ranges::count_if(
+        known, [this](const auto& name) { return !membership_.has_list() && !peers_.named(name); });
     for (const peer_entry& p : peers_) {
         if (!p.configured || !p.name.empty() || spare == 0 || (!p.met && absent <= 0)) continue;
         names.erase(p.url);
@@ -420,6 +424,7 @@ void neighbours::find_links() {
         bool was_wanted = p.plan.should_link;
         bool did_dial = p.dialing.dials;
         p.plan.should_link = p.listed && planned ? planned_.linked.contains(p.name) : p.configured;
+        p.plan.is_stand_in = planned_.stand_ins.contains(p.name);
         p.dialing.dials = p.plan.should_link && (p.plan.dialable || p.given);
         if (p.plan.calls_until != instant{})
             p.dialing.dials = p.plan.dialable && step_.now < p.plan.calls_until;

@@ -113,10 +113,11 @@ private:
     std::map<std::string, detour_lease> voters_without_link_;
 
     struct {
-        std::set<std::string> linked; // members that this replica should be linked with
-        std::set<std::string> dialed; // those of them that it dials at once
-        link_plan all{0, {}};         // the links of all members; empty for a mesh
-        std::string failure;          // why a mesh stands in for the shape
+        std::set<std::string> linked;    // members that this replica should be linked with
+        std::set<std::string> dialed;    // those of them that it dials at once
+        std::set<std::string> stand_ins; // those that are wanted only because others are away
+        link_plan all{0, {}};            // the links of all members; empty for a mesh
+        std::string failure;             // why a mesh stands in for the shape
     } planned_;
     // A member that has just joined may lack an address, so only a failure that lasts is reported.
     instant reports_failure_at_ = instant::never();

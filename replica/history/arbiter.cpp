@@ -107,11 +107,12 @@ void arbiter::examine(const keyspace& state, const operation& op, dot at, hlc st
 
 void arbiter::touch(const keyspace& state, const operation& op, dot at, hlc stamp,
                     contested where) {
-    if (op.what == action::resolve && op.path.front() == settled_counters_key) {
-        touched_.push_back({{owned_path(op.path.last(1)), {type_kind::bounded_counter}},
-                            op.extra->who,
-                            op.extra->settles,
-                            {at, stamp, std::nullopt}});
+    if (op.path.front() == settled_counters_key) {
+        touched_.push_back({{owned_path(op.path.last(1)), {type_kind::bounded_counter}}});
+        if (op.what != action::resolve) return; // a reset has written it again
+        touched_.back().who = op.extra->who;
+        touched_.back().settles = op.extra->settles;
+        touched_.back().given.at = at;
     } else if (op.what == action::resolve) {
         // A resolution on a map settles a clash of types under the map's name, and nothing inside the map.
         bool clash = op.type.kind == type_kind::map;

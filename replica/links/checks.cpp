@@ -19,6 +19,8 @@ namespace {
 constexpr std::int64_t slice_ms = 2;
 constexpr std::size_t slice_entries = 2'000;
 constexpr std::size_t slice_bytes = 256U << 10U; // of runs
+constexpr std::uint64_t busy_pause_ms = 50;      // before a busy peer is asked again
+constexpr unsigned busy_doublings_max = 5;
 
 std::string keys_in(const std::vector<range_digest>& ranges) {
     std::string out;
@@ -123,8 +125,11 @@ state_check& checks::freeze(const view& here, const session& s, std::uint64_t nu
 
 void checks::begin_check(const view& here, const session& s, of_session& its) {
     std::vector<comparison_callback> whose;
-    for (auto& [deadline, callback] : std::exchange(its.waiting, {}))
+    its.turn_by = {};
+    for (auto& [deadline, callback] : std::exchange(its.waiting, {})) {
         whose.push_back(std::move(callback));
+        its.turn_by = std::max(its.turn_by, deadline);
+    }
     its.wanted = false;
     if (auto why = cannot_check(here, s)) {
         for (const auto& callback : whose) answer_caller(here.step, callback, fail(*why));
@@ -134,6 +139,18 @@ void checks::begin_check(const view& here, const session& s, of_session& its) {
     fresh.began = true;
     fresh.whose = std::move(whose);
     send(here, s, check_message{fresh.number, check_begin{fresh.copy.header.vector()}});
+}
+
+// A busy peer keeps no queue: its own checks could fill it, and two members would wait for each other. So the
+// callers go back into the queue here. The pauses differ, so that members do not ask in step.
+void checks::wait_for_turn(const view& here, const session& s) {
+    of_session& its = by_session_.at(s.id);
+    for (comparison_callback& callback : std::exchange(its.running->whose, {}))
+        its.waiting.push_back({its.turn_by, std::move(callback)});
+    const std::uint64_t pause_ms = busy_pause_ms << std::min(its.refusals++, busy_doublings_max);
+    const std::uint64_t spread = static_cast<std::uint64_t>(here.self) / (1 + its.running->number);
+    its.not_before =
+        here.step.now.after_ms(static_cast<std::int64_t>(pause_ms + spread % pause_ms));
 }
 
 void checks::on_check(const view& here, session& s, const check_message& incoming) {
@@ -164,6 +181,7 @@ void checks::on_check(const view& here, session& s, const check_message& incomin
         now->theirs = *digest;
         compare(here, s, *now);
     } else if (const auto* why = std::get_if<error>(&incoming.step)) {
+        if (why->code == errc::over_limit && now->began && !now->point) wait_for_turn(here, s);
         end_check(here, s, {why->code, "there: " + why->detail}, false);
     }
 }
@@ -214,13 +232,13 @@ void checks::tick(const view& here) {
         if (its.running && here.step.now >= its.running->deadline)
             end_check(here, s, {errc::timed_out, overdue(here, *its.running)}, true);
         if (!its.running && (its.wanted || !its.waiting.empty()) &&
-            in_progress() < limits::checks_max)
+            here.step.now >= its.not_before && in_progress() < limits::checks_max)
             begin_check(here, s, its);
         std::erase_if(its.waiting, [&](const auto& waiter) {
             if (here.step.now < waiter.first) return false;
-            answer_caller(
-                here.step, waiter.second,
-                fail(errc::timed_out, "it timed out in the queue while other peers were compared"));
+            answer_caller(here.step, waiter.second,
+                          fail(errc::timed_out,
+                               "it timed out in the queue while other members were compared"));
             return true;
         });
         if (!its.running || !slice || !has_work(*its.running, here.log.end())) continue;
@@ -237,7 +255,7 @@ instant checks::due(instant now, log_index log_end) const {
     instant out = instant::never();
     bool room = in_progress() < limits::checks_max;
     for (const auto& [id, its] : by_session_) {
-        if (!its.running && room) return now; // it can begin: another one has ended
+        if (!its.running && room) out = std::min(out, std::max(now, its.not_before));
         if (its.running) out = std::min(out, its.running->deadline);
         if (its.running && has_work(*its.running, log_end)) out = std::min(out, next_slice_);
         for (const auto& waiter : its.waiting) out = std::min(out, waiter.first);

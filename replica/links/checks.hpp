@@ -73,6 +73,9 @@ private:
         std::unique_ptr<state_check> running;
         // The callers that wait for the next check, each with its deadline.
         std::vector<std::pair<instant, comparison_callback>> waiting;
+        instant turn_by;    // the last deadline of the callers of `running`
+        instant not_before; // the peer was busy
+        unsigned refusals = 0;
         bool wanted = false; // by want_keys: a check is due though nobody waits for it
     };
 
@@ -81,6 +84,7 @@ private:
     [[nodiscard]] state_check* find(session_id id) const;
     [[nodiscard]] state_check& freeze(const view& here, const session& s, std::uint64_t number);
     void begin_check(const view& here, const session& s, of_session& its);
+    void wait_for_turn(const view& here, const session& s);
     void meet(const view& here, session& s, state_check& its, const version_vector& theirs);
     void end_check(const view& here, const session& s, const error& why, bool tell);
     void finish_check(const view& here, const session& s, const result<comparison>& outcome);

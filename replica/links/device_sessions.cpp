@@ -189,6 +189,7 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     s.greeting.reads = *level;
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
+    if (renews_id_for(s)) return {};
     await_backlog(s);
     check_for_doubles(s);
     s.sending.cursor = s.greeting.our_end =
@@ -212,6 +213,19 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     table_.send(s, interest_message{false, {}, history_.applied()});
     next_acks_ = std::min(next_acks_, step_.now.after_ms(limits::ack_delay_ms));
     return {};
+}
+
+// After a rollback, only devices may have the end of this replica's history, and the next write would use its
+// dots again. A device may lie, so its word counts once in each area, and costs no rights.
+bool device_sessions::renews_id_for(const session& s) {
+    const std::uint64_t theirs = s.their_applied.at(ids_.id());
+    if (theirs < history_.own().next_counter() ||
+        !s.device->renewed_in.insert(options_.area).second)
+        return false;
+    forks_.take_new_id("'" + s.name + "' says that it has operation " + std::to_string(theirs) +
+                           " of it, which is not here: this directory may have gone back",
+                       id_change::doubted);
+    return true;
 }
 
 void device_sessions::check_for_doubles(session& s) {
@@ -478,6 +492,11 @@ bool device_sessions::is_busy(const session& s) const {
 bool device_sessions::is_busy() const {
     return intake_.is_busy() ||
            std::ranges::any_of(active_, [this](session_id id) { return is_busy(table_.at(id)); });
+}
+
+bool device_sessions::has_waiting() const {
+    return std::ranges::any_of(
+        table_, [this](const auto& e) { return e.second.device->waits.contains(options_.area); });
 }
 
 // Whether nothing is to be done until the area grows, or the device speaks.

@@ -18,7 +18,7 @@ namespace weft {
 //
 // They lie in a table of their own, with budgets of their own, and have no entry in the peer table. So no
 // other part of the core sees them: nothing that a device says counts for acknowledgements, for the log that
-// is kept, for forks of this replica, or for whom it asks. Every message passes device_gate.hpp first.
+// is kept, for this replica's history, or for whom it asks. Every message passes device_gate.hpp first.
 class device_sessions {
 public:
     device_sessions(const replica_options& options, step_context& step,
@@ -56,6 +56,8 @@ public:
     [[nodiscard]] bool wants_holders() const { return roll_call_.is_under_way(); }
     // Whether something is on its way to a device.
     [[nodiscard]] bool is_busy() const;
+    // Whether a linked device waits here. It would open a closed area again at once.
+    [[nodiscard]] bool has_waiting() const;
     void check_invariants() const;
 
 private:
@@ -78,6 +80,7 @@ private:
     void stop_for_fork(session& s);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
     void note_what_is_lacked(session& s);
+    [[nodiscard]] bool renews_id_for(const session& s);
     void check_for_doubles(session& s);
     void await_backlog(const session& s);
     void look_at(session& s, bool acknowledges);
@@ -94,7 +97,7 @@ private:
     history& history_;
     const snapshots& snapshots_;
     expiry& expiry_;
-    const forks& forks_;
+    forks& forks_;
     heartbeats& heartbeats_;
     const handshake& handshake_;
 

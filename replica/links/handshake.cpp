@@ -97,6 +97,29 @@ void handshake::on_dial_failed(const dial_failed& failed) {
     peers_.cannot_reach(p, failed.why, failed.lacks_scheme);
 }
 
+// Under `commit`, a crash may take the own runs that are not durable, and the next process uses their dots
+// again. A peer that reads this Hello late, after it has got those, would take the old head for a fork.
+std::vector<origin_state> handshake::stated_heads() const {
+    std::vector<origin_state> out = history_.heads();
+    const std::uint64_t durable = durability_.durable().at(ids_.id());
+    const auto own = std::ranges::find(out, ids_.id(), &origin_state::origin);
+    if (options_.sync != sync_policy::commit || own == out.end() || own->counter == durable)
+        return out;
+    const log_tail& tail = history_.tail();
+    for (log_index at = std::max(durability_.durable_end(), tail.begin()); at < tail.end();
+         at = next(at)) {
+        const logged_run& run = tail.at(at);
+        if (run.origin != ids_.id() || run.first != durable + 1) continue;
+        if (durable == 0) {
+            out.erase(own);
+        } else if (const auto header = read_run_header(run.bytes.view)) {
+            *own = {ids_.id(), durable, header->previous};
+        }
+        break;
+    }
+    return out;
+}
+
 hello_message handshake::make_hello() const {
     hello_message hello;
     hello.protocol_min = hello.protocol_max = protocol_version;
@@ -132,7 +155,7 @@ hello_message handshake::make_hello() const {
     hello.rules_version = options_.conflict_rules.version();
     hello.rules_revision = options_.conflict_rules.revision();
     hello.formats = formats_.stated_in_hello();
-    hello.applied = history_.heads();
+    hello.applied = stated_heads();
     hello.rights.assign(ids_.rights().spendable().begin(), ids_.rights().spendable().end());
     std::erase(hello.rights, ids_.id());
     hello.claims = claims_.claimed_ids();

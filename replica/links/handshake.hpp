@@ -65,6 +65,7 @@ public:
     [[nodiscard]] const peer_rules& rules_of_peers() const { return peer_rules_; }
 
 private:
+    [[nodiscard]] std::vector<origin_state> stated_heads() const;
     void greet(session& s);
     void refuse(session& s, const error& why);
     void refuse_duplicate_ids(session& s, const hello_message& hello);

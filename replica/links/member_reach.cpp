@@ -33,6 +33,7 @@ bool member_reach::follow(findings found, instant now) {
         }
     }
     alive_ = std::move(found.alive);
+    behind_partial_ = std::move(found.behind_partial);
     is_complete_ = found.is_complete;
     const auto before = std::exchange(distant_, {});
     for (const auto& [name, one] : members_) {

@@ -24,6 +24,7 @@ public:
         // unless they call it `lost`.
         bool is_second_hand = false;
         std::set<std::string> lost;
+        std::vector<std::string> behind_partial;
     };
     // True if `distant` has changed.
     bool follow(findings found, instant now);
@@ -54,6 +55,8 @@ public:
     [[nodiscard]] instant next_away(instant now) const;
     // The members that some reached member has a link with, and the first on the way to each.
     [[nodiscard]] const std::map<std::string, std::string>& alive() const { return alive_; }
+    // On a full member: the full members that only ways through partial ones lead to, in order.
+    [[nodiscard]] const std::vector<std::string>& behind_partial() const { return behind_partial_; }
     [[nodiscard]] bool is_complete() const { return is_complete_; }
 
     // The members that no way through full members leads to, and since when; link_survey::missing.
@@ -73,6 +76,7 @@ private:
     std::map<std::string, known_member, std::less<>> members_;
     std::map<std::string, std::string> alive_;
     std::map<std::string, bool> distant_;
+    std::vector<std::string> behind_partial_;
     missing_members missing_;
     bool is_complete_ = false;
     std::uint64_t asked_ = 0;

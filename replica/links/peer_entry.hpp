@@ -24,6 +24,7 @@ inline constexpr std::string_view unreadable_log_notice = "cannot read its log: 
 struct peer_plan {
     bool dialable = false;    // the list of members has a URL for it
     bool should_link = false; // it should be linked with this replica
+    bool is_stand_in = false; // that is so only because others are away
     instant should_link_since;
     // The peer should be linked, and its link is down, or is up again but not trusted yet.
     bool away = false;

@@ -274,6 +274,8 @@ void peers::check_initial_sync() {
     for (const peer_entry& p : *this) { // also a paused one, which may have something
         dialed.unanswered = dialed.unanswered || (p.session && p.may_not_count_us);
         if (!p.dialing.dials || p.dialing.led_here) continue;
+        // Each stand-in that is away brings the next ones, until all members that are off were tried.
+        if (p.plan.is_stand_in && !p.given && met_one) continue;
         if (p.joins && met_one && (p.met || !history_.applied().empty())) continue;
         dialed.all_linked = dialed.all_linked && p.session;
         dialed.unanswered =

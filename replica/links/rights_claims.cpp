@@ -1,5 +1,6 @@
 #include "replica/links/rights_claims.hpp"
 
+#include "base/limits.hpp"
 #include "base/plain_text.hpp"
 #include "base/reserved_key.hpp"
 #include "replica/history/member_ids.hpp"
@@ -248,18 +249,23 @@ std::string rights_claims::claim_waits_for() {
 }
 
 // Claimers must know of each other. A change of an unknown id may be that of an earlier claimer.
-std::string rights_claims::unknown_claimer() const {
+std::string rights_claims::unknown_claimer() {
     const version_vector own = history_.known_of(options_.name);
-    for (const session* s : sessions_.with_detours()) {
-        if (!s->open) continue;
+    for (const session* each : sessions_.with_detours()) {
+        session* s =
+            each->open ? detours_.session_with({each->name, detour_purpose::call}) : nullptr;
+        if (s != each) continue;
         for (const auto& e : s->their_applied.entries()) {
             if (!history_.origins().contains(e.replica))
                 return "changes of replica id " + to_string(e.replica) + " that '" + s->name +
                        "' has";
         }
-        if (std::ranges::none_of(own.entries(),
-                                 [s](const auto& e) { return s->their_durable.at(e.replica) > 0; }))
-            return "'" + s->name + "' to have a change of this member on its disk";
+        if (std::ranges::any_of(own.entries(),
+                                [s](const auto& e) { return s->their_durable.at(e.replica) > 0; }))
+            continue;
+        if (s->detour) // it acknowledges only when it is asked
+            s->beats.next_heartbeat = s->beats.pinged.after_ms(limits::ack_delay_ms);
+        return "'" + s->name + "' to have a change of this member on its disk";
     }
     return {};
 }

@@ -93,7 +93,7 @@ private:
     [[nodiscard]] std::string claim_waits_for();
     [[nodiscard]] result<void> check_spent() const;
     [[nodiscard]] bool drop_ids_that_never_wrote();
-    [[nodiscard]] std::string unknown_claimer() const;
+    [[nodiscard]] std::string unknown_claimer();
     [[nodiscard]] bool has_written() const { return !history_.known_of(options_.name).empty(); }
     [[nodiscard]] bool was_sent_rights();
     [[nodiscard]] bool is_misnamed();

@@ -19,7 +19,7 @@ cluster_view view_of_cluster(core& c, instant now) {
     out.copy = c.common->election_state.primary();
     out.requests = read_primary_requests(c.state());
     out.consents = read_consents(c.state());
-    out.electorate = c.common->election_state.electorate();
+    out.electorate = c.common->election_state.electorate(c.data.durability.of_members());
     out.last_operation = c.data.history.last_operation();
     out.applied = c.applied();
     out.distant = c.links.peers.reach.distant();

@@ -82,7 +82,7 @@ result<void> election_state::put_request(const std::string& member,
 
 result<void> election_state::check_may_bootstrap() const { return registration_.check_joined(); }
 
-std::vector<std::string> election_state::electorate() const {
+std::vector<std::string> election_state::electorate(const stability& counted) const {
     std::set<std::string> out;
     for (const listed_member& one : membership_.listed().members) {
         if (!one.observer) out.insert(one.what.name);
@@ -90,7 +90,8 @@ std::vector<std::string> election_state::electorate() const {
     bool listed = membership_.listed().find(options_.name) != nullptr;
     if (!listed && !options_.observes() && !membership_.is_removed()) out.insert(options_.name);
     for (const peer_entry& p : peers_) {
-        if (!p.listed && !p.counted_as.empty()) out.insert(p.shown_name());
+        if (!p.listed && !p.counted_as.empty() && counted.has_member(p.counted_as))
+            out.insert(p.shown_name());
     }
     return {out.begin(), out.end()};
 }

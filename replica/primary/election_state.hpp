@@ -43,7 +43,7 @@ public:
     [[nodiscard]] result<void> check_may_bootstrap() const;
     // The members whose consent counts when a group is bootstrapped: all except observers, including members
     // that are not listed yet.
-    [[nodiscard]] std::vector<std::string> electorate() const;
+    [[nodiscard]] std::vector<std::string> electorate(const stability& counted) const;
     // States what this replica consents to, or takes that back.
     [[nodiscard]] result<void> state_consent(const std::optional<consent>& to,
                                              std::uint64_t wall_ms);

@@ -89,6 +89,17 @@ std::vector<sibling> conflict_index::siblings(const register_store<value>& write
     return out; // a store is in that order
 }
 
+std::vector<sibling> conflict_index::siblings(const counter_store& rows) const {
+    std::vector<sibling> out;
+    for (const auto& row : rows.rows()) {
+        if (!row.live()) continue;
+        out.push_back(written_by({row.replica, row.last_op}));
+        out.back().content = value(row.sum - row.reset_sum);
+    }
+    arrange(out);
+    return out;
+}
+
 sibling conflict_index::written_by(dot at) const {
     sibling out{at, {}, std::nullopt};
     if (auto who = known_.find(at.replica); who != known_.end()) {
@@ -142,13 +153,7 @@ std::optional<open_conflict> conflict_index::conflict_at(path_view path, type_id
     const rule* by = rules_.find(path, type);
     if (by == nullptr || !rows.live() || by->outside(rows.read()).empty()) return std::nullopt;
     open_conflict out;
-    out.what = {conflict_kind::bound, owned_path(path), type, {}};
-    for (const auto& row : rows.rows()) {
-        if (!row.live()) continue;
-        out.what.siblings.push_back(written_by({row.replica, row.last_op}));
-        out.what.siblings.back().content = value(row.sum - row.reset_sum);
-    }
-    arrange(out.what.siblings);
+    out.what = {conflict_kind::bound, owned_path(path), type, siblings(rows)};
     out.made.strategy = "manual";
     out.made.failed.push_back({errc::bound_exceeded, by->outside(rows.read())});
     return out;
@@ -416,6 +421,26 @@ std::vector<audit_entry> conflict_index::decisions() const {
         return true;
     });
     return out;
+}
+
+std::optional<audit_entry> conflict_index::ended_by_rules(const keyspace& state,
+                                                          const audit_entry& last) const {
+    const read_scope pins(state);
+    const object* there = state.find(path_views(last.path), last.type);
+    if (there == nullptr) return std::nullopt;
+    conflict was{last.kind, last.path, last.type, {}};
+    if (const auto* writes = there->writes()) {
+        was.siblings = siblings(*writes);
+    } else if (const auto* rows = std::get_if<counter_store>(&there->data())) {
+        was.siblings = siblings(*rows);
+    }
+    const bool has_same_writes =
+        was.siblings.size() == last.siblings.size() + last.siblings_left_out &&
+        std::equal(last.siblings.begin(), last.siblings.end(), was.siblings.begin(),
+                   [](const audited_sibling& a, const sibling& b) { return a.at == b.at; });
+    if (last.kind != conflict_kind::bound && !has_same_writes) return std::nullopt;
+    return audit_of_settled(was, read(state, {last.path, last.type}), settled_by_new_rules,
+                            rules_.version());
 }
 
 void conflict_index::date(std::span<const audit_entry> all) {

@@ -129,6 +129,10 @@ public:
                                                  std::uint64_t stamp_ms, outcome& out);
     // An entry for each conflict, in order, with the time since when it is open.
     [[nodiscard]] std::vector<audit_entry> decisions() const;
+    // For an entry about a conflict that is not open: the entry which says that new rules have ended it.
+    // Nothing if its writes are gone, because then a write has ended it.
+    [[nodiscard]] std::optional<audit_entry> ended_by_rules(const keyspace& state,
+                                                            const audit_entry& last) const;
     // Sets since when each conflict is open, from entries that `decisions` made.
     void date(std::span<const audit_entry> all);
     // Both in one pass, with one entry in memory at a time. `dates` may change the entry's time.
@@ -198,6 +202,7 @@ private:
         std::string region;
     };
     using path_view = std::span<const std::string_view>;
+    [[nodiscard]] std::vector<sibling> siblings(const counter_store& rows) const;
     [[nodiscard]] std::optional<open_conflict>
     conflict_at(path_view path, type_id type, const register_store<value>& writes) const;
     [[nodiscard]] std::optional<open_conflict> conflict_at(path_view path, type_id type,

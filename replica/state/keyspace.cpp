@@ -1,6 +1,7 @@
 #include "replica/state/keyspace.hpp"
 
 #include "base/check.hpp"
+#include "base/reserved_key.hpp"
 #include "base/reused.hpp"
 #include "replica/state/paging/cold_keys.hpp"
 #include "replica/state/undo_log.hpp"
@@ -233,7 +234,8 @@ void keyspace::apply_at(map_store& parent, const path_hash& parent_hash, std::si
         }
         where.object = before || (writes && is_contested(child)) || op.what == action::resolve ||
                        (op.type.kind == type_kind::bounded_counter &&
-                        child.as<bounded_store>().instances().size() > 1);
+                        child.as<bounded_store>().instances().size() > 1) ||
+                       (depth == 1 && op.path[0] == settled_counters_key);
     } else {
         last_map_ = {&child.as<map_store>(), here};
         apply_at(child.as<map_store>(), here, depth + 1, op, std::move(argument), seen, stamp, undo,

@@ -20,6 +20,12 @@ void member_formats::start(std::string self, std::span<const member_format> kept
     state_own();
 }
 
+void member_formats::uncount(std::span<member_format> kept, const std::string& member) {
+    for (member_format& one : kept) {
+        if (one.member == member) one = {member, uncounted, one.version + 2}; // as in `remove`
+    }
+}
+
 void member_formats::know(replica_id id, const incarnation& who) {
     if (of_area_ || is_device_name(who.member)) return; // a device is no member
     if (who.member.empty() || !names_.emplace(id, who.member).second) return;

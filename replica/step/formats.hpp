@@ -23,6 +23,8 @@ public:
 
     // `kept` is what was known in an earlier life of the process.
     void start(std::string self, std::span<const member_format> kept);
+    // Makes that member uncounted in what is kept.
+    static void uncount(std::span<member_format> kept, const std::string& member);
     // In an area: only this replica's own level is stated, and nothing is learned.
     void leave_to_member() { of_area_ = true; }
 

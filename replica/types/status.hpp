@@ -419,6 +419,9 @@ struct replica_status {
     std::uint64_t rules_revision = 0; // 0 unless the rules are stored in the cluster
     // For people: what is wrong with the stored rules, such as a missing function. Only in the common area.
     std::vector<std::string> rule_warnings = {};
+    // On a full member: the full members that it reaches only through partial ones. The areas that those do
+    // not hold are not exchanged with them.
+    std::vector<std::string> behind_partial = {};
     disk_status disk = {};                     // given where `links` is
     std::optional<backup_record> backups = {}; // nothing without a schedule, until a backup is made
     bool awaits_archive = false; // it started empty, and its archive has not said yet whose it is

@@ -455,15 +455,10 @@ class Configuration(Case):
     def test_a_sender_of_bundles_with_other_rules_is_named(self):
         a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "max"'))
         b = Node(self, "b")
-        a.do("set", "limit", "5", "--area", "shop")
-        a.do("bundle", self.place / "shop.bundle", "--area", "shop")
-        b.do("apply", self.place / "shop.bundle", "--area", "shop")
-        self.assertIn("rules: 'a' has other conflict rules", b.do("status"))
         a.do("set", "limit", "5")
-        eventually("the rules are stored", lambda: a.status()["rules_revision"] == 1)
-        a.do("bundle", self.place / "common.bundle")
-        b.do("apply", self.place / "common.bundle")
-        eventually("they have come", lambda: b.status()["rules_version"] == a.status()["rules_version"])
+        a.do("bundle", self.place / "a.bundle")
+        b.do("apply", self.place / "a.bundle")
+        self.assertIn("rules: 'a' has other conflict rules", b.do("status"))
 
     def test_each_restore_names_the_rules_of_its_backup(self):
         a, backups = Node(self, "a"), self.place / "backups"
@@ -471,7 +466,7 @@ class Configuration(Case):
         a.do("backup", backups, "--name", "plain")
         a.stop()
         a.start("--config", self.config('[[rule]]\nkey = "limit"\nresolve = "min"'))
-        a.do("set", "other", "1", "--area", "shop")  # alone and with an empty common area, it stores no rules
+        a.do("set", "other", "1")
         a.do("backup", backups, "--name", "ruled")
 
         def restore(*words):
@@ -483,9 +478,8 @@ class Configuration(Case):
             self.assertEqual(json.loads(restore("--json", *words))["rules"], ["limit: min"], words)
         self.assertNotIn("rules", restore("--at", "plain"))
         self.assertIn("made under conflict rules", restore().splitlines()[-1], "a runbook shows that line")
-        vector = ",".join(f"{id}:{n}" for id, n in json.loads(
-            a.do("status", "--json", "--area", "shop"))["version_vector"].items())
-        self.assertIn("made under conflict rules", restore("--area", "shop", "--at", "{" + vector + "}"))
+        vector = ",".join(f"{id}:{n}" for id, n in a.status()["version_vector"].items())
+        self.assertIn("made under conflict rules", restore("--at", "{" + vector + "}"))
 
         a.stop()
         a.start()
@@ -499,7 +493,6 @@ class Configuration(Case):
         archive = self.place / "archive"
         a = Node(self, "a", "--config", self.config('[[rule]]\nresolve = "min"'))
         a.do("set", "limit", "5")
-        eventually("the rules are stored", lambda: a.status()["rules_revision"] == 1)
         change = a.ops({"op": "set", "key": "limit", "value": 6})[1]["change"]
         a.stop()
         a.start("--archive", archive)
@@ -509,7 +502,7 @@ class Configuration(Case):
         self.assertEqual((b.stop(), a.stop()), (DONE, DONE))
         for words in [(), ("--before", change)]:
             outcome = run("restore", archive, "--dir", self.place / "copy", "--dry-run", *words)
-            self.assertIn("revision 1 of the stored conflict rules", outcome.out, outcome.err)
+            self.assertIn("rule       *: min", outcome.out, outcome.err)
 
 
 class UnderRules(Pair):

@@ -120,6 +120,14 @@ bool attachment_workload::is_about_freed_file(const error& why) const {
            });
 }
 
+bool attachment_workload::is_about_lost_file(const std::string& reason) const {
+    return std::ranges::any_of(files_, [&](const file& one) {
+        return !one.kept_by.empty() && may_be_lost(one) &&
+               reason.starts_with("area '" + one.area + "': a file of '" + one.key +
+                                  "' is lost here");
+    });
+}
+
 void attachment_workload::check_uploaded(host& at, const std::string& area) {
     for (const file& one : files_) {
         if (one.area != area || one.by != at.name() || one.may_be_replaced ||

@@ -27,6 +27,8 @@ public:
     void check_restore(simulation& apart, host& copy, const restore_report& report, bool is_whole);
     // `collect --unused 0` frees a deleted file whatever the archive has, and `verify` rightly misses it.
     [[nodiscard]] bool is_about_freed_file(const error& why) const;
+    // Whether `pending` names a file whose bytes lost disks have taken, while its reference has survived.
+    [[nodiscard]] bool is_about_lost_file(const std::string& reason) const;
 
 private:
     struct file {

@@ -126,6 +126,33 @@ BOOST_AUTO_TEST_CASE(a_new_list_has_the_members_that_are_off) {
     BOOST_TEST(now.members.at(1).url == "sim:shop1");
 }
 
+BOOST_AUTO_TEST_CASE(a_new_list_counts_a_given_peer_that_is_off_once) {
+    host& a = open("a", {"b", "c"});
+    open("b", {"a", "c"});
+    open("c", {"a", "b"});
+    run_ms(5'000);
+    must(at("c").stop());
+    restart(a);
+    set_plan(a, {});
+    run_ms(30'000);
+    restart(at("b"));
+    for (const char* name : {"a", "b"}) expect_majority(at(name), true);
+    std::optional<result<void>> enabled;
+    a->enable_primary({}, false, [&](result<void> how) { enabled = std::move(how); });
+    wait_until([&] { return enabled.has_value(); }, 120'000);
+    must(enabled.value_or(result<void>()));
+}
+
+BOOST_AUTO_TEST_CASE(the_former_name_of_a_directory_does_not_count) {
+    host& office = open_star(1);
+    for (const char* name : {"kiosk", "store"}) {
+        at("shop1").options().name = name;
+        restart(at("shop1"));
+    }
+    expect_majority(office, true);
+    expect_majority(at("shop1"), true);
+}
+
 BOOST_AUTO_TEST_CASE(a_removal_holds_for_a_member_that_has_not_written_on_its_new_disk) {
     join_all({"a", "b", "c"});
     host& c = at("c");

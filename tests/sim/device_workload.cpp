@@ -392,13 +392,16 @@ void device_workload::check_healed() {
         for (const std::string& area : one.areas) check_area(one, area);
         // A file of two parts takes many minutes on some links.
         for (int minutes = 0; minutes < 30; ++minutes) {
-            const pending_status left = (*one.machine)->pending().value();
+            const pending_status now = (*one.machine)->pending().value();
             const bool files_move =
-                left.attachments > 0 || left.reason.find("still fetching") != std::string::npos;
-            if (!files_move || left.state != sync_state::syncing) break;
+                now.attachments > 0 || now.reason.find("still fetching") != std::string::npos;
+            if (!files_move || now.state != sync_state::syncing) break;
             in_.cluster.run_ms(60'000);
         }
-        if (auto left = (*one.machine)->pending().value(); !left.uploaded && !one.may_wait)
+        const pending_status left = (*one.machine)->pending().value();
+        const bool has_lost_file = left.changes == 0 && left.attachments == 1 &&
+                                   files_ != nullptr && files_->is_about_lost_file(left.reason);
+        if (!left.uploaded && !one.may_wait && !has_lost_file)
             in_.problem("in a healed world " + one.machine->name() + " has not uploaded " +
                         std::to_string(left.changes) + " changes and " +
                         std::to_string(left.attachments) + " files in " +

@@ -311,6 +311,16 @@ BOOST_AUTO_TEST_CASE(a_claimer_that_never_wrote_is_known_to_the_next_one) {
     BOOST_TEST(s.rights(b) == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(a_claim_without_a_list_waits_for_the_slow_disk_of_a_relayed_member) {
+    sellers s;
+    host& hub = s.open_seller("hub", {});
+    host& a = s.open_seller("a", {"hub"});
+    s.open_seller("b", {"hub"}, sync_policy::none);
+    s.create_seats(hub);
+    s.run_ms(10'000);
+    BOOST_TEST(s.claim(a).has_value());
+}
+
 BOOST_AUTO_TEST_CASE(counters_that_were_created_at_once_wait_for_a_person) {
     sellers_around_a_hub s;
     auto& [hub, a, b] = s.all;

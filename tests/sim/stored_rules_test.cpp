@@ -266,6 +266,52 @@ BOOST_AUTO_TEST_CASE(a_member_that_was_away_brings_back_no_rules) {
     BOOST_TEST(must_be(s.hub->status()).rules_revision == 3U);
 }
 
+BOOST_AUTO_TEST_CASE(a_replica_that_was_used_alone_follows_the_cluster_that_it_joins) {
+    contested_office s;
+    must_be(set_rules(*s.hub, for_all("min")));
+    host& laptop = s.open("laptop", {});
+    for (const char* how : {"sum", "max"}) {
+        s.restart(laptop, for_all(how));
+        must_be(laptop->counter("n").increment());
+        s.run_ms(1'000);
+    }
+    laptop.options().join = {"sim:hub"};
+    s.restart(laptop);
+    s.run_ms(60'000);
+    for (host* one : {&s.hub, &laptop}) BOOST_TEST(limit_at(*one) == 5);
+    BOOST_TEST(rule_checks_at(s.hub) == "");
+}
+
+BOOST_AUTO_TEST_CASE(the_trail_of_a_closed_area_notes_the_conflicts_that_new_rules_end) {
+    contested_office s;
+    rule bounded{.key = "stock", .type = type_kind::counter, .min = 0};
+    must_be(set_rules(*s.hub, must_be(rules::make({for_all("min").all().front(), bounded}))));
+    s.run_ms(5'000);
+    s.cut("hub", "shop");
+    for (host* one : {&s.hub, &s.shop})
+        must_be((*one)->area("site").lww_register<int>("limit2").set(1));
+    s.heal();
+    s.run_ms(30'000);
+    must_be(s.hub->area("site").lww_register<int>("limit2").set(2));
+    must_be(s.hub->area("site").counter("stock").increment(-1));
+    for (int round = 0; round < 2; ++round) {
+        s.wait_until([&] { return must_be(s.shop->status()).areas.open == 0; }, 600'000);
+        if (round == 0) must_be(set_rules(*s.hub, {}));
+        s.run_ms(10'000);
+        std::optional<std::string> ended;
+        replica site = s.shop->area("site");
+        site.audit({}, [&](const result<audit_page>& page) {
+            ended.emplace();
+            for (const audit_entry& one : page.value().entries) {
+                if (one.strategy == settled_by_new_rules)
+                    *ended += one.path.front() + "=" + to_string(one.result.at(0).content) + " ";
+            }
+        });
+        s.wait_until([&] { return ended.has_value(); });
+        BOOST_TEST(ended.value_or("") == "limit=80 stock=-1 ");
+    }
+}
+
 BOOST_AUTO_TEST_CASE(a_replica_that_cannot_store_its_rules_reads_as_its_members_do) {
     contested_office s;
     host& reader = s.add("reader", {});
@@ -454,8 +500,11 @@ BOOST_AUTO_TEST_CASE(encoded_rules_keep_their_version) {
     const rules bare = must_be(decode_rules(content, {}));
     BOOST_TEST(bare.version() == all.version());
     BOOST_TEST(bare.missing_functions() == std::vector<std::string>{"even"});
-    BOOST_TEST(
-        std::ranges::any_of(bare.all(), [](const rule& one) { return one.prefers("x, y"); }));
+    BOOST_TEST(std::ranges::any_of(bare.all(), [](const rule& one) {
+        return one.how && std::ranges::any_of(one.how->chain(), [](const strategy& each) {
+                   return std::ranges::count(each.prefers, "x, y") > 0;
+               });
+    }));
     for (std::size_t size = 0; size < content.size(); ++size)
         BOOST_TEST(!decode_rules(byte_view(content).first(size), {}));
 }
