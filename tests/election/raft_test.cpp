@@ -58,6 +58,33 @@ BOOST_AUTO_TEST_CASE(a_leader_that_falls_silent_is_replaced_after_the_time_of_si
     g.expect_sound();
 }
 
+BOOST_AUTO_TEST_CASE(a_new_voter_that_never_heard_the_leader_helps_to_elect_the_next) {
+    const voter_id candidate{1};
+    raft_message ask;
+    ask.what = raft_step::pre_vote;
+    ask.group = 50;
+    ask.term = 52;
+    ask.from = candidate;
+    ask.to = voter_id{4};
+    ask.newest = {51, 7};
+    // One that has been in a term of that group has forgotten its entries.
+    for (const std::uint64_t term : {0U, 51U}) {
+        raft fresh(1);
+        fresh.start({0, ask.to, term, {}, {}}, {});
+        std::size_t granted = 0;
+        for (const raft_step step : {raft_step::pre_vote, raft_step::vote}) {
+            ask.what = step;
+            fresh.take(ask, {});
+            for (raft::output out; out = fresh.take_output(), out.store || !out.send.empty();) {
+                for (const raft_message& one : out.send) granted += one.granted ? 1 : 0;
+                if (out.store) fresh.stored(out.store->first, {});
+            }
+        }
+        BOOST_TEST(granted == (term == 0 ? 2U : 0U));
+        BOOST_TEST((fresh.state().voted_for == candidate) == (term == 0));
+    }
+}
+
 BOOST_AUTO_TEST_CASE(one_broken_link_changes_nothing) { // etcd 8129; Cloudflare 2020
     group g(3);
     std::size_t first = *g.leader();

@@ -1,4 +1,6 @@
 // Who counts for a majority, mostly in clusters without a list of members.
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/sim/member_story.hpp"
 
 #include <boost/test/unit_test.hpp>
@@ -151,6 +153,25 @@ BOOST_AUTO_TEST_CASE(the_former_name_of_a_directory_does_not_count) {
     }
     expect_majority(office, true);
     expect_majority(at("shop1"), true);
+}
+
+BOOST_AUTO_TEST_CASE(a_new_member_does_not_try_all_absent_ones_before_it_serves) {
+    host& first = open("first", {});
+    std::vector<catalogue_write> writes =
+        writes_of(plan_shape{.kind = plan_kind::tree, .fan_out = 3});
+    for (int n = 0; n < 200; ++n) {
+        const std::string name = n == 0 ? "first" : n == 1 ? "second" : "off" + std::to_string(n);
+        std::ranges::copy(writes_of(name, {"sim:" + name, ""}, true), std::back_inserter(writes));
+        std::ranges::copy(writes_of(name, {{}, {}, n < 2 ? 1U : 10U}, false),
+                          std::back_inserter(writes));
+    }
+    must(first->engine().with_core([&](core& c) {
+        return c.data.changes.make(first->wall_ms(), [&] {
+            return c.common->member_registration.write_catalogue(writes);
+        });
+    }));
+    host& second = join("second", "first");
+    wait_until([&] { return !second->status()->awaits_state; }, 3'000);
 }
 
 BOOST_AUTO_TEST_CASE(a_removal_holds_for_a_member_that_has_not_written_on_its_new_disk) {

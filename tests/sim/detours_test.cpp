@@ -1,4 +1,5 @@
 // What is special about sessions through relays. relayed_calls_test.cpp has what is not.
+#include "health/report.hpp"
 #include "replica/api/verification.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/fork_story.hpp"
@@ -108,6 +109,51 @@ BOOST_AUTO_TEST_CASE(verify_names_an_absent_member_apart_from_those_that_it_comp
     BOOST_TEST((found.peers.size() == 2 && found.left_out.size() == 1));
     BOOST_TEST(found.left_out.at(0).peer == "z");
     BOOST_TEST(must_be(s.a()->verify()).size() == 2U);
+}
+
+BOOST_AUTO_TEST_CASE(all_members_of_a_star_verify_at_once) {
+    constexpr std::size_t members = 16;
+    member_story s;
+    std::vector<std::string> names;
+    for (std::size_t n = 0; n < members; ++n) names.push_back("m" + std::to_string(n));
+    s.join_all(names);
+    s.set_plan(s.at("m0"), {.kind = plan_kind::star, .hub = "m0"});
+    s.run_ms(60'000);
+    std::size_t answers = 0;
+    std::size_t equal = 0;
+    for (const auto& one : s.all()) {
+        verify_members(**one, {}, [&](const result<verification>& found) {
+            ++answers;
+            for (const peer_verification& each : found.value().peers)
+                equal += each.outcome && each.outcome->equal ? 1 : 0;
+        });
+    }
+    s.wait_until([&] { return answers == members; });
+    BOOST_TEST(equal == members * (members - 1));
+}
+
+BOOST_AUTO_TEST_CASE(a_full_member_behind_a_partial_one_is_no_success_and_no_plan) {
+    line_story s({"a", "b", "gate", "z"}, plan_kind::mesh, [](replica_options& its) {
+        if (its.name == "gate") its.hold = {"site:1"};
+    });
+    for (const auto& [at, behind] : {std::pair("a", "'z'"), {"z", "'a', 'b'"}}) {
+        health_facts facts;
+        facts.status = must_be(s.at(at)->status());
+        const std::vector<health_finding> all = findings_of(facts);
+        const auto found = std::ranges::find(all, "relays", &health_finding::name);
+        BOOST_REQUIRE(found != all.end());
+        BOOST_TEST(found->text.find(behind) != std::string::npos, found->text);
+    }
+    const verification found = must_be(verify_members(*s.a()));
+    BOOST_TEST(found.left_out.empty());
+    BOOST_TEST(!found.peers.back().outcome.has_value());
+
+    plan_shape shape{.kind = plan_kind::links, .links = {{"a", "b"}, {"b", "gate"}, {"gate", "z"}}};
+    BOOST_TEST(fails_with(s.a()->set_topology(shape), errc::invalid_argument, "'a' and 'z'"));
+    shape.links.push_back({"a", "z"});
+    must_be(s.a()->set_topology(shape));
+    s.set_reach({{"a", "b"}, {"b", "gate"}, {"gate", "z"}, {"a", "z"}});
+    s.wait_until([&] { return must_be(s.at("b")->status()).behind_partial.empty(); }, 120'000);
 }
 
 BOOST_AUTO_TEST_CASE(verify_skips_only_relayed_members) {

@@ -1,5 +1,8 @@
+#include "replica/core.hpp"
+#include "replica/runtime/driver.hpp"
 #include "tests/sim/attaching.hpp"
 #include "tests/sim/device_story.hpp"
+#include "tests/sim/fork_story.hpp"
 #include "tests/sim/restoring_story.hpp"
 
 // A device is often the last place that has the work which a restore has lost.
@@ -137,6 +140,67 @@ BOOST_AUTO_TEST_CASE(a_release_never_erases_what_a_restore_has_lost) {
             fails_with(release_at(s, tab, "job:1"), errc::timed_out, "no member has confirmed"));
         BOOST_TEST(s.count_in(tab, "job:1") == 2);
     }
+}
+
+BOOST_AUTO_TEST_CASE(a_member_that_went_back_takes_a_new_id_on_the_word_of_a_device) {
+    restoring_story s;
+    host& tab = s.device("tab");
+    must_be(s.hub->area("a").bounded_counter("stock").create_at_least(0, 5));
+    s.keep_backup();
+    forking::lose(s.hub, [&] {
+        s.add_in(s.hub, "a", 1);
+        s.wait_until([&] { return s.count_in(tab, "a") == 101; });
+    });
+    s.start(s.hub);
+    s.wait_until([&] { return reported(s.hub, "identity.changed", "'device/tab' says"); });
+    s.add_in(s.hub, "a", 10);
+    s.run_ms(100'000);
+    BOOST_TEST(s.count_in(tab, "a") == 111);
+    BOOST_TEST(tab.count("digest.mismatch") + s.hub.count("device.forked") == 0U);
+    BOOST_TEST(s.hub->area("a").bounded_counter("stock").rights().value() == 5U);
+}
+
+BOOST_AUTO_TEST_CASE(a_device_that_waits_for_a_reset_falls_quiet) {
+    restoring_story s;
+    host& tab = s.device("tab");
+    s.keep_backup();
+    s.add_in(s.hub, "a", 1);
+    s.wait_until([&] { return s.count_in(tab, "a") == 101; });
+    s.restore_hub({.replace = "hub"});
+    must_be(s.hub->resume_devices());
+    s.expect_wait(tab, "a", "--accept-loss");
+    s.run_ms(2 * limits::area_idle_ms);
+    auto channel = [&] {
+        return tab->area("a").engine().with_core([](core& c) {
+            return c.links.sessions.size() == 1 ? c.links.sessions.begin()->second.opened.ns : -1;
+        });
+    };
+    const std::int64_t opened_ns = channel();
+    s.run_ms(10 * limits::area_idle_ms);
+    BOOST_TEST(opened_ns > 0);
+    BOOST_TEST(channel() == opened_ns);
+}
+
+BOOST_AUTO_TEST_CASE(a_released_file_whose_only_keeper_is_lost_is_named_until_it_is_deleted) {
+    restoring_story s;
+    host& tab = s.device("tab");
+    host& gate = s.gateway("gate", "a");
+    attach_in(s, tab, "a", "photo", noise_of(900, 1));
+    s.wait_until([&] { return must_be(tab->pending()).uploaded; });
+    must_be(release_at(s, tab, "a"));
+    s.run_ms(5'000);
+    s.hub.kill(true);
+    s.hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
+    s.hub.options().archive = {};
+    s.hub.options().join = {"sim:" + gate.name()};
+    s.start(s.hub);
+    s.run_ms(60'000);
+    must_be(tab->hold("a"));
+    s.wait_until(
+        [&] { return must_be(tab->pending()).reason.find("'photo' is lost") != std::string::npos; },
+        120'000);
+    must_be(tab->area("a").untyped("photo").remove());
+    s.wait_until([&] { return must_be(tab->pending()).uploaded; }, 120'000);
 }
 
 BOOST_AUTO_TEST_CASE(confirmed_changes_stay_in_the_log_and_are_sent_again) {

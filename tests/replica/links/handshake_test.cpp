@@ -35,4 +35,21 @@ BOOST_AUTO_TEST_CASE(a_url_that_leads_to_this_replica_is_no_second_member) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_hello_states_no_own_change_that_a_crash_can_take) {
+    engine a;
+    auto writes = [&] {
+        BOOST_REQUIRE(a.transacts([](transaction& t) { return t.counter("n").increment(); }));
+    };
+    auto stated = [&] { return a.decisions.links.handshake.make_hello().applied; };
+    writes();
+    BOOST_TEST(stated().empty());
+    a.happens(log_synced{a.decisions.data.history.tail().end()});
+    const std::vector<origin_state> durable = a.decisions.data.history.heads();
+    BOOST_REQUIRE(durable.size() == 1U);
+    writes();
+    BOOST_TEST(a.decisions.applied().at(replica_id{10}) > durable.front().counter);
+    BOOST_TEST(stated().at(0).counter == durable.front().counter);
+    BOOST_TEST((stated().at(0).last == durable.front().last));
+}
+
 BOOST_AUTO_TEST_SUITE_END()
