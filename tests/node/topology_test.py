@@ -34,13 +34,18 @@ class Plan(Case):
                 members = {name for link in answer["links"] for name in link}
                 self.assertEqual(len(circles), len(members))
 
-    def test_each_example_but_the_largest_is_simulated(self):
-        for name, loss in (("regions", False), ("robots", True), ("hub", False)):
+    def test_each_example_is_simulated(self):
+        for example in sorted(EXAMPLES.glob("*.toml")):
+            name = example.stem
             with self.subTest(example=name):
                 picture = self.place / "spread.svg"
-                outcome = run("topology", "simulate", EXAMPLES / f"{name}.toml", "--svg", picture, "--json")
+                smaller = self.scenario(example.read_text().replace("count = 996", "count = 196"))
+                outcome = run("topology", "simulate", smaller, "--svg", picture, "--json")
                 self.assertEqual(outcome.returncode, DONE, outcome.err)
                 answer = json.loads(outcome.out)
+                if name == "fleet":  # its members write, so the answer is their traffic
+                    self.assertEqual(len(answer["members"]), 7)
+                    continue
                 arrivals = answer["arrivals_ms"].values()
                 self.assertLess(min(arrivals), 0.01)
                 self.assertEqual(max(arrivals), answer["max_ms"])
@@ -48,7 +53,7 @@ class Plan(Case):
                 self.assertEqual(answer["recovered_ms"] is None, name != "hub")
                 if name == "hub":
                     self.assertLess(answer["recovered_ms"], 2000)
-                if not loss:
+                if name != "robots":  # its lines lose packets
                     self.assertEqual(answer["duplicates"], 0)
                 drawn = xml.etree.ElementTree.parse(picture).getroot()
                 self.assertIn("members that have the change", "".join(drawn.itertext()))

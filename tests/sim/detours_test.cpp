@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(only_a_call_passes_a_metered_link_and_a_wait_costs_under_5_
 }
 
 BOOST_AUTO_TEST_CASE(a_partial_member_hears_of_no_other_area_and_relays_no_session) {
-    line_story s({"a", "b", "c", "z"}, plan_kind::links, [](replica_options& its) {
+    line_story s({"a", "b", "c", "z"}, plan_kind::mesh, [](replica_options& its) {
         its.packed = codec::none;
         if (its.name == "c") its.hold = {"site"};
     });

@@ -184,10 +184,13 @@ BOOST_AUTO_TEST_CASE(a_device_that_waits_for_a_reset_falls_quiet) {
 BOOST_AUTO_TEST_CASE(a_released_file_whose_only_keeper_is_lost_is_named_until_it_is_deleted) {
     restoring_story s;
     host& tab = s.device("tab");
-    host& gate = s.gateway("gate", "a");
-    attach_in(s, tab, "a", "photo", noise_of(900, 1));
+    must_be(s.hub->change_device("tab", [](device_settings& of) { of.grants.write = {"job:*"}; }));
+    host& gate = s.gateway("gate", "job:1");
+    s.wait_until([&] { return tab->hold("job:1").has_value(); });
+    s.run_ms(5'000);
+    attach_in(s, tab, "job:1", "photo", noise_of(900, 1));
     s.wait_until([&] { return must_be(tab->pending()).uploaded; });
-    must_be(release_at(s, tab, "a"));
+    must_be(release_at(s, tab, "job:1"));
     s.run_ms(5'000);
     s.hub.kill(true);
     s.hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
@@ -195,11 +198,11 @@ BOOST_AUTO_TEST_CASE(a_released_file_whose_only_keeper_is_lost_is_named_until_it
     s.hub.options().join = {"sim:" + gate.name()};
     s.start(s.hub);
     s.run_ms(60'000);
-    must_be(tab->hold("a"));
+    must_be(tab->hold("job:1"));
     s.wait_until(
         [&] { return must_be(tab->pending()).reason.find("'photo' is lost") != std::string::npos; },
         120'000);
-    must_be(tab->area("a").untyped("photo").remove());
+    must_be(tab->area("job:1").untyped("photo").remove());
     s.wait_until([&] { return must_be(tab->pending()).uploaded; }, 120'000);
 }
 

@@ -365,9 +365,19 @@ BOOST_AUTO_TEST_CASE(what_does_not_come_is_named) {
 BOOST_AUTO_TEST_CASE(why_the_peer_ended_it_is_told) {
     with_peer a;
     a.verify();
+    a.says(checks_in(a.asked).at(0).number, error{errc::outdated, "no log"});
+    BOOST_TEST((a.failure() == errc::outdated));
+    BOOST_TEST(a.detail() == "there: no log");
+}
+
+BOOST_AUTO_TEST_CASE(a_busy_peer_is_asked_again_after_a_pause) {
+    with_peer a;
+    a.verify();
     a.says(checks_in(a.asked).at(0).number, error{errc::over_limit, "busy"});
-    BOOST_TEST((a.failure() == errc::over_limit));
-    BOOST_TEST(a.detail() == "there: busy");
+    BOOST_TEST(checks_in(a.asked).empty());
+    const auto said = a.waits_ms(200);
+    BOOST_REQUIRE(said.size() == 1U);
+    BOOST_TEST(std::holds_alternative<check_begin>(said.front().step));
 }
 
 BOOST_AUTO_TEST_CASE(runs_beyond_the_point_are_not_taken_into_the_copy) {
