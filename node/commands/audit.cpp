@@ -45,9 +45,10 @@ void print_entry(const json::object& entry) {
         if (!why.empty()) decided += " (" + why + ")";
     }
     if (entry.at("outcome") == "settled") {
-        std::string who = !entry.at("who").is_null()                 ? plain(entry.at("who"))
-                          : entry.at("strategy") == "state_transfer" ? "a state transfer"
-                                                                     : "a plain write";
+        std::string who = "a plain write";
+        if (entry.at("strategy") == "state_transfer") who = "a state transfer";
+        if (entry.at("strategy") == "new_rules") who = "new rules";
+        if (!entry.at("who").is_null()) who = plain(entry.at("who"));
         decided = "settled by " + who + ": " + result;
     }
     std::string at = plain(entry.at("at"));

@@ -212,7 +212,11 @@ instant rule_keeper::due() const {
     if (!is_unstored()) return instant::never();
     // A replica that is alone may join a cluster later, or replace a lost member. Its rules would then
     // compete with those of the cluster.
-    if (chooses_revision_ && stored_.revision == 0 && !registration_.has_readers())
+    const bool is_empty_and_alone =
+        history_.applied().empty() &&
+        std::ranges::none_of(sessions_, [](const auto& e) { return e.second.caught_up; });
+    if (chooses_revision_ && stored_.revision == 0 &&
+        (is_empty_and_alone || !registration_.has_readers()))
         return instant::never();
     return std::max(next_try_, registration_.writes_from());
 }

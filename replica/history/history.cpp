@@ -270,12 +270,12 @@ void history::seal() {
     if (std::exchange(run_spends_, false)) durability_.spent_before(tail_.end());
 }
 
-void history::take_new_id(const std::string& why, id_change cause) {
+void history::take_new_id(const std::string& why, bool forked) {
     seal();
     read_gate::change meanwhile(readers_);
     bool wrote = own_.next_counter() > 1;
     if (wrote) dependencies_.open(ids_.id()) = own_.dependencies();
-    ids_.renew(state_, {replica_id{random_.next()}, wrote, cause, own_.next_counter() - 1}, why);
+    ids_.renew(state_, {replica_id{random_.next()}, wrote, forked, own_.next_counter() - 1}, why);
     know(ids_.id(), own_incarnation());
     own_.start(ids_.id(), 1, {});
 }

@@ -144,7 +144,7 @@ public:
     void seal();
     // Continues under a new replica id. The old id becomes an origin like any other, so peers bring back what
     // was lost of it.
-    void take_new_id(const std::string& why, id_change cause);
+    void take_new_id(const std::string& why, bool forked);
 
     // Applies a run of another replica, if the run is the next one of its origin and its causes are here.
     [[nodiscard]] result<taken_run> take(const run_header& header, const shared_bytes& run) {

@@ -41,9 +41,9 @@ void own_ids::renew(const keyspace& state, renewal how, const std::string& why) 
     read_gate::change meanwhile(readers_);
     replica_id before = std::exchange(id_, how.fresh);
     if (how.wrote) past_.push_back(before);
-    if (how.cause == id_change::forked && forked_ == replica_id{}) forked_ = before;
+    if (how.forked && forked_ == replica_id{}) forked_ = before;
     predecessor_ = past_.empty() ? replica_id{} : past_.back();
-    rights_.renew(id_, how.cause == id_change::doubted);
+    rights_.renew(id_);
     if (doubted_from(before) > how.last) unsent_.erase(before);
     unsent_[id_] = {1, 1};
     step_.store_identity_before_runs();

@@ -30,13 +30,6 @@ struct bounded_news {
 [[nodiscard]] version_vector unsent_at_start(const version_vector& before, replica_id id,
                                              const version_vector& applied);
 
-// Why a running replica takes a new id.
-enum class id_change : std::uint8_t {
-    outdated, // peers have more of the old id, or spend its rights
-    forked,   // peers have another history of the old id
-    doubted,  // only a device says that it has more, so the rights stay
-};
-
 // Owns the replica id under which this replica writes, its earlier ids, and whose rights on bounded counters
 // it spends. Every change of these facts is stored with the identity.
 class own_ids {
@@ -45,11 +38,12 @@ public:
 
     // `wrote`: the earlier ids of which the history has changes, oldest first.
     void start(const replica_identity& who, std::vector<replica_id> wrote);
-    // Takes the id `fresh`. `wrote`: the history has changes of the old id.
+    // Takes the id `fresh`. `wrote`: the history has changes of the old id. `forked`: peers have another
+    // history of the old id.
     struct renewal {
         replica_id fresh{};
         bool wrote = false;
-        id_change cause{};
+        bool forked = false;
         std::uint64_t last = 0; // op counter of the old id's newest operation
     };
     void renew(const keyspace& state, renewal how, const std::string& why);

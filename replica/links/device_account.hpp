@@ -78,8 +78,6 @@ struct device_account {
         std::optional<std::string> doubt = {};      // of the last roll call; not for the device
     };
     std::map<std::string, healing_note> healing = {}; // by area
-    std::set<std::string> renewed_in =
-        {}; // the areas where its word has made the member take a new id
 
     // Whether a request that costs much may be served now: see limits::device_requests_per_s.
     [[nodiscard]] bool may_ask(instant now) {

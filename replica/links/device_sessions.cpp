@@ -189,7 +189,6 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     s.greeting.reads = *level;
     s.greeting.their_start = s.their_applied = s.known = vector_of(hello.applied);
     s.greeting.our_start = history_.applied();
-    if (renews_id_for(s)) return {};
     await_backlog(s);
     check_for_doubles(s);
     s.sending.cursor = s.greeting.our_end =
@@ -215,17 +214,13 @@ result<void> device_sessions::on_hello(session& s, const hello_message& hello) {
     return {};
 }
 
-// After a rollback, only devices may have the end of this replica's history, and the next write would use its
-// dots again. A device may lie, so its word counts once in each area, and costs no rights.
-bool device_sessions::renews_id_for(const session& s) {
-    const std::uint64_t theirs = s.their_applied.at(ids_.id());
-    if (theirs < history_.own().next_counter() ||
-        !s.device->renewed_in.insert(options_.area).second)
-        return false;
-    forks_.take_new_id("'" + s.name + "' says that it has operation " + std::to_string(theirs) +
-                           " of it, which is not here: this directory may have gone back",
-                       id_change::doubted);
-    return true;
+// After a rollback, only a device may have the end of this replica's history. Its word changes nothing here.
+// But the next write uses those dots again, and then the device's copy has forked for certain.
+void device_sessions::check_for_reused_dots(session& s) {
+    const replica_id own = ids_.id();
+    const std::uint64_t at_hello = s.greeting.our_start.at(own);
+    if (s.greeting.their_start.at(own) > at_hello && history_.applied().at(own) > at_hello)
+        tell_of_forks(s, {own});
 }
 
 void device_sessions::check_for_doubles(session& s) {
@@ -410,6 +405,7 @@ void device_sessions::look_at(session& s, bool acknowledges) {
     if (!s.open) return;
     // The device opens another channel, and finds our floor in its Hello.
     if (table_.stalled(s) || giver_.left_behind(s)) return drop(s.id);
+    check_for_reused_dots(s);
     check_for_doubles(s);
     if (!s.fork.would_double) giver_.serve_difference(s);
     sender_.pump(s);

@@ -18,7 +18,7 @@ namespace weft {
 //
 // They lie in a table of their own, with budgets of their own, and have no entry in the peer table. So no
 // other part of the core sees them: nothing that a device says counts for acknowledgements, for the log that
-// is kept, for this replica's history, or for whom it asks. Every message passes device_gate.hpp first.
+// is kept, for forks of this replica, or for whom it asks. Every message passes device_gate.hpp first.
 class device_sessions {
 public:
     device_sessions(const replica_options& options, step_context& step,
@@ -80,7 +80,7 @@ private:
     void stop_for_fork(session& s);
     void tell_of_forks(session& s, const std::vector<replica_id>& origins);
     void note_what_is_lacked(session& s);
-    [[nodiscard]] bool renews_id_for(const session& s);
+    void check_for_reused_dots(session& s);
     void check_for_doubles(session& s);
     void await_backlog(const session& s);
     void look_at(session& s, bool acknowledges);
@@ -97,7 +97,7 @@ private:
     history& history_;
     const snapshots& snapshots_;
     expiry& expiry_;
-    forks& forks_;
+    const forks& forks_;
     heartbeats& heartbeats_;
     const handshake& handshake_;
 

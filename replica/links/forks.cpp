@@ -29,8 +29,8 @@ forks::forks(const replica_options& options, step_context& step, own_ids& ids,
     : options_(options), step_(step), ids_(ids), durability_(durability), history_(history),
       sessions_(sessions), interests_(interests), teardown_(session_teardown) {}
 
-void forks::take_new_id(const std::string& why, id_change cause) {
-    history_.take_new_id(why, cause);
+void forks::take_new_id(const std::string& why, bool forked) {
+    history_.take_new_id(why, forked);
     teardown_.drop_all({errc::closed, "this replica takes a new id"});
 }
 
@@ -38,7 +38,7 @@ void forks::lost_tail(const session& s, std::uint64_t theirs) {
     take_new_id("'" + s.name + "' knows operation " + std::to_string(theirs) +
                     " of it, here are only " + std::to_string(history_.own().next_counter() - 1) +
                     ": the end of the log was lost and comes back from there",
-                id_change::outdated);
+                false);
 }
 
 // If `which` is an earlier id of this replica, the peer gets nothing of the later ids until we have what the
@@ -136,7 +136,7 @@ bool forks::stop_spreading(replica_id which, const error& why) {
         ids_.note_fork(history_.objects(), which);
         return true;
     }
-    take_new_id(why.detail, id_change::forked);
+    take_new_id(why.detail, true);
     return false;
 }
 
@@ -330,7 +330,7 @@ bool forks::yields_rights(const session& s) {
         ids_.lose_rights(history_.objects(), why);
         return false;
     }
-    take_new_id(why, id_change::outdated);
+    take_new_id(why, false);
     return true;
 }
 

@@ -71,7 +71,7 @@ public:
         return ids_.withholds(which, s.fork.lacked_past, history_.applied());
     }
     // Peers know this replica by the old id, so every session starts afresh.
-    void take_new_id(const std::string& why, id_change cause);
+    void take_new_id(const std::string& why, bool forked);
 
     // While the replica starts afresh, it takes and gives no run and no state.
     [[nodiscard]] bool mends() const { return mends_; }

@@ -158,7 +158,7 @@ void receiver::on_brought(const brought_runs& brought) {
                                std::to_string(theirs) + " of it, here are only " +
                                std::to_string(history_.own().next_counter() - 1) +
                                ": the end of the log was lost and comes back with bundles",
-                           id_change::outdated);
+                           false);
     }
     holders_.note_brought(from.member, from.has);
     for (const shared_bytes& run : from.runs) {

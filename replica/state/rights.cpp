@@ -17,8 +17,8 @@ void own_rights::start(replica_id self, earlier_ids before, std::span<const repl
     sort();
 }
 
-void own_rights::renew(replica_id self, bool inherits) {
-    earlier_.add(self_, inherits);
+void own_rights::renew(replica_id self) {
+    earlier_.add(self_, false);
     self_ = self;
     sort();
 }

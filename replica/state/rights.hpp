@@ -24,7 +24,7 @@ public:
     // lack some of them; those are unclaimed.
     void start(replica_id self, earlier_ids before, std::span<const replica_id> wrote);
     // The running replica takes a new id, because its history turned out to differ from what it assumed.
-    void renew(replica_id self, bool inherits = false);
+    void renew(replica_id self);
     // All ids before become unclaimed. False if there was nothing to lose.
     bool lose();
     // From here on `ids`, which are sorted, are the ids before, and none is unclaimed.

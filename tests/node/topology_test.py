@@ -251,7 +251,8 @@ class Live(Case):
     def test_verify_goes_on_behind_the_damaged_area_of_a_relayed_member(self):
         here = self.damaged_behind_a_relay("--join")
         eventually("the rest", lambda: "there: equal in 2 areas" in here.weft("verify").out)
-        self.assertIn("there, area a: not compared", here.weft("verify").err)
+        done = here.weft("verify")
+        self.assertEqual((done.returncode, "there, area a: not compared" in done.out), (NO_NODE, True))
 
     def test_a_member_is_changed_and_removed(self):
         nodes = self.cluster("a", "b", "c")

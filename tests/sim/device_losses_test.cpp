@@ -142,22 +142,22 @@ BOOST_AUTO_TEST_CASE(a_release_never_erases_what_a_restore_has_lost) {
     }
 }
 
-BOOST_AUTO_TEST_CASE(a_member_that_went_back_takes_a_new_id_on_the_word_of_a_device) {
+BOOST_AUTO_TEST_CASE(a_device_is_told_at_once_when_a_member_that_went_back_uses_its_dots_again) {
     restoring_story s;
     host& tab = s.device("tab");
-    must_be(s.hub->area("a").bounded_counter("stock").create_at_least(0, 5));
     s.keep_backup();
     forking::lose(s.hub, [&] {
         s.add_in(s.hub, "a", 1);
         s.wait_until([&] { return s.count_in(tab, "a") == 101; });
     });
     s.start(s.hub);
-    s.wait_until([&] { return reported(s.hub, "identity.changed", "'device/tab' says"); });
+    s.expect_wait(tab, "a", "--accept-loss");
     s.add_in(s.hub, "a", 10);
+    s.wait_until([&] { return s.hub.count("device.forked") == 1; }, 1'000);
     s.run_ms(100'000);
-    BOOST_TEST(s.count_in(tab, "a") == 111);
-    BOOST_TEST(tab.count("digest.mismatch") + s.hub.count("device.forked") == 0U);
-    BOOST_TEST(s.hub->area("a").bounded_counter("stock").rights().value() == 5U);
+    BOOST_TEST(tab.count("digest.mismatch") + s.hub.count("identity.changed") == 0U);
+    BOOST_TEST(s.count_in(tab, "a") == 101); // it has the only copy of that change
+    s.expect_wait(tab, "a", "--accept-loss");
 }
 
 BOOST_AUTO_TEST_CASE(a_device_that_waits_for_a_reset_falls_quiet) {
@@ -189,6 +189,10 @@ BOOST_AUTO_TEST_CASE(a_released_file_whose_only_keeper_is_lost_is_named_until_it
     s.wait_until([&] { return tab->hold("job:1").has_value(); });
     s.run_ms(5'000);
     attach_in(s, tab, "job:1", "photo", noise_of(900, 1));
+    // The gateway gets the reference, but not the note that the hub keeps the file.
+    const version_vector attached = must_be(tab->area("job:1").status()).vector;
+    s.wait_until([&] { return must_be(gate->area("job:1").status()).vector.covers(attached); });
+    s.cut("hub", "gate");
     s.wait_until([&] { return must_be(tab->pending()).uploaded; });
     must_be(release_at(s, tab, "job:1"));
     s.run_ms(5'000);
@@ -196,6 +200,7 @@ BOOST_AUTO_TEST_CASE(a_released_file_whose_only_keeper_is_lost_is_named_until_it
     s.hub.replace_directory(std::make_unique<sim_directory>(fresh_facts(77)));
     s.hub.options().archive = {};
     s.hub.options().join = {"sim:" + gate.name()};
+    s.heal();
     s.start(s.hub);
     s.run_ms(60'000);
     must_be(tab->hold("job:1"));

@@ -50,7 +50,12 @@ struct relay_story : member_story {
         plan_shape shape{.kind = plan_kind::links};
         for (std::size_t place = 0; place < dials.size(); place += 2)
             shape.links.push_back(dials[place]);
-        set_plan(at(names.front()), shape);
+        // Past the check of plans, which refuses a partial member as the only way.
+        BOOST_REQUIRE(at(names.front())->engine().with_core([&](core& c) {
+            return c.data.changes.make(at(names.front())->wall_ms(), [&] {
+                return c.common->member_registration.write_catalogue(writes_of(shape));
+            });
+        }));
         run_ms(30'000);
     }
     cluster_status asked(const std::string& by) {

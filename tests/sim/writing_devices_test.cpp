@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(changes_wait_for_the_quota_of_ids) {
     s.add_in(s.tab, "a");
     s.expect_confirmed(1);
     s.tab->area("a").engine().with_core(
-        [](core& c) { c.links.forks.take_new_id("a test", id_change::outdated); });
+        [](core& c) { c.links.forks.take_new_id("a test", false); });
     s.add_in(s.tab, "a");
     s.expect_wait(errc::over_limit, "--max-ids");
     s.set_quota({});
