@@ -10,8 +10,10 @@
 #include "c_api/values.hpp"
 #include "crdt/sequence/object_name.hpp"
 #include "find/last_write.hpp"
+#include "find/left_out.hpp"
 #include "find/shape_member_path.hpp"
 #include "json/shapes.hpp"
+#include "replica/api/touch_feed.hpp"
 
 #include <ranges>
 
@@ -191,6 +193,17 @@ extern "C" weft_code weft_last_write(weft_replica* replica, const char* key, wef
             return object_of(tree,
                              {{"member", tree.text(stamp->member)}, {"time", tree.scalar(time)}});
         });
+    });
+}
+
+extern "C" weft_code weft_written_by_device(weft_replica* replica, const char* key,
+                                            const char* field, int* out) {
+    return guarded([&] {
+        given(out, "out");
+        replica_call call(replica);
+        bool is_complete = true;
+        const frozen_state now = must(touch_feed::freeze(call.area(), is_complete));
+        *out = is_written_by_device(now, given(key, "the key"), given(field, "the field")) ? 1 : 0;
     });
 }
 

@@ -1,6 +1,7 @@
 #include "find/collection.hpp"
 
 #include "base/unreadable_block.hpp"
+#include "find/left_out.hpp"
 #include "find/live_count.hpp"
 #include "find/matches.hpp"
 #include "replica/api/touch_feed.hpp"
@@ -47,6 +48,9 @@ result<page_end> run_query(const weak_replica& in, object_query asked, matches::
     if (gaps != nullptr) {
         gaps->unreadable = found.unreadable();
     } else if (!found.unreadable().empty()) {
+        for (const unreadable_object& one : found.unreadable()) {
+            if (auto may = check_left_out(*state, one); !may) return fail(may.error());
+        }
         touch_feed::warn(**open, found.asked().prefix, found.unreadable().front());
     }
     touch_feed::warn(**open, std::exchange(*found.asked().left_out, {}));

@@ -202,9 +202,10 @@ public:
 
     // `find` and `live` take any number of conditions, which must all hold, any number of orders,
     // `first` and `start_after`. Without arguments they give all objects, in the order of their keys.
-    // Objects with an unreadable field are left out. `find` also takes a pointer to result_gaps, which names
-    // them. Without it an event does, and a named area that has not come is not_here_yet. Before the
-    // first state of the common area, `find` gives this member's own writes, and an event says so.
+    // `find` also takes a pointer to result_gaps, which then names the objects with an unreadable field.
+    // Without it, such an object is wrong_type. Only those of devices and of newer programs are left out,
+    // with an event. A named area that has not come is then not_here_yet. Before the first state of the
+    // common area, `find` gives this member's own writes, and an event says so.
     template <class... Parts>
     [[nodiscard]] result<std::vector<keyed<Struct>>> find(Parts... parts) const {
         std::vector<keyed<Struct>> out;

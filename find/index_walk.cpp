@@ -64,27 +64,30 @@ void index_walk::ranks_from_start(const rank_probe& first, const std::optional<r
     }
 }
 
-bool index_walk::with_values(std::span<const value> wanted) {
+// Values of other kinds are mostly unreadable. The index does not know their places.
+index_walk::kind_range index_walk::other_kinds(const value& like) {
+    static const value numbers = -HUGE_VAL;
+    static const value texts = "";
+    static const value binaries = value::of_bytes({});
+    const bool is_text = like.kind() == value_kind::text || like.kind() == value_kind::json;
+    const bool is_binary = like.kind() == value_kind::binary;
+    kind_range own{{is_binary ? binaries : is_text ? texts : numbers}, {}};
+    if (!is_binary && !like.is_absent()) own.end.emplace(rank_probe{is_text ? binaries : texts});
     rank(value::absent(), false);
+    ranks({numbers}, own.first, false, {});
+    if (own.end) ranks(*own.end, std::nullopt, false, {});
+    return own;
+}
+
+bool index_walk::with_values(std::span<const value> wanted, const value& like) {
+    other_kinds(like);
     for (const value& one : wanted) rank(one, true);
     return !has_given_up_;
 }
 
 bool index_walk::in_order(const member_order& by, const index_ranges* within) {
     const value& like = by.member.ordered_like;
-    const value numbers = -HUGE_VAL;
-    const value texts = "";
-    const value binaries = value::of_bytes({});
-    const bool is_text = like.kind() == value_kind::text;
-    const bool is_binary = like.kind() == value_kind::binary;
-    const rank_probe first{is_binary ? binaries : is_text ? texts : numbers};
-    std::optional<rank_probe> end;
-    if (!is_binary && !like.is_absent()) end.emplace(rank_probe{is_text ? binaries : texts});
-
-    // Values of other kinds are mostly unreadable. The index does not know their places.
-    rank(value::absent(), false);
-    ranks({numbers}, first, false, {});
-    if (end) ranks(*end, std::nullopt, false, {});
+    const auto [first, end] = other_kinds(like);
     // Objects without the field have the member's default. But a NaN has their rank, and reads as null.
     const bool are_nulls_alike =
         (like.kind() != value_kind::real && !like.is_absent()) || by.member.absent == value();

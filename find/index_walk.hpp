@@ -29,13 +29,21 @@ public:
         : at_(index.entries()), prefix_(prefix), steps_left_(steps_max), take_(std::move(take)),
           start_(start) {}
 
-    // Both give false if they have given up. The keys whose field may have one of these values.
-    [[nodiscard]] bool with_values(std::span<const value> wanted);
+    // Both give false if they have given up. The keys whose field may have one of these values, or holds
+    // another kind than `like`, which is as struct_member::ordered_like.
+    [[nodiscard]] bool with_values(std::span<const value> wanted,
+                                   const value& like = value::absent());
     // All keys that may come before the one that stops it. The member needs struct_member::ordered_like.
     // `within`, if not null, are the query's conditions on that member.
     [[nodiscard]] bool in_order(const member_order& by, const index_ranges* within);
 
 private:
+    struct kind_range {
+        rank_probe first;
+        std::optional<rank_probe> end;
+    };
+    // Offers the keys with unknown ranks, or with another kind than `like`. Gives the ranks of that kind.
+    kind_range other_kinds(const value& like);
     // It ignores what `take_` says unless the keys are `in_order`.
     walk_on rank(const value& which, bool is_in_order);
     // `end` is not included. It ends when `take_` says `until`; without that, the ranks are not in order.

@@ -210,7 +210,7 @@ bool matches::read_by_values(const frozen_state& state, const query_indexes& ind
     };
     return index_walk(*indexes.by_value(), asked_.prefix, SIZE_MAX, take,
                       start_ ? &*start_ : nullptr)
-        .with_values(indexes.values());
+        .with_values(indexes.values(), indexes.values_like());
 }
 
 bool matches::is_in_view(const rank_probe& place) const {

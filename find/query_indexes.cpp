@@ -17,6 +17,13 @@ query_indexes::query_indexes(const object_query& asked, const keyspace& state)
     for (const auto& [field, wanted] : asked.test.among) consider(field, wanted);
 }
 
+value query_indexes::values_like() const {
+    for (const member_ranges& one : asked_.test.ranges) {
+        if (one.member.field == by_value_->field()) return one.member.ordered_like;
+    }
+    return value::absent();
+}
+
 const index_ranges* query_indexes::ranges_in(const field_index& index) const {
     const auto found = std::ranges::find_if(
         ranges_, [&index](const index_ranges& one) { return &one.index() == &index; });

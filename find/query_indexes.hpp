@@ -14,6 +14,8 @@ public:
     // An index of which each match has one of `values`, or null. It has the keys of each value in order.
     [[nodiscard]] const field_index* by_value() const { return by_value_; }
     [[nodiscard]] std::span<const value> values() const { return values_; }
+    // The struct_member::ordered_like of the member that has these values.
+    [[nodiscard]] value values_like() const;
     // The conditions that this index serves; null if there are none.
     [[nodiscard]] const index_ranges* ranges_in(const field_index& index) const;
     // Null unless the query has no other conditions than these, and their sure entries are dense.

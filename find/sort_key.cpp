@@ -3,11 +3,28 @@
 #include "base/one_line.hpp"
 #include "base/system/machine.hpp"
 
+#include <utf8proc.h>
+
 #include <algorithm>
+#include <cstdlib>
 #include <locale>
+#include <memory>
 #include <stdexcept>
 
 namespace weft {
+namespace {
+
+// The text in Unicode's form NFC, which the C library expects. Empty if it is not UTF-8.
+std::string composed(std::string_view text) {
+    utf8proc_uint8_t* made = nullptr;
+    const auto size =
+        utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text),
+                     &made, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
+    const std::unique_ptr<void, decltype(&std::free)> owner(made, &std::free);
+    return size < 0 ? std::string() : std::string(made, made + size);
+}
+
+} // namespace
 
 result<sort_key> sort_key::of_locale(std::string_view name) {
     constexpr std::size_t name_bytes_max = 32;
@@ -30,8 +47,9 @@ result<sort_key> sort_key::of_locale(std::string_view name) {
     try {
         const std::locale found(std::locale::classic(), plain + ".UTF-8", std::locale::collate);
         return sort_key{plain, [found](std::string_view text) {
+                            const std::string whole = composed(text);
                             return std::use_facet<std::collate<char>>(found).transform(
-                                text.data(), text.data() + text.size());
+                                whole.data(), whole.data() + whole.size());
                         }};
     } catch (const std::runtime_error&) {
         return fail(errc::invalid_argument,

@@ -64,6 +64,13 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
     if (given.is_object()) {
         const auto content = single_value_for(given, *old);
         if (!content) return take_from(field, given.get_object()).map([] { return false; });
+        if (content->kind() == value_kind::binary && old->content.kind() != value_kind::binary &&
+            json_of(*content) != given) {
+            return fail(errc::invalid_argument,
+                        field.place() + ": this object would be stored as bytes, and read back "
+                                        "without its capitals. Write bytes in lower case; to keep "
+                                        "a text, write the field \"bytes\" by its path");
+        }
         if (*content != old->content || old->waits)
             assign(*content, json_as::neighbours, is_set(held) || held == type_kind::list);
         return true;

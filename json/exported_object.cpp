@@ -13,6 +13,7 @@ namespace json = boost::json;
 namespace {
 
 constexpr std::int64_t export_format = 1;
+constexpr std::size_t part_entries_max = 10'000;
 // Holds the text of a JSON value that would be read as something else: as a time, say.
 constexpr std::string_view json_tag = "json";
 
@@ -391,7 +392,6 @@ json::array entries_of(const json::object& from) {
 // `around` puts a part of a field into its map.
 void add_parts(const json::object& from, const std::function<json::object(json::object)>& around,
                std::vector<json::object>& out) {
-    constexpr std::size_t entries_max = 10'000;
     constexpr std::size_t bytes_max = 1U << 20U;
     json::array entries = entries_of(from);
     const char* name = from.contains("fields") ? "fields" : "value";
@@ -414,7 +414,8 @@ void add_parts(const json::object& from, const std::function<json::object(json::
             add_parts(*field, [&](json::object part) { return part_of({std::move(part)}); }, out);
             continue;
         }
-        if (some.size() == entries_max || (!some.empty() && bytes_together + size > bytes_max)) {
+        if (some.size() == part_entries_max ||
+            (!some.empty() && bytes_together + size > bytes_max)) {
             out.push_back(part_of(std::exchange(some, {})));
             bytes_together = 0;
         }
@@ -452,6 +453,19 @@ std::vector<json::object> parts_of_exported(const json::object& from) {
     std::vector<json::object> out;
     add_parts(from, [](json::object part) { return part; }, out);
     return out;
+}
+
+void append_exported(std::string& lines, json::object from) {
+    const std::string whole = to_text(std::move(from));
+    // An entry takes at least two bytes. Parsed again, a set has the form that `entries_of` reads.
+    const auto large = whole.size() > 2 * part_entries_max ? parse_json(whole, verbatim::values)
+                                                           : result<json::value>(nullptr);
+    if (!large || large->is_null()) {
+        lines.append(whole).push_back('\n');
+        return;
+    }
+    for (json::object& part : parts_of_exported(large->as_object()))
+        lines.append(to_text(std::move(part))).push_back('\n');
 }
 
 result<void> write_exported(transaction& to, const std::string& key, const json::object& from) {

@@ -37,5 +37,7 @@ namespace weft {
 // Splits an exported object into parts of about 1 MiB, each with some of its fields or elements. A small
 // object gives one part.
 [[nodiscard]] std::vector<boost::json::object> parts_of_exported(const boost::json::object& from);
+// Appends one line for each part.
+void append_exported(std::string& lines, boost::json::object from);
 
 } // namespace weft

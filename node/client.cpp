@@ -110,6 +110,25 @@ bool is_stuck(std::string_view text) {
     return silent_s >= stuck_s;
 }
 
+// Reads the next part of an answer. If a chunked body has no chunks, Beast 1.81 asserts that its end marker
+// arrives in one piece. A proxy may divide the marker, so this waits until it is whole.
+template <class Parser>
+void read_part(beast_stream& from, beast::flat_buffer& buffer, Parser& parser,
+               error_code& failure) {
+    constexpr std::string_view end = "0\r\n\r\n";
+    constexpr std::size_t read_bytes = 16'384;
+    auto has_part_of_end = [&] {
+        auto arrived = buffer.cdata();
+        std::string_view text(static_cast<const char*>(arrived.data()), arrived.size());
+        return text.size() < end.size() && end.starts_with(text);
+    };
+    while (!failure && parser.is_header_done() && parser.chunked() && has_part_of_end())
+        buffer.commit(from.read_some(buffer.prepare(read_bytes), failure));
+    if (!failure) http::read_some(from, buffer, parser, failure);
+}
+
+} // namespace
+
 error error_in_answer(std::string_view body, unsigned status, std::string_view location) {
     auto answer = parse_json(body);
     const json::object* whole = answer ? answer->if_object() : nullptr;
@@ -129,25 +148,6 @@ error error_in_answer(std::string_view body, unsigned status, std::string_view l
     }
     return {errc_named(code->get_string()), std::string(detail->get_string())};
 }
-
-// Reads the next part of an answer. If a chunked body has no chunks, Beast 1.81 asserts that its end marker
-// arrives in one piece. A proxy may divide the marker, so this waits until it is whole.
-template <class Parser>
-void read_part(beast_stream& from, beast::flat_buffer& buffer, Parser& parser,
-               error_code& failure) {
-    constexpr std::string_view end = "0\r\n\r\n";
-    constexpr std::size_t read_bytes = 16'384;
-    auto has_part_of_end = [&] {
-        auto arrived = buffer.cdata();
-        std::string_view text(static_cast<const char*>(arrived.data()), arrived.size());
-        return text.size() < end.size() && end.starts_with(text);
-    };
-    while (!failure && parser.is_header_done() && parser.chunked() && has_part_of_end())
-        buffer.commit(from.read_some(buffer.prepare(read_bytes), failure));
-    if (!failure) http::read_some(from, buffer, parser, failure);
-}
-
-} // namespace
 
 std::string target_of(std::initializer_list<std::string_view> path,
                       std::initializer_list<std::pair<std::string_view, std::string_view>> query) {

@@ -23,6 +23,10 @@ namespace weft {
 target_of(std::initializer_list<std::string_view> path,
           std::initializer_list<std::pair<std::string_view, std::string_view>> query = {});
 
+// The error that the body of a refusal names. `location` is that of a redirection.
+[[nodiscard]] error error_in_answer(std::string_view body, unsigned status,
+                                    std::string_view location);
+
 // Talks to the node that runs in a directory, through its control socket; or to one on another machine, by
 // the URL of its --http, with the token of the file that WEFT_TOKEN_FILE names. One thread.
 //

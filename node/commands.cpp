@@ -50,10 +50,29 @@ result<std::string> content_of_file(const std::string& name) {
 }
 
 // A JSON scalar, or else text. An integer that is too large stays a number, so that the node refuses it.
-json::value scalar_from_text(const std::string& text) {
+result<json::value> scalar_from_text(const std::string& text) {
     auto parsed = parse_json(text);
-    if (parsed && (scalar_of(*parsed) || verbatim_text(*parsed))) return *parsed;
-    return json::string(text);
+    if (!parsed || !(scalar_of(*parsed) || verbatim_text(*parsed))) return json::string(text);
+    const std::size_t power = text.find_first_of("eE");
+    if (parsed->is_double() && power != std::string::npos &&
+        text.find_first_of(".+-", 1) == std::string::npos) {
+        return fail(errc::invalid_argument,
+                    text + " can be a code or a number: add --string for the text, or write " +
+                        std::string(text).insert(power + 1, "+") + " for the number");
+    }
+    return parsed;
+}
+
+// Whether a read of these fields gives a text. If it fails, the write will say why.
+bool reads_as_text(const write_options& at, const std::vector<std::string>& fields) {
+    auto node = connect_to_write(at);
+    if (!node) return false;
+    auto there =
+        node->ask("GET", target_of({"objects", at.key}, {{"field", field_parameter(fields)}}));
+    if (!there) return false;
+    const json::value& content = there->at("value");
+    return string_in(content) || (there->at("type") == "mv_register" &&
+                                  verbatim_text(content).value_or("").starts_with("[\""));
 }
 
 } // namespace
@@ -71,7 +90,8 @@ std::string field_parameter(const std::vector<std::string>& fields) {
 }
 
 result<json::value> value_from_args(const std::optional<std::string>& argument,
-                                    const write_options& how) {
+                                    const write_options& how,
+                                    const std::vector<std::string>* place) {
     std::string text = argument.value_or("");
     if (!argument) {
         auto content = content_of_file(how.file);
@@ -86,7 +106,14 @@ result<json::value> value_from_args(const std::optional<std::string>& argument,
     if (!how.as_json) {
         if (value::of_json(text)) // an array or object
             print_error("weft: kept as text; --json keeps it as an array or object");
-        return scalar_from_text(text);
+        auto scalar = scalar_from_text(text);
+        if (!scalar || place == nullptr || !scalar->is_number() || to_text(*scalar) == text ||
+            !reads_as_text(how, *place))
+            return scalar;
+        return fail(errc::invalid_argument,
+                    "'" + how.key + "' holds a text there, and " + text +
+                        " would replace it with the number " + to_text(*scalar) +
+                        ": add --string for the text, or --json for the number");
     }
     if (!value::of_json(text)) { // a scalar, or wrong
         auto parsed = parse_json(text);
@@ -95,10 +122,13 @@ result<json::value> value_from_args(const std::optional<std::string>& argument,
     return verbatim_part(text);
 }
 
-json::array members_from_args(const std::vector<std::string>& texts, bool as_string) {
+result<json::array> members_from_args(const std::vector<std::string>& texts, bool as_string) {
     json::array out;
-    for (const std::string& text : texts)
-        out.push_back(as_string ? json::value(json::string(text)) : scalar_from_text(text));
+    for (const std::string& text : texts) {
+        auto one = as_string ? result<json::value>(json::string(text)) : scalar_from_text(text);
+        if (!one) return fail(one.error());
+        out.push_back(std::move(*one));
+    }
     return out;
 }
 

@@ -94,12 +94,15 @@ int complain(const error& why);
 [[nodiscard]] std::string field_parameter(const std::vector<std::string>& fields);
 // The value that `text` gives, or else the file that `how` names, without the newline at the file's end. It
 // is a JSON scalar if it reads as one, and text otherwise. A file that is not UTF-8 gives its bytes. `how`
-// may demand text, or JSON; invalid_argument then says where the value is not JSON.
-[[nodiscard]] result<boost::json::value> value_from_args(const std::optional<std::string>& text,
-                                                         const write_options& how);
+// may demand text, or JSON; invalid_argument then says where the value is not JSON. A number that may be a
+// code, as 12E45, is refused. So is one that prints differently, as 1.10, if the fields `place` of the key
+// hold a text.
+[[nodiscard]] result<boost::json::value>
+value_from_args(const std::optional<std::string>& text, const write_options& how,
+                const std::vector<std::string>* place = nullptr);
 // The members of a set: each is a JSON scalar or text, never an array or an object.
-[[nodiscard]] boost::json::array members_from_args(const std::vector<std::string>& texts,
-                                                   bool as_string);
+[[nodiscard]] result<boost::json::array> members_from_args(const std::vector<std::string>& texts,
+                                                           bool as_string);
 
 // not_here_yet while the node lacks the initial state of its common area. Other areas refuse by themselves.
 [[nodiscard]] result<void> check_state_is_here(client& node, const std::string& area);

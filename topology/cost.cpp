@@ -135,7 +135,8 @@ result<void> check_possible(const std::vector<member>& members, const plan_shape
     auto made = plan(members, shape, 0);
     if (!made) return fail(made.error());
     std::uint64_t lost = members.empty() ? 0 : cost_of(members, *made).cut_off;
-    if (lost == 0) return shape.allows_search() ? result<void>{} : check_full_joined(members, *made);
+    if (lost == 0)
+        return shape.allows_search() ? result<void>{} : check_full_joined(members, *made);
     return fail(errc::invalid_argument, std::to_string(lost) + " of " +
                                             std::to_string(members.size()) +
                                             " members would be cut off: no path leads to them");

@@ -3,8 +3,9 @@
 namespace weft {
 
 int run(const add_command& args) {
-    return run_operation(args.to, "add",
-                         {{"members", members_from_args(args.members, args.to.as_string)}});
+    auto members = members_from_args(args.members, args.to.as_string);
+    if (!members) return complain(members.error());
+    return run_operation(args.to, "add", {{"members", std::move(*members)}});
 }
 
 } // namespace weft

@@ -1,6 +1,5 @@
+#include "base/limits.hpp"
 #include "base/system/process.hpp"
-#include "json/exported_object.hpp"
-#include "json/text.hpp"
 #include "node/client.hpp"
 #include "node/commands.hpp"
 #include "node/commands/other_areas.hpp"
@@ -8,9 +7,7 @@
 #include "node/terminal.hpp"
 
 namespace weft {
-namespace json = boost::json;
 
-// Prints each object as it is when its page is read. Writes during the export may or may not be included.
 int run(const export_command& args) {
     auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
@@ -18,27 +15,44 @@ int run(const export_command& args) {
     progress_line progress(is_terminal(standard_error) && !is_terminal(standard_output));
     std::uint64_t written = 0;
     std::uint64_t left_out = 0;
-    for (std::string after;;) {
-        auto page = node->ask(
-            "GET", target_of({"objects"},
-                             {{"prefix", args.prefix}, {"after", after}, {"as", "exported"}}));
-        if (!page) return complain(page.error());
-        for (const json::value& one : page->at("objects").as_array()) {
-            if (const json::value* why = one.as_object().if_contains("error")) {
-                progress.clear();
-                print_error("weft: left out: " + plain(why->at("detail")));
-                ++left_out;
-                continue;
+    result<void> whole = fail(errc::link_lost, "the node has ended its answer");
+    auto ended =
+        node->stream(target_of({"export"}, {{"prefix", args.prefix}}), [&](std::string_view line) {
+            if (line.starts_with(R"({"weft":)")) {
+                print_content(line);
+                ++written;
+                if (progress.due()) progress.show(std::to_string(written) + " objects");
+                return true;
             }
-            for (const json::object& part : parts_of_exported(one.as_object()))
-                print_content(to_text(part));
-            ++written;
-        }
-        if (page->at("next").is_null()) break;
-        after = page->at("next").as_string();
-        if (progress.due()) progress.show(std::to_string(written) + " objects");
-    }
+            if (line == R"({"end":true})") {
+                whole = {};
+                return true;
+            }
+            const error why = error_in_answer(line, 200, "");
+            if (!line.starts_with(R"({"key":)")) {
+                whole = fail(why);
+                return false;
+            }
+            progress.clear();
+            print_error("weft: left out: " + why.detail);
+            ++left_out;
+            return true;
+        });
     flush_output();
+    progress.clear();
+    if (!ended && ended.error().detail.starts_with("no such path")) {
+        return complain({errc::incompatible,
+                         "the node is of an older release, which cannot export "
+                         "one moment: upgrade it, or use its own 'weft export'"});
+    }
+    if (!whole) {
+        error why = ended ? whole.error() : ended.error();
+        if (written > 0)
+            why.detail +=
+                "; the export is incomplete. A node also ends it if nothing is read for " +
+                std::to_string(limits::http_idle_ms_max / 1000) + " s";
+        return complain(why);
+    }
     if (written + left_out == 0 && !args.prefix.empty()) {
         print_error("weft: nothing is exported: no key begins with '" + args.prefix +
                     "'. To export into a file, write: weft export > FILE");

@@ -20,7 +20,9 @@ int run(const insert_command& args) {
         }
         operation["values"] = std::move(values);
     } else {
-        operation["values"] = members_from_args(args.members, how.as_string || args.as == "text");
+        auto values = members_from_args(args.members, how.as_string || args.as == "text");
+        if (!values) return complain(values.error());
+        operation["values"] = std::move(*values);
     }
     return run_operation(args.to, "insert", std::move(operation));
 }

@@ -31,7 +31,9 @@ int run(const put_command& args) {
         }
         return run_operation(args.to, "put", {{"value", verbatim_part(args.field)}});
     }
-    auto content = value_from_args(args.value, args.to);
+    std::vector<std::string> place = args.to.fields;
+    place.push_back(args.field);
+    auto content = value_from_args(args.value, args.to, &place);
     if (!content) return complain(content.error());
     bool surprises = begins_map_at_position(args);
     int status =

@@ -91,7 +91,8 @@ void print_rows(const json::array& columns, const json::array& rows) {
 
 class sql_talk {
 public:
-    sql_talk(client& node, sql_command args) : node_(node), args_(std::move(args)) {
+    sql_talk(client& node, sql_command args, json::array parameters)
+        : node_(node), args_(std::move(args)), parameters_(std::move(parameters)) {
         args_.csv = args_.csv || args_.spreadsheet;
     }
 
@@ -99,7 +100,7 @@ public:
         if (!is_utf8(query))
             return complain(
                 {errc::invalid_argument, "the query is not UTF-8; convert it with iconv"});
-        json::object body{{"query", query}, {"parameters", parameters()}, {"plan", plan}};
+        json::object body{{"query", query}, {"parameters", parameters_}, {"plan", plan}};
         auto line = node_.ask_text("POST", target_of({"sql"}), to_text(body));
         if (!line) return complain(line.error());
         print(without_blanks(*line), plan);
@@ -109,7 +110,7 @@ public:
     int watch() {
         bool redraws = !args_.csv && !args_.json && is_terminal(standard_output);
         bool is_first = true;
-        std::string values = to_text(parameters());
+        std::string values = to_text(parameters_);
         return follow(node_,
                       target_of({"watch"}, {{"sql", *args_.query + ' '}, {"parameters", values}}),
                       [&](std::string_view line) {
@@ -168,10 +169,6 @@ public:
     }
 
 private:
-    [[nodiscard]] json::array parameters() const {
-        return members_from_args(args_.values, args_.as_string);
-    }
-
     void print(std::string_view line, bool plan) const {
         if (args_.json) return print_content(line);
         json::value answer = parse_json(line).value();
@@ -260,15 +257,18 @@ private:
 
     client& node_;
     sql_command args_;
+    json::array parameters_;
 };
 
 } // namespace
 
 int run(const sql_command& args) {
+    auto parameters = members_from_args(args.values, args.as_string);
+    if (!parameters) return complain(parameters.error());
     auto node = client::connect(args.dir, args.area);
     if (!node) return complain(node.error());
     warn_if_state_is_awaited(*node, args.area);
-    sql_talk talk(*node, args);
+    sql_talk talk(*node, args, std::move(*parameters));
     if (!args.query) return talk.read_statements();
     if (args.watch) return talk.watch();
     return args.query->starts_with('.') ? talk.run_dot_command(*args.query)

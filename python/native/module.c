@@ -516,6 +516,12 @@ FUNCTION(last_write, "htst") {
     return new_value(code, out);
 }
 
+FUNCTION(by_device, "htt") {
+    int out = 0;
+    weft_code code = LONG(weft_written_by_device(a->handle, a->texts[0], a->texts[1], &out));
+    return code == WEFT_OK ? PyBool_FromLong(out) : fail(code);
+}
+
 FUNCTION(sql, "htV") {
     const weft_value* out = NULL;
     weft_code code = LONG(weft_sql(a->handle, a->texts[0], a->values, a->count, &out));
@@ -654,20 +660,63 @@ FUNCTION(descriptor, "h") {
 
 #define LISTED(name) {#name, (PyCFunction)(void (*)(void))call_##name, METH_FASTCALL, NULL}
 static PyMethodDef functions[] = {
-    LISTED(set_up),        LISTED(begin_exit),    LISTED(open),           LISTED(area),
-    LISTED(close),         LISTED(free),          LISTED(serve),          LISTED(link),
-    LISTED(commit),        LISTED(transact),      LISTED(in_transaction), LISTED(wait),
-    LISTED(get),           LISTED(peek),          LISTED(keys),           LISTED(count),
-    LISTED(contains),      LISTED(sql),           LISTED(attach),         LISTED(read_attachment),
-    LISTED(ask),           LISTED(watch),         LISTED(when),           LISTED(next),
-    LISTED(descriptor),    LISTED(shape),         LISTED(read),           LISTED(find),
-    LISTED(last_write),    LISTED(log),           LISTED(accept_tls),     LISTED(check_resolver),
-    LISTED(end_resolvers), LISTED(before_fork),   LISTED(after_fork),     LISTED(count_keys),
-    LISTED(live),          LISTED(next_live),     LISTED(parts),          LISTED(anchor),
-    LISTED(index),         LISTED(transact_step), LISTED(purge),          LISTED(keep_tree),
-    LISTED(tree),          LISTED(tree_rows),     LISTED(tree_node),      LISTED(watch_tree),
-    LISTED(undo_stack),    LISTED(take_back),     LISTED(begin_group),    LISTED(end_group),
-    LISTED(undo_labels),   LISTED(undo_clear),    LISTED(undo_index),     {NULL, NULL, 0, NULL},
+    LISTED(set_up),
+    LISTED(begin_exit),
+    LISTED(open),
+    LISTED(area),
+    LISTED(close),
+    LISTED(free),
+    LISTED(serve),
+    LISTED(link),
+    LISTED(commit),
+    LISTED(transact),
+    LISTED(in_transaction),
+    LISTED(wait),
+    LISTED(get),
+    LISTED(peek),
+    LISTED(keys),
+    LISTED(count),
+    LISTED(contains),
+    LISTED(sql),
+    LISTED(attach),
+    LISTED(read_attachment),
+    LISTED(ask),
+    LISTED(watch),
+    LISTED(when),
+    LISTED(next),
+    LISTED(descriptor),
+    LISTED(shape),
+    LISTED(read),
+    LISTED(find),
+    LISTED(last_write),
+    LISTED(by_device),
+    LISTED(log),
+    LISTED(accept_tls),
+    LISTED(check_resolver),
+    LISTED(end_resolvers),
+    LISTED(before_fork),
+    LISTED(after_fork),
+    LISTED(count_keys),
+    LISTED(live),
+    LISTED(next_live),
+    LISTED(parts),
+    LISTED(anchor),
+    LISTED(index),
+    LISTED(transact_step),
+    LISTED(purge),
+    LISTED(keep_tree),
+    LISTED(tree),
+    LISTED(tree_rows),
+    LISTED(tree_node),
+    LISTED(watch_tree),
+    LISTED(undo_stack),
+    LISTED(take_back),
+    LISTED(begin_group),
+    LISTED(end_group),
+    LISTED(undo_labels),
+    LISTED(undo_clear),
+    LISTED(undo_index),
+    {NULL, NULL, 0, NULL},
 };
 
 // The module's state is in globals, so it serves only the first interpreter that imports it.

@@ -21,8 +21,9 @@ FOR_UPDATE, DOCUMENT, CHECK_FIRST, CREATE = 1, 2, 4, 8  # as in weft.h
 
 
 @functools.lru_cache
-def _shape_of(record: Record, for_query: bool = False) -> object:
-    records: Records = {}
+def _shape_of(record: Record, for_query: bool = False, is_typed: bool = False) -> object:
+    records = Records()
+    records.is_typed = is_typed
     record.shape(records)
     first = {"query": [one.shape(records, for_query) for one in record.members]} if for_query else {}
     return _native.shape(json.dumps(first | dict(records.values())))
@@ -114,17 +115,15 @@ class Collection(LiveMapping[T]):
              gaps: Gaps | None = None) -> dict[str, T]:
         """The objects that meet all conditions, by key: `find(weft.where("owner") == "ada", order_by="-due")`.
 
-        A "-" orders downwards. Unreadable objects are left out with a warning, and a new member without its first
-        state raises NotHereYet. With `gaps`, both are noted there instead."""
-        if start_after and first != 0:
-            return self.page(*conditions, order_by=order_by, first=first, start_after=start_after, gaps=gaps).rows
-        query = Query(self._record, conditions, order_by)
-        found, noted, _ = self._found(query, first=first)
-        if first is not None and len(found) < first and noted.unreadable:  # these have taken places
-            found, noted, _ = self._found(query)
-            found = dict(list(found.items())[:first])
-        _report(noted, gaps)
-        return found
+        A "-" orders downwards. An unreadable object raises WrongType, and a new member without its first state raises
+        NotHereYet. With `gaps`, both are noted there instead. Fragments, and what devices or newer programs wrote, are
+        left out with a warning."""
+        if not start_after or first == 0:
+            found, answer = self._found(Query(self._record, conditions, order_by), gaps, first=first)
+            if first is None or len(found) == first or not answer["unreadable"]:
+                self._report(answer, gaps)
+                return found
+        return self.page(*conditions, order_by=order_by, first=first, start_after=start_after, gaps=gaps).rows
 
     def page(self, *conditions: Condition, order_by: Order = (), first: int | None, start_after: str | None = "",
              gaps: Gaps | None = None) -> Page[T]:
@@ -132,9 +131,9 @@ class Collection(LiveMapping[T]):
         query = Query(self._record, conditions, order_by)
         limit = first
         while True:  # again if unreadable objects have taken places
-            found, noted, answer = self._found(query, first=limit, start_after=start_after or "")
+            found, answer = self._found(query, gaps, first=limit, start_after=start_after or "")
             if first is None or len(found) == first or (len(found) < first and not answer["has_more"]):
-                _report(noted, gaps)
+                self._report(answer, gaps)
                 return Page(found, answer["cursor"], answer["has_more"])
             keys = list(answer["records"])
             limit = 2 * len(keys) if len(found) < first else keys.index(list(found)[first - 1]) + 1
@@ -143,7 +142,7 @@ class Collection(LiveMapping[T]):
         """How many objects meet all conditions. It builds none, so it can count one that `find` cannot read."""
         query = json.dumps({**Query(self._record, conditions).parts, "count": True})
         answer = _native.find(self._store.handle, self._prefix, _shape_of(self._record, True), query, None)
-        _report(Gaps({}, answer["is_complete"]), gaps)
+        self._report({"unreadable": [], **answer}, gaps)
         return int(answer["count"])
 
     def live(self, *conditions: Condition, order_by: Order = (), first: int | None = None,
@@ -174,7 +173,7 @@ class Collection(LiveMapping[T]):
         return None if found is None else WriteStamp(**found)
 
     def items(self) -> ItemsView[str, T]:
-        """The keys with their objects, in the order of the keys. Unreadable objects are left out with a warning."""
+        """The keys with their objects, in the order of the keys. Unreadable objects are treated as in `find`."""
         return _ReadableItems(self)
 
     def values(self) -> ValuesView[T]:
@@ -189,13 +188,13 @@ class Collection(LiveMapping[T]):
         """Removes all objects with the prefix."""
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
-    def _prepared(self, query: Query, **more: Any) -> tuple[object, str, set[str]]:
+    def _prepared(self, query: Query, is_typed: bool = False, **more: Any) -> tuple[object, str, set[str]]:
         """The shape and the text for the C library, and the fields whose defaults that shape has."""
         text = json.dumps(query.parts | {name: one for name, one in more.items() if one is not None})
         computed = {one.name for one in self._record.members if one.keeps_default()}
         if not any(json.dumps(name)[1:] in text for name in computed):  # only conditions and orders need defaults
             computed.clear()
-        return _shape_of(self._record, True) if computed else self._shape, text, computed
+        return _shape_of(self._record, bool(computed), is_typed) if computed or is_typed else self._shape, text, computed
 
     def _built(self, computed: set[str], key: str, stored: Any) -> T:
         if computed:  # the answer does not tell a stored value from a default
@@ -204,17 +203,35 @@ class Collection(LiveMapping[T]):
         one: T = self._record.read((key,), stored)
         return one
 
-    def _found(self, query: Query, **more: Any) -> tuple[dict[str, T], Gaps, dict[str, Any]]:
-        shape, text, computed = self._prepared(query, **more)
-        ask = partial(_native.find, self._store.handle, self._prefix, shape, text, query)
+    def _found(self, query: Query, gaps: Gaps | None, prefix: str = "",
+               **more: Any) -> tuple[dict[str, T], dict[str, Any]]:
+        """The objects, and the library's answer. Its "unreadable" also gets those that only Python refuses."""
+        shape, text, computed = self._prepared(query, gaps is None and any(query.parts.values()), **more)
+        ask = partial(_native.find, self._store.handle, prefix or self._prefix, shape, text, query)
         answer = interruptible(ask) if query.functions else ask()  # no signal handler may run inside a sort key
-        found, gaps = {}, Gaps({one["key"]: one["why"] for one in answer["unreadable"]}, answer["is_complete"])
+        found = {}
         for key, stored in answer["records"].items():
             try:
                 found[key] = self._built(computed, key, stored)
             except WrongType as why:
-                gaps.unreadable[key] = str(why)
-        return found, gaps, answer
+                answer["unreadable"].append({"key": key, "field": why._field, "why": str(why)})
+        return found, answer
+
+    def _report(self, answer: dict[str, Any], gaps: Gaps | None) -> None:
+        if gaps is not None:
+            gaps.unreadable = {one["key"]: one["why"] for one in answer["unreadable"]}
+            gaps.is_complete = answer["is_complete"]
+        elif not answer["is_complete"]:
+            raise NotHereYet("this member awaits the state of its peers; with gaps=weft.Gaps(), find gives its own "
+                             "objects meanwhile")
+        elif answer["unreadable"]:
+            for one in answer["unreadable"]:
+                self._check_left_out(one)
+            _warn_of(answer["unreadable"][0]["why"])
+
+    def _check_left_out(self, one: dict[str, Any]) -> None:
+        if one["field"] is not None and not _native.by_device(self._store.handle, one["key"], one["field"]):
+            raise WrongType(f"{one['why']}. Mend it with edit, or get the other objects by find(gaps=weft.Gaps())")
 
     def _readable(self) -> Iterator[tuple[str, T]]:
         has_warned = False
@@ -225,6 +242,9 @@ class Collection(LiveMapping[T]):
                     continue
                 one = self._record.read((key,), stored)
             except WrongType as why:
+                for unreadable in self._found(Query(self._record, ()), None, key, first=1)[1]["unreadable"]:
+                    if unreadable["key"] == key:
+                        self._check_left_out(unreadable)
                 if not has_warned:
                     _warn_of(str(why))
                 has_warned = True
@@ -268,16 +288,6 @@ class Collection(LiveMapping[T]):
 
     def __repr__(self) -> str:
         return f"<Collection of {self._record.kind.__name__} under {self._prefix!r}>"
-
-
-def _report(noted: Gaps, gaps: Gaps | None) -> None:
-    if gaps is not None:
-        vars(gaps).update(vars(noted))
-    elif not noted.is_complete:
-        raise NotHereYet("this member awaits the state of its peers; with gaps=weft.Gaps(), find gives its own "
-                         "objects meanwhile")
-    elif noted.unreadable:
-        _warn_of(next(iter(noted.unreadable.values())))
 
 
 def _warn_of(reason: str) -> None:

@@ -60,6 +60,7 @@ class InvalidArgument(ProgrammingError, ValueError):
 class WrongType(DataError, TypeError):
     """The object or value there has another type."""
     code = "wrong_type"
+    _field: str | None = None  # of a record, as "lines/2/quantity", unless lists may leave the record out
 
 
 class NotFound(OperationalError, KeyError):

@@ -4,6 +4,7 @@ import enum
 import functools
 import types
 import typing
+from collections.abc import Iterable
 from datetime import datetime
 from typing import Annotated, Any, Literal, get_args, get_origin
 
@@ -35,13 +36,23 @@ class StoredKey(int):
     name: str
 
 
-def mismatch(path: Path, found: Any, wanted: Any, why: object = "") -> WrongType:
+def mismatch(path: Path, found: Any, wanted: Any, why: object = "", *, known: Iterable[object] = ()) -> WrongType:
+    """The error's `_field` is None for what fragments and newer programs have: a missing field, or a further one
+    beside the `known` values."""
     what = "is missing, and has no default" if found is MISSING else \
         f"is {found!r:.80}, but must be {getattr(wanted, '__name__', wanted)}"
-    return WrongType(f"{shown(path)} {what}" + (f": {why}" if why else ""))
+    out = WrongType(f"{shown(path)} {what}" + (f": {why}" if why else ""))
+    if found is not MISSING and all(type(one) is not type(found) for one in known):
+        out._field = "/".join(path[1:])
+    return out
 
 
-Records = dict["Record", tuple[str, list[dict[str, Any]]]]  # with the name and the members that a shape gives each
+class Records(dict["Record", tuple[str, list[dict[str, Any]]]]):
+    """The records of a shape, with the name and the members that it gives each."""
+    is_typed = False  # the library checks single values, so that no condition passes over one of another type
+
+
+SHAPE_TYPES = {bool: "bool", int: "int", float: "real", str: "string", bytes: "bytes", datetime: "time"}
 
 
 class Field:
@@ -53,7 +64,14 @@ class Field:
 
     def shape(self, records: Records) -> Any:
         """Its type in a shape."""
-        return "any" if self.kind is object else "value"
+        if self.kind is object:
+            return "any"
+        kinds = {type(one) for one in self.known()} or {self.kind}
+        return SHAPE_TYPES.get(kinds.pop(), "value") if records.is_typed and len(kinds) == 1 else "value"
+
+    def known(self) -> Iterable[object]:
+        """The stored values of an enumeration."""
+        return [one.value for one in typing.cast(Any, self.kind)] if isinstance(self.kind, enum.EnumMeta) else ()
 
     def empty(self) -> Any:
         """What it reads as while nothing is stored; MISSING if its default says that."""
@@ -73,7 +91,7 @@ class Field:
             try:
                 return self.kind(stored)
             except ValueError:
-                raise mismatch(path, stored, self.kind) from None
+                raise mismatch(path, stored, self.kind, known=self.known()) from None
         return self.checked(path, stored)
 
     def checked(self, path: Path, value: Any) -> Any:
@@ -93,9 +111,12 @@ class Field:
 
 
 class Choice(Field):
+    def known(self) -> Iterable[object]:
+        return list(self.kind)
+
     def checked(self, path: Path, value: Any) -> Any:
         if value not in self.kind:
-            raise mismatch(path, value, f"one of {self.kind}")
+            raise mismatch(path, value, f"one of {self.kind}", known=self.known())
         return value
 
 
@@ -302,7 +323,7 @@ class Member(typing.NamedTuple):
         if self.keeps_default() and not for_query:
             return out
         # Queries need the default. One that does not fit its field is given to the object unchecked.
-        if out["type"] in ("value", "any") and self.declared.default is not dataclasses.MISSING:
+        if out["type"] in ("value", "any", *SHAPE_TYPES.values()) and self.declared.default is not dataclasses.MISSING:
             try:
                 default = self.field.plain((self.name,), self.declared.default)
                 if not isinstance(default, int) or -2**63 <= default < 2**64:

@@ -58,7 +58,7 @@ class Resolver(Generic[T]):
         """Raises TypeError if weft cannot store `kind`."""
         self.name, self._function = name, function
         self._field = _as_whole(field_for(kind, f"resolver {name!r}"))
-        records: Records = {}
+        records = Records()
         holder = {"resolver": [{"name": "value", "type": self._field.shape(records)}]}
         self._native = name, _native.shape(json.dumps(holder | dict(records.values()))), self._answer
 

@@ -7,6 +7,10 @@
 namespace weft {
 
 result<void> check_request(const revert_request& r) {
+    if (std::ranges::any_of(r.prefixes, &std::string::empty))
+        return fail(
+            errc::invalid_argument,
+            "a prefix is empty, and would take all keys: if that is meant, give all (--all)");
     int ways = (r.all ? 1 : 0) + (r.keys.empty() && r.prefixes.empty() ? 0 : 1);
     if (!r.change.empty()) {
         if (!parse_dot(r.change)) return fail(not_a_change(r.change));

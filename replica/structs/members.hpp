@@ -1,6 +1,8 @@
 #pragma once
+#include "crdt/json_array.hpp"
 #include "replica/structs/member_tree.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <stdexcept>
@@ -148,6 +150,22 @@ void clear_if_merged(type_kind kind, T& member) {
     }
 }
 
+// Whether a value that T has refused may be, or contain, an enumerator of a newer program.
+template <class T>
+[[nodiscard]] bool may_be_enumerator(const value& refused) {
+    using traits = value_traits<T>;
+    if constexpr (is_optional<T>) {
+        return struct_codec::may_be_enumerator<typename T::value_type>(refused);
+    } else if constexpr (requires { typename traits::wrapped_type; }) {
+        return std::ranges::any_of(elements_of_json(refused).value_or(std::vector<value>()),
+                                   &struct_codec::may_be_enumerator<typename traits::wrapped_type>);
+    } else if constexpr (std::is_enum_v<T> && requires { traits::kind; }) {
+        return refused.kind() == traits::kind;
+    } else {
+        return std::is_enum_v<T>;
+    }
+}
+
 // Reads one field, and says whether it is there. If not, optionals and containers become empty, and other
 // members stay as they are.
 template <class T>
@@ -162,7 +180,7 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         if (there == nullptr) return false;
         auto content = value_traits<T>::unwrap(*there);
         if (content) into = std::move(*content);
-        if (!content) from.refuse(name, *there);
+        if (!content) from.refuse(name, *there, struct_codec::may_be_enumerator<T>(*there));
         return content.has_value();
     } else if constexpr (is_optional<T>) {
         into = typename T::value_type{};
@@ -179,7 +197,7 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         for (const value& one : from.set(name, element_kind_of<element>())) {
             auto content = value_traits<element>::unwrap(one);
             if (content) into.insert(std::move(*content));
-            if (!content) from.refuse(name, one);
+            if (!content) from.refuse(name, one, struct_codec::may_be_enumerator<element>(one));
         }
         return !into.empty();
     } else if constexpr (list_member<T>) {
@@ -228,7 +246,7 @@ template <class Key>
 template <std::size_t I, class Variant>
 void read_alternative(const stored_fields& from, std::size_t which, Variant& into) {
     if constexpr (I == std::variant_size_v<Variant>) {
-        from.refuse_as(which_field, "the unknown alternative " + std::to_string(which));
+        from.refuse_as(which_field, "the unknown alternative " + std::to_string(which), true);
     } else if (which == I) {
         struct_codec::read_field(from, std::to_string(I), {}, into.template emplace<I>());
     } else {
@@ -250,7 +268,7 @@ void read_map(const stored_fields& from, T& into) {
             // It was removed, and a concurrent edit brought a part of it back.
             std::vector<std::string_view> names = from.names();
             auto left = names.empty() ? std::nullopt : key_of_name<std::size_t>(names.front());
-            if (!left) from.refuse_as(which_field, "nothing");
+            if (!left) from.refuse_as(which_field, "nothing", true);
             which = left.value_or(0);
         }
         struct_codec::read_alternative<0>(from, which, into);

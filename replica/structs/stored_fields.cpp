@@ -75,9 +75,10 @@ std::string stored_fields::place_for_people() const {
     return out.append(list_) + '/' + std::to_string(position_) + '/';
 }
 
-void stored_fields::refuse_as(std::string_view name, std::string holds) const {
-    if (!*failure_)
-        *failure_ = {std::string(top_.front()), place_for_people().append(name), std::move(holds)};
+void stored_fields::refuse_as(std::string_view name, std::string holds, bool is_expected) const {
+    if (*failure_) return;
+    *failure_ = {std::string(top_.front()), place_for_people().append(name), std::move(holds),
+                 is_expected};
 }
 
 void stored_fields::leave_out() const {
@@ -86,11 +87,11 @@ void stored_fields::leave_out() const {
     (*left_out_)->field.pop_back();
 }
 
-void stored_fields::refuse(std::string_view name, const value& content) const {
+void stored_fields::refuse(std::string_view name, const value& content, bool is_expected) const {
     const entry* there = content.as_json() ? find(name) : nullptr;
     if (there != nullptr && there->key.type().kind == type_kind::list)
-        return refuse_as(name, "a list");
-    refuse_as(name, "a value of kind " + std::string(to_string(content.kind())));
+        return refuse_as(name, "a list", is_expected);
+    refuse_as(name, "a value of kind " + std::string(to_string(content.kind())), is_expected);
 }
 
 bool stored_fields::is_shown(const entry& field) const {

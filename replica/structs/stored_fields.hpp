@@ -13,8 +13,9 @@ namespace weft {
 // An object that cannot be read as a struct.
 struct unreadable_object {
     std::string key;
-    std::string field; // nested ones as "lines/2/quantity"
-    std::string holds; // such as "a value of kind text"
+    std::string field;        // nested ones as "lines/2/quantity"
+    std::string holds;        // such as "a value of kind text"
+    bool is_expected = false; // an enumerator or alternative of a newer program, or a fragment
 
     // The same as a wrong_type error.
     [[nodiscard]] error why() const;
@@ -107,8 +108,9 @@ public:
     void leave_out() const;
 
     // Notes that a field holds something that its member cannot take.
-    void refuse(std::string_view name, const value& content) const;
-    void refuse_as(std::string_view name, std::string holds) const; // the same, in words
+    void refuse(std::string_view name, const value& content, bool is_expected = false) const;
+    // The same, in words.
+    void refuse_as(std::string_view name, std::string holds, bool is_expected = false) const;
 
 private:
     [[nodiscard]] const object* of_kind(std::string_view name, type_kind kind) const;

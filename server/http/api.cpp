@@ -12,6 +12,7 @@
 #include "replica/state/shown_objects.hpp"
 #include "server/http/conflict_json.hpp"
 #include "server/http/device_json.hpp"
+#include "server/http/export_api.hpp"
 #include "server/http/object_pages.hpp"
 #include "server/http/pending_api.hpp"
 #include "server/http/presence_api.hpp"
@@ -192,8 +193,8 @@ void api::answer(const http_request& asked, const reply_function& reply) {
             404,
             {errc::not_found,
              "no such path; there are /v1/status, keys, objects, objects/KEY, ops, "
-             "watch, tree, tree/KEY, yjs/KEY, sql, tables, indexes, import, snapshot, "
-             "compact, backup, "
+             "watch, tree, tree/KEY, yjs/KEY, sql, tables, indexes, import, export, "
+             "snapshot, compact, backup, "
              "revert, verify, "
              "claim, reset, void, pending, pending/keys, conflicts, "
              "conflicts/KEY, rules, audit, areas, areas/NAME, hold/NAME, release/NAME, move, "
@@ -230,6 +231,7 @@ void api::dispatch(const http_request& request, const reply_function& reply) {
         return reply(answer_presence(area_of(request), request, presence_expiries_));
     if (path[1] == "messages") return reply(answer_publish(area_of(request), request));
     if (path[1] == "keys") return reply(keys(request));
+    if (path[1] == "export") return reply(answer_export(area_of(request), request));
     if (path[1] == "sql")
         return reply(answer_sql(area_of(request), request, queries_.get_token(), sql_turns_));
     if (path[1] == "yjs") return reply(answer_yjs(area_of(request), request));

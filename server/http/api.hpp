@@ -34,9 +34,9 @@ struct http_response {
     std::string location = {}; // of a redirection
     std::vector<std::pair<std::string, std::string>> headers = {};
     // If set, `body` is only the first piece of `length` bytes. Each call answers with the next piece as a
-    // body, or with a refusal.
+    // body, or with a refusal. Without a length the answer is chunked, and an empty piece ends it.
     std::function<void(std::function<void(http_response)>)> more = {};
-    std::uint64_t length = 0;
+    std::optional<std::uint64_t> length = {};
     // With status 100, the route wants the request's body, which it gets piece by piece; an empty piece is
     // its end. Each call answers with status 100 to be called again, or with the response.
     std::function<void(std::string piece, std::function<void(http_response)>)> take = {};

@@ -307,7 +307,7 @@ void answer_download(const replica& area, const http_request& request,
     if (!reader) return reply(refusal(reader.error()));
     reader->set_piece_bytes(request.content.piece_bytes);
     auto rest = std::make_shared<download>(*kept, what->sha256, *reader);
-    rest->left = head.length = range.end - range.first;
+    head.length = rest->left = range.end - range.first;
     rest->bytes_here = status->bytes_here;
     rest->wait_ms = *wait_ms;
     head.more = [rest](const api::reply_function& then) { rest->next(then); };

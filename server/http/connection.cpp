@@ -8,6 +8,7 @@
 #include <boost/beast/core/read_size.hpp>
 #include <boost/beast/core/string.hpp>
 #include <boost/beast/http/write.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
@@ -42,7 +43,7 @@ string_response wire_response(http_response from, bool keep_alive) {
     out.keep_alive(keep_alive);
     out.body() = std::move(from.body);
     if (from.more) {
-        out.content_length(from.length);
+        from.length ? out.content_length(*from.length) : out.chunked(true);
     } else if (out.result() != http::status::not_modified) {
         out.prepare_payload();
     }
@@ -118,18 +119,34 @@ net::awaitable<void> http_connection::talk(std::string needs_token) {
     stream_->below().socket().shutdown(net::socket_base::shutdown_both, ignored);
 }
 
-// False if the connection has to end. A body whose later piece is refused stays shorter than its header says.
+// False if the connection has to end.
 net::awaitable<bool> http_connection::send(http_response response, bool keep_alive) {
-    auto more = response.more;
-    std::uint64_t left = more && !reader_->wants_only_header() ? response.length : 0;
-    std::string piece = more ? std::move(response.body) : std::string();
+    const auto more = response.more;
+    const auto length = response.length;
+    std::string first = more ? std::exchange(response.body, {}) : std::string();
     string_response out = wire_response(std::move(response), keep_alive);
-    if (more || reader_->wants_only_header())
-        out.body().clear(); // the header still says how long it is
+    http::response_serializer<http::string_body> parts(out);
     stream_->expires_after(http_idle);
-    auto [unsent, size] = co_await http::async_write(*stream_, out, no_throw);
-    if (unsent) co_return false;
-    while (left > 0) {
+    if (!more && !reader_->wants_only_header()) {
+        auto [unsent, size] = co_await http::async_write(*stream_, parts, no_throw);
+        co_return !unsent;
+    }
+    auto [unsent, size] = co_await http::async_write_header(*stream_, parts, no_throw);
+    if (unsent || reader_->wants_only_header()) co_return !unsent;
+    co_return co_await send_pieces(std::move(first), more, length);
+}
+
+// A body whose later piece is refused stays shorter than its header says, or lacks its last chunk.
+net::awaitable<bool> http_connection::send_pieces(std::string piece,
+                                                  std::function<void(api::reply_function)> more,
+                                                  std::optional<std::uint64_t> left) {
+    for (bool is_last = false;;) {
+        if (left) {
+            *left -= piece.size();
+            is_last = *left == 0;
+        } else if (is_last || !piece.empty()) {
+            piece = fmt::format("{:x}\r\n{}\r\n", piece.size(), piece);
+        }
         for (std::size_t at = 0; at < piece.size(); at += sent_piece_bytes) {
             auto some =
                 net::buffer(piece.data() + at, std::min(sent_piece_bytes, piece.size() - at));
@@ -137,16 +154,15 @@ net::awaitable<bool> http_connection::send(http_response response, bool keep_ali
             auto [failure, sent] = co_await net::async_write(*stream_, some, no_throw);
             if (failure) co_return false;
         }
-        left -= piece.size();
-        if (left == 0) break;
+        if (is_last) co_return true;
         std::string().swap(piece);
         const result<void> still = co_await check_access_again();
         if (!still) co_return false;
         http_response next = co_await next_step(more);
-        if (next.status != 200 || next.body.empty()) co_return false;
+        is_last = next.body.empty();
+        if (next.status != 200 || (left && is_last)) co_return false;
         piece = std::move(next.body);
     }
-    co_return true;
 }
 
 // Tells a client that waits for it to send its body. False: the client is gone.
@@ -310,7 +326,8 @@ net::awaitable<std::optional<http_response>> http_connection::respond() {
         co_return co_await answer(std::move(*request), true);
     }
     access_token_ = std::move(bearer_token);
-    if (request->path.size() > 1 && request->path[1] == "attachments")
+    if (request->path.size() > 1 &&
+        (request->path[1] == "attachments" || request->path[1] == "export"))
         request->content.piece_bytes = reserve_piece();
     counted_in answers(server_.answering);
     http_response response = co_await answer(std::move(*request), false);

@@ -126,6 +126,9 @@ private:
     net::awaitable<http_response> next_step(std::function<void(api::reply_function)> step);
     net::awaitable<std::optional<http_response>> pass_body(http_response wanting);
     net::awaitable<bool> send(http_response response, bool keep_alive);
+    net::awaitable<bool> send_pieces(std::string piece,
+                                     std::function<void(api::reply_function)> more,
+                                     std::optional<std::uint64_t> left);
     net::awaitable<bool> allow_body();
     void find_room_for(http_response& response);
     net::awaitable<bool> catch_up(watcher* to);

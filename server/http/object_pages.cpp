@@ -75,25 +75,31 @@ error too_large(std::string_view key, type_id type, const object& there) {
                                   "library, or spread it over several keys"};
 }
 
+std::optional<std::string> walk_objects(const state_view& state, std::string_view prefix,
+                                        std::string_view after,
+                                        const std::function<bool(const key_cursor& at)>& visit) {
+    std::optional<std::string> last;
+    for (auto at = key_cursor::with_prefix(state.objects, prefix, after); at; ++at) {
+        const std::string_view key = at->key.name();
+        if (!at->value.live() || is_reserved(key) || (!after.empty() && key <= after)) continue;
+        if (last && key != *last) return last;
+        if (!visit(at)) last = key;
+    }
+    return std::nullopt;
+}
+
 object_page list_objects(const state_view& state, std::string_view prefix, std::string_view after,
                          std::size_t most, listed_as how) {
     object_page out;
     std::size_t size = 0;
-    std::string last;
-    for (auto at = key_cursor::with_prefix(state.objects, prefix, after); at; ++at) {
-        std::string_view key = at->key.name();
-        if (!at->value.live() || is_reserved(key) || (!after.empty() && key <= after)) continue;
-        bool full = out.objects.size() >= most || size >= limits::http_page_bytes;
-        if (full && key != last) {
-            out.next = last;
-            break;
-        }
-        last = key;
-        type_id type = at->key.type();
+    out.next = walk_objects(state, prefix, after, [&](const key_cursor& at) {
+        const std::string_view key = at->key.name();
+        const type_id type = at->key.type();
         if (auto one = list_object(state, key, type, at->value, how))
             out.objects.push_back(std::move(*one));
         size += key.size() + text_bytes(at.around(), {key, type}, limits::http_page_bytes);
-    }
+        return out.objects.size() < most && size < limits::http_page_bytes;
+    });
     return out;
 }
 

@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,12 @@ enum class listed_as : std::uint8_t { read, exported };
 void describe_bound(boost::json::object& out, const object& there, const own_rights& rights);
 // Adds what a client needs to edit a text or list.
 void describe_items(boost::json::object& out, const object& there, type_id type);
+
+// Visits the objects with that prefix behind the key `after`. Once `visit` says false, it ends with that
+// key's last object. Gives that key if more follow.
+[[nodiscard]] std::optional<std::string>
+walk_objects(const state_view& state, std::string_view prefix, std::string_view after,
+             const std::function<bool(const key_cursor& at)>& visit);
 
 struct object_page {
     boost::json::array objects; // in the order of keys; {"key", "type", "value"} or as exported

@@ -34,7 +34,7 @@ struct content_headers {
     std::string if_none_match = {};
     std::string if_match = {};
     bool only_header = false;           // HEAD
-    std::size_t piece_bytes = SIZE_MAX; // of an attachment, that the request may hold at a time
+    std::size_t piece_bytes = SIZE_MAX; // of a file or export, that it may hold at a time
 };
 
 // One request, with its URL taken apart and decoded.

@@ -33,6 +33,7 @@ const std::vector<route>& routes() {
          as::read,
          about::key,
          {"type", "siblings", "items", "parts", "anchors", "behind", "indexes", "field", "area"}},
+        {"GET", "export", 2, as::read, about::keys, {"prefix", "area"}},
         {"DELETE",
          "objects",
          2,

@@ -317,6 +317,10 @@ BOOST_AUTO_TEST_CASE(an_unreadable_object_is_left_out_and_named) {
         result_gaps gaps;
         BOOST_TEST(here.find(&gaps)->size() == 1U);
         BOOST_TEST(gaps.unreadable.at(0).key == "b:1");
+        const bool is_of_newer_program = std::string_view(field) == "paid/which";
+        BOOST_TEST(fails(here.find(), errc::wrong_type) != is_of_newer_program);
+        BOOST_TEST(fails(here.page(weft::first(1)), errc::wrong_type) != is_of_newer_program);
+        BOOST_TEST(here.find(where(&basket::name) == "Bob").value().empty());
         BOOST_TEST(
             fails(here.update("b:1", [](basket& one) { one.name = "x"; }), errc::wrong_type));
         ok(here.remove("b:1"));
@@ -335,6 +339,42 @@ BOOST_AUTO_TEST_CASE(an_unreadable_object_is_left_out_and_named) {
     expect("gift");
     sync();
     BOOST_TEST(sim::reported(a, "collection.unreadable", "'b:1' field 'price'"));
+}
+
+BOOST_AUTO_TEST_CASE(an_index_hides_no_field_of_another_kind) {
+    for (int n = 0; n < 500; ++n) ok(here.put("b:x" + std::to_string(n), {.due = n}));
+    ok(a->map("b:y").put("due", "soon"));
+    for (const bool is_indexed : {false, true}) {
+        if (is_indexed) BOOST_REQUIRE(a->add_index("b:", "due"));
+        run_ms(2'000);
+        BOOST_TEST(fails(here.find(where(&basket::due) == 3), errc::wrong_type));
+        BOOST_TEST(fails(here.find(where(&basket::due) < 3), errc::wrong_type));
+        BOOST_TEST(fails(here.find(order_by(&basket::due), weft::first(1)), errc::wrong_type));
+        BOOST_TEST(here.count(where(&basket::due) == 3).value() == 1U);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(a_device_cannot_stop_the_lists_of_a_member) {
+    sim::host& office = add("office", {});
+    office.options().listen_devices = {"sim:door"};
+    start(office);
+    run_ms(2'000);
+    auto baskets = office->area("shop").documents<basket>("b:");
+    ok(baskets.put("b:1", first));
+    sim::host& till = simulation::add({.name = "till"}, false);
+    till.options().invitation =
+        office->add_device("till", {{.write = {"shop"}}}).value().invitation;
+    start(till);
+    BOOST_REQUIRE(till->open_area("shop"));
+    run_ms(20'000);
+    auto spoil = [&](sim::host& at, std::size_t position) {
+        ok(at->area("shop").map("b:1").list("items").object_at(position)->map().put("count", "x"));
+        run_ms(5'000);
+    };
+    spoil(till, 1);
+    BOOST_TEST(baskets.find().value().empty());
+    spoil(office, 0);
+    BOOST_TEST(fails(baskets.find(), errc::wrong_type));
 }
 
 BOOST_AUTO_TEST_CASE(no_twin_of_a_set_is_made_and_stored_twins_work) {

@@ -484,6 +484,7 @@ class Reverts(Archiving):
         self.assertEqual([(k["key"], k["changed_by"]) for k in planned["list"]],
                          [("order:1", ["a"]), ("order:2", ["b"]), ("order:9", ["b"])])
         self.refused(a.weft("get", "order:1"), DATA)
+        self.refused(a.weft("revert", "--prefix", "", "--to", moment), DATA, "a prefix is empty", "--all")
         a.do("revert", "--prefix", "order:", "--to", moment)
         self.converged(a, b)
         self.assertEqual([b.do("get", f"order:{n}") for n in range(5)], [f"v{n}" for n in range(5)])

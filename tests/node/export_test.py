@@ -69,6 +69,31 @@ class Export(Case):
         self.assertEqual((outcome.returncode, outcome.out), (DONE, ""))
         self.assertIn("no key begins with 'all.jsonl'", outcome.err)
 
+    def test_an_export_is_of_the_moment_at_which_it_began(self):
+        self.write({"op": "incr", "key": "a", "by": 1000}, {"op": "incr", "key": "z", "by": 0})
+        self.write(*({"op": "set", "key": f"m{n:04}", "value": "x" * 3000} for n in range(900)))  # more than buffers
+        before = self.node.do("export")
+        with subprocess.Popen([WEFT, "export", "--dir", self.node.dir], stdout=subprocess.PIPE,
+                              text=True) as export:
+            first = export.stdout.readline()
+            self.write({"op": "incr", "key": "a", "by": -1}, {"op": "incr", "key": "z", "by": 1},
+                       {"op": "delete", "key": "m0899"})
+            self.assertEqual(first + export.stdout.read(), before + "\n")
+        self.assertEqual(export.returncode, DONE)
+
+    def test_an_export_that_is_cut_off_fails(self):
+        self.write(*({"op": "set", "key": f"m{n:04}", "value": "x" * 3000} for n in range(900)))
+        with subprocess.Popen([WEFT, "export", "--dir", self.node.dir], stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, text=True) as export:
+            export.stdout.readline()
+            self.node.kill()
+            self.assertIn("the export is incomplete", export.communicate()[1])
+        self.assertNotEqual(export.returncode, DONE)
+
+    def test_the_route_ends_with_a_closing_line(self):
+        self.assertEqual(self.node.http("GET", "/v1/export"), (200, {"end": True}))
+        self.assertEqual(self.node.http("GET", "/v1/export?after=a")[0], 400)
+
     def test_a_format_of_a_later_release_is_named(self):
         outcome = self.node.weft("import", "-", stdin=b'{"weft":2,"key":"a","type":"register","value":1}\n')
         self.assertEqual((outcome.returncode, outcome.out), (DATA, "0 lines imported, 1 skipped\n"))

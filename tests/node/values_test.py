@@ -27,6 +27,35 @@ class Values(Case):
     def exported(self):
         return [json.loads(line) for line in self.do("export").splitlines()]
 
+    def test_a_code_is_not_stored_as_a_number(self):
+        for words in (["set", "k"], ["put", "k", "f"], ["add", "k"], ["remove", "k"], ["insert", "k"]):
+            self.refused(self.node.weft(*words, "12E45"), DATA, "--string", "12E+45")
+        self.assertEqual(self.exported(), [])
+        for words, stored in ((["12E45", "--string"], "12E45"), (["12E45", "--json"], 12e45), (["12E+45"], 12e45),
+                              (["1.5e3"], 1500.0), (["1e-3"], 0.001), (["19.90"], 19.9), (["true"], True)):
+            self.do("set", "k", *words)
+            self.assertEqual(self.node.value("k"), stored)
+
+    def test_a_number_that_prints_differently_replaces_no_text(self):
+        for words in (["set", "k"], ["set", "mv", "--type", "mv_register"], ["put", "m", "f"],
+                      ["put", "m", "f", "--field", "in"], ["set", "m", "--field", "g"]):
+            self.do(*words, "1.9", "--string")
+            before = self.exported()
+            self.refused(self.node.weft(*words, "1.10"), DATA, "the number 1.1", "--string", "--json")
+            self.assertEqual(self.exported(), before)
+            self.do(*words, "1.10", "--json")
+            self.do(*words, "1.20")
+        self.assertEqual(self.node.value("m"), {"f": 1.2, "g": 1.2, "in": {"f": 1.2}})
+
+    def test_a_document_keeps_its_capitals_or_is_refused(self):
+        self.refused(self.node.weft("put", "d", '{"a": {"code": {"bytes": "AB"}}}', *DOCUMENT), DATA, "lower case")
+        self.do("put", "d", '{"hash": {"bytes": "ab"}}', *DOCUMENT)
+        self.do("put", "d", '{"hash": {"bytes": "CD"}}', *DOCUMENT)
+        self.do("put", "d", "bytes", "AB", "--field", "code")
+        wanted = {"hash": {"bytes": "cd"}, "code": {"bytes": "AB"}}
+        self.do("put", "d", json.dumps(wanted), *DOCUMENT)
+        self.assertEqual(self.node.value("d"), wanted)
+
 
 class Numbers(Values):
     def test_incr_adds_to_what_is_there(self):

@@ -311,8 +311,8 @@ def test_a_transaction_goes_on_after_a_refused_record(r):
     assert dict(r) == {"note:1": {"text": "stays"}, "note:2": 2, "done": True}
 
 
-def test_a_filter_makes_an_unreadable_record_raise(r):
-    r["line:1"] = {"price": "high"}
+def test_a_filter_makes_a_fragment_raise(r):
+    r["order:1"] = {"price": 1.5}
     with warnings.catch_warnings():
         warnings.filterwarnings("error", "unreadable objects", weft.Warning)
-        pytest.raises(weft.Warning, list, r.collection(PricedLine, "line:").values())
+        pytest.raises(weft.Warning, list, r.collection(Order, "order:").values())

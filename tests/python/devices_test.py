@@ -1,3 +1,4 @@
+import dataclasses
 import datetime
 import math
 import subprocess
@@ -53,6 +54,19 @@ def test_a_device_hears_of_a_wait_and_gives_up(hub):
         pytest.raises(weft.Forbidden, area.retry_void, change)
         assert area.drop_void(change) == 1
         device.wait(timeout=PATIENCE_S)  # it writes nothing, so it needs no grant
+
+
+def test_a_device_cannot_stop_the_lists_of_a_member(hub):
+    sales = hub.area("a").collection(dataclasses.make_dataclass("Sale", [("cents", int)]), "sale:")
+    with weft.open("d", invitation=hub.add_device("d", write="a"), timeout=PATIENCE_S) as device:
+        device.area("a").wait_until_synced(PATIENCE_S)
+        device.area("a")["sale:1"] = {"cents": "3,49"}
+        device.wait_until_uploaded(PATIENCE_S)
+    for listing in (sales.find, lambda: sales.find(weft.where("cents") > 0), lambda: dict(sales.items())):
+        with pytest.warns(weft.Warning, match="'sale:1' field 'cents'"):
+            assert listing() == {}
+    hub.area("a")["sale:2"] = {"cents": "3,49"}
+    pytest.raises(weft.WrongType, sales.find).match("'sale:2'")
 
 
 def test_void_changes_stay_pending_if_a_start_has_to_close_areas(hub):

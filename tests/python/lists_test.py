@@ -75,6 +75,20 @@ def test_unreadable_records_take_no_place_on_a_page(r):
     assert list(sites.find(start_after=page.cursor)) == ["s:3"]
 
 
+@pytest.mark.parametrize("is_indexed", [False, True])
+def test_a_field_of_another_type_decides_no_condition_and_no_order(r, is_indexed):
+    sites = r.collection(Site, "s:")
+    r.update({f"s:{number:03}": {"state": number} for number in range(500)})
+    if is_indexed:
+        r.ask("POST", "indexes", prefix="s:", field="state")
+    r["s:x"] = {"state": "3,49", "name": "Bahn", "place": {"city": 1}}
+    for condition in (where("state") < 3, where("state") == 3, where("state").is_one_of([3, 4]),
+                      where("place.city") == "Zeche"):
+        pytest.raises(weft.WrongType, sites.find, condition).match("'s:x' field")
+    pytest.raises(weft.WrongType, sites.find, order_by="state", first=1)
+    assert list(sites.find(where("name") == "Zeche", where("state") == 3)) == ["s:003"]
+
+
 def test_a_wrong_query_is_refused_in_words(r):
     sites = r.collection(Site, "s:")
     for misuse, text in [(lambda: sites.find(search("1", "state")), "needs strings"),

@@ -193,6 +193,7 @@ def test_a_locale_orders_collections_and_sql(r, place, monkeypatch):
     monkeypatch.setenv("LOCPATH", str(place))
     assert names(fill_towns(r).find(order_by=collated("name", "sv-SE"))) == TOWNS
     assert [name for name, in r.sql("select name from town order by sort_key(name, 'sv_SE')")] == TOWNS
+    assert list(r.sql("select sort_key(?, 'sv_SE') = sort_key(?, 'sv_SE')", ["A\u030ake", "\u00c5ke"])) == [(1,)]
 
 
 def bytes_read_by(work):

@@ -197,13 +197,13 @@ def test_find_selects_and_orders(r):
 
 def test_an_unreadable_record_hides_no_other_and_can_be_mended(r):
     jobs = r.collection(Job, "job:")
-    r.update({"job:1": {"state": "open"}, "job:2": {"result": "x", "state": "newer"}, "job:3": {"result": {"a": 1}},
-              "job:4": {"result": "good"}})
+    r.update({"job:1": {"state": "open"}, "job:2": {"result": "x", "state": "newer"}, "job:4": {"result": "good"}})
     for listing in (lambda: dict(jobs.items()), lambda: {"job:4": [*jobs.values()][0]}, jobs.find,
                     lambda: jobs.find(first=1)):
         with pytest.warns(weft.Warning, match="'job:.' field") as caught:
             assert listing() == {"job:4": Job("good")}
         assert caught[0].filename == __file__
+    r["job:3"] = {"result": {"a": 1}}
     gaps = weft.Gaps()
     assert len(jobs.find(gaps=gaps)) == 1 and sorted(gaps.unreadable) == ["job:1", "job:2", "job:3"]
     pytest.raises(weft.WrongType, dict, jobs)
@@ -211,6 +211,17 @@ def test_an_unreadable_record_hides_no_other_and_can_be_mended(r):
     jobs.edit("job:2", state=State.DONE)
     del jobs["job:3"]
     assert list(jobs.values()) == [Job("supplied"), Job("x", State.DONE), Job("good")]
+
+
+@pytest.mark.parametrize("name, stored", [("result", 5), ("state", 1.5), ("due", "soon"), ("minutes", "3,49"),
+                                          ("price", "3,49"), ("result", {"a": 1})])
+def test_a_list_raises_for_a_record_that_it_would_need(r, name, stored):
+    jobs = r.collection(Job, "job:")
+    r.update({"job:1": {"result": "a"}, "job:2": {"result": "b", name: stored}, "job:3": {"result": "c"}})
+    for listing in (jobs.find, lambda: jobs.page(first=2), lambda: dict(jobs.items()), lambda: list(jobs.values())):
+        pytest.raises(weft.WrongType, listing).match(f"'job:2' field '{name}'")
+    assert list(jobs.find(first=1)) == ["job:1"]
+    assert list(jobs.find(gaps=weft.Gaps())) == ["job:1", "job:3"]
 
 
 def test_a_new_member_edits_and_finds_its_own_records(other):

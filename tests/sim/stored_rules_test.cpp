@@ -282,6 +282,22 @@ BOOST_AUTO_TEST_CASE(a_replica_that_was_used_alone_follows_the_cluster_that_it_j
     BOOST_TEST(rule_checks_at(s.hub) == "");
 }
 
+BOOST_AUTO_TEST_CASE(a_member_on_a_new_disk_waits_for_the_rules_of_its_cluster) {
+    contested_office s;
+    must_be(set_rules(*s.hub, for_all("min")));
+    s.run_ms(5'000);
+    s.isolate(s.hub);
+    s.hub.options().archive = {};
+    s.hub.options().backups = {.url = "sim"};
+    s.hub.options().conflict_rules = for_all("max");
+    s.wipe_hub();
+    s.run_ms(60'000);
+    s.heal();
+    s.run_ms(60'000);
+    for (host* one : {&s.hub, &s.shop}) BOOST_TEST(limit_at(*one) == 5);
+    BOOST_TEST(rule_checks_at(s.shop) == "");
+}
+
 BOOST_AUTO_TEST_CASE(the_trail_of_a_closed_area_notes_the_conflicts_that_new_rules_end) {
     contested_office s;
     rule bounded{.key = "stock", .type = type_kind::counter, .min = 0};

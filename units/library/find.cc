@@ -3,6 +3,7 @@
 #include "find/index_ranges.cpp"
 #include "find/index_walk.cpp"
 #include "find/last_write.cpp"
+#include "find/left_out.cpp"
 #include "find/live_count.cpp"
 #include "find/matches.cpp"
 #include "find/page_cursor.cpp"

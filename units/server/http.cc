@@ -12,6 +12,7 @@
 #include "server/http/device_api.cpp"
 #include "server/http/device_json.cpp"
 #include "server/http/dr_api.cpp"
+#include "server/http/export_api.cpp"
 #include "server/http/members_api.cpp"
 #include "server/http/members_json.cpp"
 #include "server/http/object_pages.cpp"
