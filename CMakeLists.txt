@@ -1,6 +1,6 @@
 # The library alone, for projects that build with CMake: add_subdirectory or FetchContent, then link weft::weft.
 # Everything else (the program, tests, installation) is built with Meson: README.md.
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 
 file(STRINGS include/weft/version.hpp weft_numbers REGEX "define WEFT_VERSION_(MAJOR|MINOR|PATCH) ")
 string(REGEX REPLACE "[^0-9;]" "" weft_numbers "${weft_numbers}")
@@ -11,9 +11,13 @@ if(PROJECT_VERSION_MAJOR EQUAL 0) # as in meson.build
 else()
   set(weft_series ${PROJECT_VERSION_MAJOR})
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "weft needs GCC 16, and this is ${CMAKE_CXX_COMPILER_VERSION}. Name a newer compiler in CXX.")
+endif()
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # weft has none
 
 find_package(Threads REQUIRED)
-find_package(Boost 1.81 REQUIRED COMPONENTS url)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS url)
 find_package(OpenSSL 3.0 REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -54,7 +58,7 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${weft_public} ${
 # Compiled once, for a library of either kind.
 add_library(weft_objects OBJECT ${weft_sources} ${weft_generated})
 set_target_properties(weft_objects PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD OFF CXX_EXTENSIONS OFF)
-target_compile_features(weft_objects PRIVATE cxx_std_20)
+target_compile_features(weft_objects PRIVATE cxx_std_23)
 target_compile_definitions(weft_objects PRIVATE _GLIBCXX_ASSERTIONS)
 # An application's folders may have files of the same names as weft's.
 target_include_directories(weft_objects BEFORE PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
@@ -79,7 +83,7 @@ target_link_libraries(weft_objects PRIVATE ${weft_needs})
 add_library(weft $<TARGET_OBJECTS:weft_objects>) # static, or as BUILD_SHARED_LIBS says
 add_library(weft::weft ALIAS weft)
 set_target_properties(weft PROPERTIES LINKER_LANGUAGE CXX VERSION ${PROJECT_VERSION} SOVERSION ${weft_series})
-target_compile_features(weft PUBLIC cxx_std_20)
+target_compile_features(weft PUBLIC cxx_std_20) # enough for the headers
 target_include_directories(weft PUBLIC ${weft_headers} ${weft_expected})
 target_compile_options(weft PUBLIC -idirafter${weft_headers}/weft)
 target_link_libraries(weft PRIVATE ${weft_needs})

@@ -4,8 +4,8 @@ channels:
   - conda-forge
   - nodefaults
 dependencies:
-  - gcc
-  - gxx
+  - gcc>=16
+  - gxx>=16
   - binutils
   - ccache
   - meson

@@ -3,7 +3,6 @@ project('weft', 'cpp',
   license: 'Apache-2.0',
   meson_version: '>=1.0.1',
   default_options: [
-    'cpp_std=c++20',
     'warning_level=2',
     'buildtype=release',
     'b_ndebug=false',
@@ -18,6 +17,16 @@ if wheel and get_option('wheel_library') != ''
   subdir_done()
 endif
 
+# The cross compilers of ./dev are older.
+compiler = meson.get_compiler('cpp')
+least_version = {'gcc': '16', 'clang': '22'}.get(compiler.get_id(), '0')
+if not meson.is_cross_build() and compiler.version().version_compare('<' + least_version)
+  error('weft needs GCC 16, or Clang 22 with its library, and this is @0@ @1@. Name a newer compiler in CXX.'.format(
+    compiler.get_id(), compiler.version()))
+endif
+
+# Debian 12's Meson does not know this value of cpp_std, and would recommend that option for the usual spelling.
+add_project_arguments('--std=c++23', language: 'cpp')
 add_project_arguments('-Wshadow', '-Wconversion', language: 'cpp')
 # The standard library's own assertions stay on in release, as ours do.
 add_project_arguments('-D_GLIBCXX_ASSERTIONS', language: 'cpp')
@@ -30,8 +39,8 @@ foreach flag : ['-Wno-restrict', '-Wno-maybe-uninitialized', '-Wno-stringop-over
   endif
 endforeach
 
-if meson.get_compiler('cpp').get_id() == 'clang' # std::stable_sort of GCC's library uses what that library deprecates
-  add_project_arguments('-Wno-deprecated-declarations', language: 'cpp')
+if meson.get_compiler('cpp').get_id() == 'clang'
+  add_project_arguments('-Wno-deprecated-declarations', language: 'cpp') # Boost 1.81 uses std::aligned_storage
   add_project_arguments('-Wthread-safety', language: 'cpp') # base/thread_safety.hpp
 endif
 

@@ -8,8 +8,10 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
@@ -421,6 +423,15 @@ bool search_words::are_in(std::string_view folded) const {
     };
     return std::ranges::all_of(words_, begins_some_word) ||
            (!respelled_.empty() && std::ranges::all_of(respelled_, begins_some_word));
+}
+
+std::string composed(std::string_view text) {
+    utf8proc_uint8_t* made = nullptr;
+    const auto size =
+        utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text),
+                     &made, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
+    const std::unique_ptr<void, decltype(&std::free)> owner(made, &std::free);
+    return size < 0 ? std::string() : std::string(made, made + size);
 }
 
 } // namespace weft

@@ -40,4 +40,7 @@ private:
     std::vector<std::string> respelled_; // as in append_searchable; empty if they are the same
 };
 
+// The text in Unicode's form NFC. Empty if it is not UTF-8.
+[[nodiscard]] std::string composed(std::string_view text);
+
 } // namespace weft

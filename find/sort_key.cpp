@@ -2,29 +2,13 @@
 
 #include "base/one_line.hpp"
 #include "base/system/machine.hpp"
-
-#include <utf8proc.h>
+#include "find/folding.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <locale>
-#include <memory>
 #include <stdexcept>
 
 namespace weft {
-namespace {
-
-// The text in Unicode's form NFC, which the C library expects. Empty if it is not UTF-8.
-std::string composed(std::string_view text) {
-    utf8proc_uint8_t* made = nullptr;
-    const auto size =
-        utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()), std::ssize(text),
-                     &made, static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
-    const std::unique_ptr<void, decltype(&std::free)> owner(made, &std::free);
-    return size < 0 ? std::string() : std::string(made, made + size);
-}
-
-} // namespace
 
 result<sort_key> sort_key::of_locale(std::string_view name) {
     constexpr std::size_t name_bytes_max = 32;

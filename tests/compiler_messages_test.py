@@ -37,7 +37,7 @@ class Mistakes(unittest.TestCase):
         header = pathlib.Path(place.name, "all.hpp")
         header.write_text("#include <weft/weft.hpp>\n")
         options = [word for word in cls.compiler if "ccache" not in word]
-        options += ["-std=c++20", f"-I{ROOT}/include", f"-I{ROOT}"]
+        options += ["-std=c++23", f"-I{ROOT}/include", f"-I{ROOT}"]
         subprocess.run([*options, "-x", "c++-header", header, "-o", f"{header}.gch"], check=True, timeout=300)
         cls.options = [*options, "-include", header]
 
@@ -98,7 +98,7 @@ class Mistakes(unittest.TestCase):
             before, after = text.split("using message =")
             header.write_text(before + "struct new_message {};\nusing message =" +
                               after.replace("std::variant<", "std::variant<new_message, ", 1))
-            command = [self.options[0], "-std=c++20", f"-I{place}", f"-I{ROOT}", "-fsyntax-only",
+            command = [self.options[0], "-std=c++23", f"-I{place}", f"-I{ROOT}", "-fsyntax-only",
                        ROOT / "replica/links/device_gate.cpp"]
             outcome = subprocess.run(command, capture_output=True, text=True, timeout=300, check=False)
         self.assertNotEqual(outcome.returncode, 0)

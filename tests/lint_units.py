@@ -35,7 +35,7 @@ def units_of(files):
             program, kept = options[source]
             groups.setdefault((os.path.dirname(source), program), (kept, {}))[1][source] = None
         elif path.endswith(".hpp") and not path.startswith(("tests/install/", "base/system/windows/")):
-            kept = ["-std=c++20", "-I.", f"-I{os.getcwd()}", f"-I{os.getcwd()}/include"]
+            kept = ["-std=c++23", "-I.", f"-I{os.getcwd()}", f"-I{os.getcwd()}/include"]
             groups.setdefault((os.path.dirname(path), None), (kept, {}))[1][path] = None
     return [(kept, list(sources)[first:first + SOURCES_MAX]) for kept, sources in groups.values()
             for first in range(0, len(sources), SOURCES_MAX)]
@@ -45,7 +45,7 @@ def findings_in(number, kept, sources):
     unit = BUILD / f"lint_unit_{number}.cpp"
     unit.write_text("".join(f'#include "{os.path.abspath(source)}"\n' for source in sources))
     own = "|".join(re.escape(source[:-4]) for source in sources)
-    ran = subprocess.run(["clang-tidy-19", "--quiet", f"--config-file={os.getcwd()}/.clang-tidy", f"--checks={CHECKS}",
+    ran = subprocess.run(["clang-tidy-22", "--quiet", f"--config-file={os.getcwd()}/.clang-tidy", f"--checks={CHECKS}",
                           f"--header-filter=/({own})\\.[ch]pp$", unit, "--", "-w", *kept],
                          cwd=BUILD, capture_output=True, text=True)
     found = [line for line in ran.stdout.splitlines() if re.search(r"(error|warning): ", line)]

@@ -59,7 +59,7 @@ struct workload {
         if (!is_varied) return out;
         random_generator random(number);
         for (char& one : out.note) one = static_cast<char>('a' + random.below(26));
-        for (std::size_t at = 0; order_line & line : out.lines)
+        for (std::size_t at = 0; order_line& line : out.lines)
             line = {fmt::format("product {}", random.below(20'000) * out.lines.size() + at++),
                     static_cast<int>(random.below(16)),
                     static_cast<std::int64_t>(random.below(65'536))};

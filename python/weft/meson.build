@@ -21,6 +21,7 @@ python_package += shared_module('_native', '../native/convert.c', '../native/gil
   '../native/resolvers.c',
   name_prefix: '',
   name_suffix: 'abi3.so',
+  c_args: '--std=gnu23',
   include_directories: include_directories('../../include'),
   dependencies: [c_interface, python_headers.partial_dependency(compile_args: true, includes: true)],
   link_args: '-Wl,--version-script=' + meson.current_source_dir() / '../native/module.map',

@@ -5,7 +5,7 @@ trap 'rm -rf "$scratch"' EXIT
 expected="weft 0.6: equal" # what the program prints
 # Whether it works is asked, not how fast. Clang takes half of GCC's time, which compiled what is installed.
 export CXX="ccache g++" CXXFLAGS="-O0 -ffile-prefix-map=$scratch=." CMAKE_GENERATOR=Ninja
-if command -v clang++-19 >/dev/null; then CXX="ccache clang++-19"; fi
+if command -v clang++-22 >/dev/null; then CXX="ccache clang++-22"; fi
 CCACHE_DIR=$(ccache --get-config cache_dir) # debhelper gives the compiler another home
 export CCACHE_DIR CCACHE_BASEDIR=$scratch
 
@@ -95,7 +95,7 @@ check_versions() {
     local version takes
     mkdir "$scratch/version"
     cat >"$scratch/version/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.19)
+cmake_minimum_required(VERSION 4.4)
 project(version NONE)
 find_package(weft \${wanted} QUIET PATHS $libdir/cmake/weft NO_DEFAULT_PATH)
 message("\${weft_FOUND}")

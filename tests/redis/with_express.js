@@ -4,10 +4,10 @@ const { promisify } = require("util");
 const { RedisStore } = require("connect-redis");
 const express = require("express");
 const session = require("express-session");
-const Redis = require("ioredis");
+const { createClient } = require("redis");
 
 async function serve(port) {
-  const client = new Redis(Number(port));
+  const client = await createClient({ url: `redis://127.0.0.1:${port}` }).connect();
   const store = new RedisStore({ client });
   const app = express();
   app.use(session({ store, secret: "for this test", resave: false, saveUninitialized: false }));

@@ -62,7 +62,7 @@ std::size_t judge_honest_log(host& of) {
     state_image state;
     std::map<replica_id, std::string> writers;
     std::size_t admitted = 0;
-    for (auto log = of.read_log(); bytes & one : log.value().all) {
+    for (auto log = of.read_log(); bytes& one : log.value().all) {
         const shared_bytes run(std::move(one));
         const run_header header = read_run_header(run.view).value();
         if (header.who) writers[header.origin] = header.who->member;

@@ -39,7 +39,7 @@ std::optional<device_wait> wait_at(host& at, const std::string& area) {
 } // namespace
 
 void device_workload::build(const world_options& options, random_generator random) {
-    for (std::size_t i = 0; device & one : devices_) {
+    for (std::size_t i = 0; device& one : devices_) {
         replica_options how{.name = "tab" + std::to_string(i++)};
         how.sync = random.chance(0.7) ? sync_policy::commit : sync_policy::interval;
         how.dir_key = options.key_of(in_.cluster.all().size());
