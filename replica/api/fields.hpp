@@ -172,7 +172,7 @@ struct field_of {
     T Struct::* member;
     type_kind kind = type_kind::lww_register;
     bool is_key = false;
-    std::tuple<Formers...> former = {};
+    std::tuple<Formers...> former; // no initializer: a retyped_field has no default
     bool is_whole = false;
 
     // For an integer, or a std::map of them: concurrent changes add up.
@@ -239,7 +239,7 @@ private:
 // One line of weft::fields: `member` is stored in the field `name`. The name is borrowed: give a literal.
 template <class Struct, class T>
 [[nodiscard]] constexpr field_of<Struct, T> field(std::string_view name, T Struct::* member) {
-    return {name, member};
+    return {.name = name, .member = member, .former = {}};
 }
 
 } // namespace weft
