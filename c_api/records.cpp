@@ -13,7 +13,6 @@
 #include "find/left_out.hpp"
 #include "find/shape_member_path.hpp"
 #include "json/shapes.hpp"
-#include "replica/api/touch_feed.hpp"
 
 #include <ranges>
 
@@ -196,14 +195,18 @@ extern "C" weft_code weft_last_write(weft_replica* replica, const char* key, wef
     });
 }
 
-extern "C" weft_code weft_written_by_device(weft_replica* replica, const char* key,
-                                            const char* field, int* out) {
+extern "C" weft_code weft_field_writers(weft_replica* replica, const char* key, const char* field,
+                                        uint32_t* out) {
     return guarded([&] {
         given(out, "out");
-        replica_call call(replica);
-        bool is_complete = true;
-        const frozen_state now = must(touch_feed::freeze(call.area(), is_complete));
-        *out = is_written_by_device(now, given(key, "the key"), given(field, "the field")) ? 1 : 0;
+        const transaction* part = open_part(replica);
+        std::optional<replica_call> call;
+        if (part == nullptr) call.emplace(replica);
+        const field_writers found = must(
+            writers_of(part != nullptr ? static_cast<const object_scope&>(*part) : call->area(),
+                       given(key, "the key"), given(field, "the field")));
+        *out = (found.has_member ? unsigned{WEFT_BY_MEMBER} : 0U) |
+               (found.has_device ? unsigned{WEFT_BY_DEVICE} : 0U);
     });
 }
 

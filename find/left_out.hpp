@@ -6,9 +6,14 @@
 // Which unreadable objects a list may leave out.
 namespace weft {
 
-// Whether a device has a part in a field of the map `key`. `field` is as in unreadable_object.
-[[nodiscard]] bool is_written_by_device(const frozen_state& state, std::string_view key,
-                                        std::string_view field);
+// Who has a part in what a field holds. Nobody, if it is not there.
+struct field_writers {
+    bool has_member = false;
+    bool has_device = false;
+};
+// `field` is in the map `key`, and is named as in unreadable_object.
+[[nodiscard]] result<field_writers> writers_of(const object_scope& in, std::string_view key,
+                                               std::string_view field);
 
 // wrong_type, unless the object is as newer programs and merges make them, or a device wrote the field. A
 // device must not be able to stop the lists of others.

@@ -38,6 +38,23 @@ std::optional<value> single_value_for(const boost::json::value& given,
     return out ? std::optional(std::move(*out)) : std::nullopt;
 }
 
+// Whether a part is like {"bytes":"AB"}, which would read back in lower case.
+bool has_bytes_in_capitals(const boost::json::value& given) {
+    if (const auto* all = given.if_array()) return std::ranges::any_of(*all, has_bytes_in_capitals);
+    if (!given.is_object()) return false;
+    if (const auto one = value_of(given); one && one->kind() == value_kind::binary)
+        return json_of(*one) != given;
+    return std::ranges::any_of(given.get_object(),
+                               [](const auto& one) { return has_bytes_in_capitals(one.value()); });
+}
+
+auto refuse_capitals(const untyped_handle& field) {
+    return fail(errc::invalid_argument,
+                field.place() + R"(: an object like {"bytes":"AB"} is stored as bytes, and loses )"
+                                "its capitals. Write bytes in lower case; to keep a text, write "
+                                "that field by its path");
+}
+
 } // namespace
 
 result<void> document_put::take_from(const untyped_handle& map, boost::json::object& fields) {
@@ -65,12 +82,8 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
         const auto content = single_value_for(given, *old);
         if (!content) return take_from(field, given.get_object()).map([] { return false; });
         if (content->kind() == value_kind::binary && old->content.kind() != value_kind::binary &&
-            json_of(*content) != given) {
-            return fail(errc::invalid_argument,
-                        field.place() + ": this object would be stored as bytes, and read back "
-                                        "without its capitals. Write bytes in lower case; to keep "
-                                        "a text, write the field \"bytes\" by its path");
-        }
+            has_bytes_in_capitals(given))
+            return refuse_capitals(field);
         if (*content != old->content || old->waits)
             assign(*content, json_as::neighbours, is_set(held) || held == type_kind::list);
         return true;
@@ -82,6 +95,10 @@ result<bool> document_put::take(const untyped_handle& field, boost::json::value&
         return true;
     const std::vector<value> elements = elements_of_json(wanted).value_or(std::vector<value>());
     if (elements.empty()) return false;
+    const bool are_opened = makes_maps_ || held == type_kind::list || is_set(held);
+    if (are_opened && !old->content.as_json().value_or("").contains(R"({"bytes":)") &&
+        has_bytes_in_capitals(parse_json(to_text(given)).value_or(nullptr)))
+        return refuse_capitals(field);
     if (makes_maps_ &&
         std::ranges::all_of(elements, [](const value& one) { return bracket_of(one) == '{'; })) {
         assign(wanted, json_as::maps, old->type && (is_register(held) || held == type_kind::map));

@@ -26,7 +26,7 @@ def units_of(files):
     """Lists of sources, each with the compiler's options. A header is checked with the source of its name."""
     options = {}
     for entry in json.loads((BUILD / "compile_commands.json").read_text()):
-        kept = [word for word in shlex.split(entry["command"]) if word.startswith(("-I", "-D", "-std="))]
+        kept = [word for word in shlex.split(entry["command"]) if word.startswith(("-I", "-D", "--std="))]
         options[os.path.relpath(BUILD / entry["file"])] = (entry["output"].split(".p/")[0], kept)
     groups = {}
     for path in dict.fromkeys(files):

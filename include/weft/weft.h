@@ -308,9 +308,11 @@ weft_code weft_find_sorted(weft_replica* replica, const char* prefix, weft_shape
 // null if it has no field. WEFT_WRONG_TYPE for counters, texts, sets, lists and maps, which do not record it.
 weft_code weft_last_write(weft_replica* replica, const char* key, weft_shape* shape,
                           const char* member, const weft_value** out);
-// Gives 1 if a device has a part in a record's field, and else 0. `field` is as in "unreadable".
-weft_code weft_written_by_device(weft_replica* replica, const char* key, const char* field,
-                                 int* out);
+enum { WEFT_BY_MEMBER = 1, WEFT_BY_DEVICE = 2 };
+// Says by these flags who has a part in what a record's field holds; 0 if it is not there. `field` is as in
+// "unreadable". It also works inside weft_transact.
+weft_code weft_field_writers(weft_replica* replica, const char* key, const char* field,
+                             uint32_t* out);
 
 // ---- trees of records
 

@@ -104,7 +104,7 @@ int resolve(client& node, const conflicts_command& args) {
         result<std::string> text = args.value.value_or("");
         if (!args.merge_file.empty()) text = whole_file(args.merge_file);
         if (!text) return complain(text.error());
-        auto content = value_from_args(*text, args.to);
+        auto content = value_from_args(*text, args.to, &args.to.fields);
         if (!content) return complain(content.error());
         body["value"] = std::move(*content);
     }

@@ -516,10 +516,10 @@ FUNCTION(last_write, "htst") {
     return new_value(code, out);
 }
 
-FUNCTION(by_device, "htt") {
-    int out = 0;
-    weft_code code = LONG(weft_written_by_device(a->handle, a->texts[0], a->texts[1], &out));
-    return code == WEFT_OK ? PyBool_FromLong(out) : fail(code);
+FUNCTION(field_writers, "htt") {
+    uint32_t out = 0;
+    weft_code code = SHORT(weft_field_writers(a->handle, a->texts[0], a->texts[1], &out));
+    return code == WEFT_OK ? PyLong_FromUnsignedLong(out) : fail(code);
 }
 
 FUNCTION(sql, "htV") {
@@ -689,7 +689,7 @@ static PyMethodDef functions[] = {
     LISTED(read),
     LISTED(find),
     LISTED(last_write),
-    LISTED(by_device),
+    LISTED(field_writers),
     LISTED(log),
     LISTED(accept_tls),
     LISTED(check_resolver),

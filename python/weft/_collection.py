@@ -9,21 +9,22 @@ from typing import Any, TypeVar
 
 from . import _native
 from ._errors import InvalidArgument, NotHereYet, WrongType, warn
-from ._fields import Record, Records, record_for
+from ._fields import Field, Record, Records, record_for, stored_fields
 from ._live import LiveResult, MadeWatch, Rows
 from ._objects import MISSING, LiveMapping, Map
 from ._query import Condition, Gaps, Order, Page, Query, WriteStamp, field_named
-from ._store import DELETE, RECORD, Store, Write
+from ._store import DELETE, RECORD, Path, Store, Write
 from ._waiting import Watch, interruptible
 
 T = TypeVar("T")
 FOR_UPDATE, DOCUMENT, CHECK_FIRST, CREATE = 1, 2, 4, 8  # as in weft.h
+BY_MEMBER = 1
 
 
 @functools.lru_cache
-def _shape_of(record: Record, for_query: bool = False, is_typed: bool = False) -> object:
+def _shape_of(record: Record, for_query: bool = False, typed: frozenset[Field] = frozenset()) -> object:
     records = Records()
-    records.is_typed = is_typed
+    records.typed = typed
     record.shape(records)
     first = {"query": [one.shape(records, for_query) for one in record.members]} if for_query else {}
     return _native.shape(json.dumps(first | dict(records.values())))
@@ -119,7 +120,7 @@ class Collection(LiveMapping[T]):
         NotHereYet. With `gaps`, both are noted there instead. Fragments, and what devices or newer programs wrote, are
         left out with a warning."""
         if not start_after or first == 0:
-            found, answer = self._found(Query(self._record, conditions, order_by), gaps, first=first)
+            found, answer = self._found(Query(self._record, conditions, order_by), first=first)
             if first is None or len(found) == first or not answer["unreadable"]:
                 self._report(answer, gaps)
                 return found
@@ -131,11 +132,12 @@ class Collection(LiveMapping[T]):
         query = Query(self._record, conditions, order_by)
         limit = first
         while True:  # again if unreadable objects have taken places
-            found, answer = self._found(query, gaps, first=limit, start_after=start_after or "")
-            if first is None or len(found) == first or (len(found) < first and not answer["has_more"]):
+            found, answer = self._found(query, first=limit, start_after=start_after or "")
+            keys = list(answer["records"])
+            if first is None or (len(found) == first and keys[-1] in found) or \
+                    (len(found) < first and not answer["has_more"]):
                 self._report(answer, gaps)
                 return Page(found, answer["cursor"], answer["has_more"])
-            keys = list(answer["records"])
             limit = 2 * len(keys) if len(found) < first else keys.index(list(found)[first - 1]) + 1
 
     def count(self, *conditions: Condition, gaps: Gaps | None = None) -> int:
@@ -188,13 +190,14 @@ class Collection(LiveMapping[T]):
         """Removes all objects with the prefix."""
         self._store.atomically(lambda: self._store.write(*((DELETE, (key,)) for key in self)))
 
-    def _prepared(self, query: Query, is_typed: bool = False, **more: Any) -> tuple[object, str, set[str]]:
+    def _prepared(self, query: Query, typed: frozenset[Field] = frozenset(),
+                  **more: Any) -> tuple[object, str, set[str]]:
         """The shape and the text for the C library, and the fields whose defaults that shape has."""
         text = json.dumps(query.parts | {name: one for name, one in more.items() if one is not None})
         computed = {one.name for one in self._record.members if one.keeps_default()}
         if not any(json.dumps(name)[1:] in text for name in computed):  # only conditions and orders need defaults
             computed.clear()
-        return _shape_of(self._record, bool(computed), is_typed) if computed or is_typed else self._shape, text, computed
+        return _shape_of(self._record, bool(computed), typed) if computed or typed else self._shape, text, computed
 
     def _built(self, computed: set[str], key: str, stored: Any) -> T:
         if computed:  # the answer does not tell a stored value from a default
@@ -203,18 +206,17 @@ class Collection(LiveMapping[T]):
         one: T = self._record.read((key,), stored)
         return one
 
-    def _found(self, query: Query, gaps: Gaps | None, prefix: str = "",
-               **more: Any) -> tuple[dict[str, T], dict[str, Any]]:
+    def _found(self, query: Query, **more: Any) -> tuple[dict[str, T], dict[str, Any]]:
         """The objects, and the library's answer. Its "unreadable" also gets those that only Python refuses."""
-        shape, text, computed = self._prepared(query, gaps is None and any(query.parts.values()), **more)
-        ask = partial(_native.find, self._store.handle, prefix or self._prefix, shape, text, query)
+        shape, text, computed = self._prepared(query, query.compared, **more)
+        ask = partial(_native.find, self._store.handle, self._prefix, shape, text, query)
         answer = interruptible(ask) if query.functions else ask()  # no signal handler may run inside a sort key
         found = {}
         for key, stored in answer["records"].items():
             try:
                 found[key] = self._built(computed, key, stored)
             except WrongType as why:
-                answer["unreadable"].append({"key": key, "field": why._field, "why": str(why)})
+                answer["unreadable"].append({"key": key, "why": str(why), "path": why._path or ()})
         return found, answer
 
     def _report(self, answer: dict[str, Any], gaps: Gaps | None) -> None:
@@ -226,12 +228,17 @@ class Collection(LiveMapping[T]):
                              "objects meanwhile")
         elif answer["unreadable"]:
             for one in answer["unreadable"]:
-                self._check_left_out(one)
+                self._check_left_out(**one)
             _warn_of(answer["unreadable"][0]["why"])
 
-    def _check_left_out(self, one: dict[str, Any]) -> None:
-        if one["field"] is not None and not _native.by_device(self._store.handle, one["key"], one["field"]):
-            raise WrongType(f"{one['why']}. Mend it with edit, or get the other objects by find(gaps=weft.Gaps())")
+    def _check_left_out(self, key: str, why: str, field: str = "", path: Path | None = None) -> None:
+        """Raises if only members wrote what is unreadable. The library names that by `field`, and Python by `path`."""
+        if path is None:
+            fields = [field.partition("\0")[0].rpartition("/")[0] if "\0" in field else field]
+        else:
+            fields = stored_fields(self._record, path[1:]) if path else []
+        if {_native.field_writers(self._store.handle, key, one) for one in fields} - {0} == {BY_MEMBER}:
+            raise WrongType(f"{why}. Mend it with edit, or get the other objects by find(gaps=weft.Gaps())")
 
     def _readable(self) -> Iterator[tuple[str, T]]:
         has_warned = False
@@ -242,9 +249,8 @@ class Collection(LiveMapping[T]):
                     continue
                 one = self._record.read((key,), stored)
             except WrongType as why:
-                for unreadable in self._found(Query(self._record, ()), None, key, first=1)[1]["unreadable"]:
-                    if unreadable["key"] == key:
-                        self._check_left_out(unreadable)
+                field = str(why).removeprefix(f"'{key}' field '").rpartition("' holds ")[0]
+                self._check_left_out(key, str(why), field, why._path)
                 if not has_warned:
                     _warn_of(str(why))
                 has_warned = True

@@ -13,6 +13,7 @@ class Converter(NamedTuple):
     to_stored: Callable[[Any], Any]
     from_stored: Callable[[Any], Any]
     compares: str = "="  # how the stored values compare as the originals do: "" not at all, "=", or also "<"
+    stored: type | None = None  # the type of all stored values, if it is known
 
 
 def _only(kind: type[T], stored: Any) -> T:
@@ -60,9 +61,9 @@ def _day(day: date) -> str:
 
 _converters: dict[type, Converter] = {
     **dict.fromkeys([decimal.Decimal, StoredDecimal], Converter(_from_decimal, _decimal, "")),
-    uuid.UUID: Converter(str, _spelled_once(uuid.UUID), "<"),
-    date: Converter(_day, _spelled_once(date.fromisoformat), "<"),
-    timedelta: Converter(lambda span: span // MICROSECOND, lambda stored: _only(int, stored) * MICROSECOND, "<"),
+    uuid.UUID: Converter(str, _spelled_once(uuid.UUID), "<", str),
+    date: Converter(_day, _spelled_once(date.fromisoformat), "<", str),
+    timedelta: Converter(lambda span: span // MICROSECOND, lambda stored: _only(int, stored) * MICROSECOND, "<", int),
 }
 on_register: list[Callable[[], None]] = []
 

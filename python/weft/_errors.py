@@ -60,7 +60,7 @@ class InvalidArgument(ProgrammingError, ValueError):
 class WrongType(DataError, TypeError):
     """The object or value there has another type."""
     code = "wrong_type"
-    _field: str | None = None  # of a record, as "lines/2/quantity", unless lists may leave the record out
+    _path: tuple[str, ...] | None = None  # in a record; empty if lists may leave that out, None if Python did not look
 
 
 class NotFound(OperationalError, KeyError):

@@ -2,6 +2,7 @@
 import dataclasses
 import enum
 import functools
+import inspect
 import types
 import typing
 from collections.abc import Iterable
@@ -37,19 +38,17 @@ class StoredKey(int):
 
 
 def mismatch(path: Path, found: Any, wanted: Any, why: object = "", *, known: Iterable[object] = ()) -> WrongType:
-    """The error's `_field` is None for what fragments and newer programs have: a missing field, or a further one
-    beside the `known` values."""
+    """Lists may leave out what fragments and newer programs have: a missing field, or a value like the `known` ones."""
     what = "is missing, and has no default" if found is MISSING else \
         f"is {found!r:.80}, but must be {getattr(wanted, '__name__', wanted)}"
     out = WrongType(f"{shown(path)} {what}" + (f": {why}" if why else ""))
-    if found is not MISSING and all(type(one) is not type(found) for one in known):
-        out._field = "/".join(path[1:])
+    out._path = () if found is MISSING or any(type(one) is type(found) for one in known) else path
     return out
 
 
 class Records(dict["Record", tuple[str, list[dict[str, Any]]]]):
     """The records of a shape, with the name and the members that it gives each."""
-    is_typed = False  # the library checks single values, so that no condition passes over one of another type
+    typed: frozenset["Field"] = frozenset()  # the library checks these, so that no query passes over another type
 
 
 SHAPE_TYPES = {bool: "bool", int: "int", float: "real", str: "string", bytes: "bytes", datetime: "time"}
@@ -66,8 +65,15 @@ class Field:
         """Its type in a shape."""
         if self.kind is object:
             return "any"
-        kinds = {type(one) for one in self.known()} or {self.kind}
-        return SHAPE_TYPES.get(kinds.pop(), "value") if records.is_typed and len(kinds) == 1 else "value"
+        return SHAPE_TYPES.get(self.stored_type(), "value") if self in records.typed else "value"
+
+    def stored_type(self) -> Any:
+        """The type of all stored values that it reads, if they have one."""
+        if not isinstance(self.kind, enum.EnumMeta):
+            return self.kind
+        kinds = {type(one) for one in self.known()}
+        takes_others = inspect.getattr_static(self.kind, "_missing_") is not vars(enum.Enum)["_missing_"]
+        return None if takes_others or len(kinds) != 1 else kinds.pop()
 
     def known(self) -> Iterable[object]:
         """The stored values of an enumeration."""
@@ -114,6 +120,9 @@ class Choice(Field):
     def known(self) -> Iterable[object]:
         return list(self.kind)
 
+    def stored_type(self) -> Any:
+        return str if all(type(one) is str for one in self.kind) else None  # True equals 1
+
     def checked(self, path: Path, value: Any) -> Any:
         if value not in self.kind:
             raise mismatch(path, value, f"one of {self.kind}", known=self.known())
@@ -126,7 +135,7 @@ class Converted(Field):
         self.identifies = False
 
     def shape(self, records: Records) -> Any:
-        return "any"
+        return SHAPE_TYPES[self.how.stored] if self.how.stored and self in records.typed else "any"
 
     def identify(self) -> None:
         self.identifies = True
@@ -195,7 +204,8 @@ class Elements(Merging):
         element.identify()
 
     def shape(self, records: Records) -> Any:
-        return {"set": "value"}
+        element = self.element.shape(records)
+        return {"set": "value" if element == "any" else element}
 
     def read(self, path: Path, stored: Any) -> Any:
         of_arrays = isinstance(self.element, Values)
@@ -227,7 +237,9 @@ class Entries(Merging):
         out = {self._key(path, name): self.entry.read((*path, name), one)
                for name, one in self.checked(path, stored).items()}
         if len(out) != len(stored):
-            raise WrongType(f"{shown(path)} has two names for one number, such as '7' and '07': remove one")
+            twice = WrongType(f"{shown(path)} has two names for one number, such as '7' and '07': remove one")
+            twice._path = path
+            raise twice
         return out
 
     def _named(self, path: Path, value: Any) -> list[tuple[str, Any]]:
@@ -309,6 +321,9 @@ class Member(typing.NamedTuple):
         return self.declared.default is not dataclasses.MISSING or \
             self.declared.default_factory is not dataclasses.MISSING
 
+    def former_names(self) -> list[str]:
+        return [name for mark in self.marks if isinstance(mark, Formerly) for name in mark.names]
+
     def keeps_default(self) -> bool:
         """Whether only Python may fill in the default: __post_init__ may replace it, or storing would change it."""
         given = self.declared.default
@@ -319,7 +334,7 @@ class Member(typing.NamedTuple):
 
     def shape(self, records: Records, for_query: bool = False) -> dict[str, Any]:
         out = {"name": self.name, "type": self.field.shape(records), "key": Key in self.marks,
-               "formerly": [name for mark in self.marks if isinstance(mark, Formerly) for name in mark.names]}
+               "formerly": self.former_names()}
         if self.keeps_default() and not for_query:
             return out
         # Queries need the default. One that does not fit its field is given to the object unchecked.
@@ -379,6 +394,19 @@ class Record(Field):
         if type(value) is not self.kind and len(dataclasses.fields(self.checked(path, value))) != len(self.members):
             raise mismatch(path, value, self.kind)  # a subclass, whose further fields would be lost
         return {one.name: one.field.flat((*path, one.name), getattr(value, one.name)) for one in self.members}
+
+
+def stored_fields(field: Field, path: Path) -> list[str]:
+    """The fields that may hold what is at that path, also under former names, as "place/city". It enters no list."""
+    field = field.inner if isinstance(field, Maybe) else field
+    if not path or "\0" in path[0] or not isinstance(field, (Record, Entries)):
+        return [""]
+    if isinstance(field, Entries):
+        names, inner = [path[0]], field.entry
+    else:
+        member = next(one for one in field.members if one.name == path[0])
+        names, inner = [member.name, *member.former_names()], member.field
+    return [f"{name}/{rest}" if rest else name for name in names for rest in stored_fields(inner, path[1:])]
 
 
 def _marks_of(hint: Any) -> tuple[Any, ...]:

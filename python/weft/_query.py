@@ -36,6 +36,11 @@ class Condition:
     def __bool__(self) -> NoReturn:
         raise TypeError("combine conditions with &, | and ~, and not with and, or, not or a chain such as 1 < x < 5")
 
+    def _names(self) -> Iterable[str]:
+        if self._how in ("all", "any", "not"):
+            return [name for one in self._parts for name in one._names()]
+        return self._parts[1:] if self._how == "search" else self._parts[:1]
+
     def _query(self, record: Record) -> Any:
         if self._how in ("all", "any", "not"):
             parts = [one._query(record) for one in self._parts]
@@ -162,10 +167,13 @@ class Query:
         if not all(isinstance(one, Condition) for one in conditions):
             raise TypeError('find takes conditions such as weft.where("owner") == "ada"')
         self.functions: dict[str, Callable[[str], str | bytes]] = {}
-        orders = [order_by] if isinstance(order_by, (str, Folded, Collated)) else order_by
+        orders = [order_by] if isinstance(order_by, (str, Folded, Collated)) else list(order_by)
         self.parts: dict[str, Any] = {"order": [self._order(record, one) for one in orders]}
         if conditions:
             self.parts["where"] = Condition("all", *conditions)._query(record)
+        names = [(one if isinstance(one, str) else one.field).removeprefix("-") for one in orders]
+        fields = [_unwrapped(field_named(record, name)) for name in (*names, *Condition("all", *conditions)._names())]
+        self.compared = frozenset(_element_of(one) or one for one in fields)
 
     def _order(self, record: Record, by: str | Folded | Collated) -> object:
         name = by.field if isinstance(by, (Folded, Collated)) else by

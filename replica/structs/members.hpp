@@ -180,7 +180,8 @@ bool read_field(const stored_fields& from, std::string_view name, former_fields 
         if (there == nullptr) return false;
         auto content = value_traits<T>::unwrap(*there);
         if (content) into = std::move(*content);
-        if (!content) from.refuse(name, *there, struct_codec::may_be_enumerator<T>(*there));
+        if (!content)
+            from.refuse_value(name, former, *there, struct_codec::may_be_enumerator<T>(*there));
         return content.has_value();
     } else if constexpr (is_optional<T>) {
         into = typename T::value_type{};

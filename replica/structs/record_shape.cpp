@@ -102,7 +102,7 @@ private:
             }
             return !part.parts.empty();
         }
-        if (is_list_of_values(part)) return read_values(from, name, part);
+        if (is_list_of_values(part)) return read_values(from, part);
         if (part.what == tree_form::list) {
             for (const stored_fields& one : from.list(name)) {
                 if (one.was_moved() && lacks_key_of(one, *part.shape->inner)) {
@@ -118,16 +118,16 @@ private:
         return map.has_value();
     }
 
-    static bool read_values(const stored_fields& from, std::string_view name, member_tree& list) {
+    static bool read_values(const stored_fields& from, member_tree& list) {
         value made;
         const value* there = from.value_of(list.name, list.former, made);
         if (there == nullptr || *there == value()) return false;
         const auto elements = elements_of_json(*there);
-        if (!elements) from.refuse(name, *there);
+        if (!elements) from.refuse_value(list.name, list.former, *there);
         const shape_type& type = *list.shape->inner;
         for (const value& one : elements.value_or(std::vector<value>())) {
             auto content = type.is_optional && one == value() ? one : as_member(type, one);
-            if (!content) from.refuse(name, one);
+            if (!content) from.refuse_value(list.name, list.former, one);
             if (content) list.parts.emplace_back().content = std::move(*content);
         }
         return true;
@@ -146,7 +146,7 @@ private:
         const value* there = from.value_of(part.name, part.former, made);
         if (there == nullptr || (type.is_optional && *there == value())) return false;
         auto content = as_member(type, *there);
-        if (!content) from.refuse(part.name, *there);
+        if (!content) from.refuse_value(part.name, part.former, *there);
         if (content) part.content = std::move(*content);
         return content.has_value();
     }

@@ -94,6 +94,12 @@ void stored_fields::refuse(std::string_view name, const value& content, bool is_
     refuse_as(name, "a value of kind " + std::string(to_string(content.kind())), is_expected);
 }
 
+void stored_fields::refuse_value(std::string_view name, former_fields former, const value& content,
+                                 bool is_expected) const {
+    const entry* field = field_of_value(name, former);
+    refuse(field != nullptr ? field->key.name() : name, content, is_expected);
+}
+
 bool stored_fields::is_shown(const entry& field) const {
     if (rules_ == nullptr || !may_be_ruled_out(field.value, field.key.type()))
         return field.value.live();

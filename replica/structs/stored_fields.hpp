@@ -109,7 +109,10 @@ public:
 
     // Notes that a field holds something that its member cannot take.
     void refuse(std::string_view name, const value& content, bool is_expected = false) const;
-    // The same, in words.
+    // The same for what `value_of` has given. It names the field that holds it.
+    void refuse_value(std::string_view name, former_fields former, const value& content,
+                      bool is_expected = false) const;
+    // As `refuse`, in words.
     void refuse_as(std::string_view name, std::string holds, bool is_expected = false) const;
 
 private:

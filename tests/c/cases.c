@@ -442,9 +442,11 @@ static void records_are_read_written_and_found_by_a_shape(void) {
     CHECK(weft_field(found, "count")->integer == 1);
     FAILS(weft_find(r, "o:", shape, "{\"where\": {\"search\": [\"1\", \"price\"]}}", &found),
           INVALID_ARGUMENT, "needs strings");
-    int by_device = 1;
-    OK(weft_written_by_device(r, "o:2", "customer", &by_device));
-    CHECK(by_device == 0);
+    uint32_t writers = 0;
+    OK(weft_field_writers(r, "o:2", "customer", &writers));
+    CHECK(writers == WEFT_BY_MEMBER);
+    OK(weft_field_writers(r, "o:2", "none", &writers));
+    CHECK(writers == 0);
     OK(weft_last_write(r, "o:2", shape, "customer", &found));
     CHECK(weft_field(found, "time")->kind == WEFT_TIME);
     FAILS(weft_last_write(r, "o:1", shape, "lines", &found), WRONG_TYPE, "does not record");

@@ -371,6 +371,10 @@ BOOST_AUTO_TEST_CASE(a_device_cannot_stop_the_lists_of_a_member) {
         ok(at->area("shop").map("b:1").list("items").object_at(position)->map().put("count", "x"));
         run_ms(5'000);
     };
+    ok(till->area("shop").map("b:1").put("name", 5));
+    run_ms(5'000);
+    BOOST_TEST(office->area("shop").documents<new_basket>("b:").find().value().empty()); // renamed
+    ok(office->area("shop").map("b:1").put("name", "Ada"));
     spoil(till, 1);
     BOOST_TEST(baskets.find().value().empty());
     spoil(office, 0);

@@ -37,3 +37,6 @@ FILE* fopen64(const char* name, const char* mode) {
     char path[PATH_MAX];
     return of_system(strstr(name, "/cgroup") ? in_machine(path, strrchr(name, '/')) : name, mode);
 }
+
+// Some builds of the C++ library call this one.
+FILE* fopen(const char* name, const char* mode) { return fopen64(name, mode); }

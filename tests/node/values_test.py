@@ -49,6 +49,9 @@ class Values(Case):
 
     def test_a_document_keeps_its_capitals_or_is_refused(self):
         self.refused(self.node.weft("put", "d", '{"a": {"code": {"bytes": "AB"}}}', *DOCUMENT), DATA, "lower case")
+        rows = {"op": "put", "key": "d", "type": "remove_wins_map", "as": "map",
+                "value": {"c": [{"x": {"bytes": "AB"}}]}}
+        self.assertEqual(self.node.ops(rows)[0], 400)
         self.do("put", "d", '{"hash": {"bytes": "ab"}}', *DOCUMENT)
         self.do("put", "d", '{"hash": {"bytes": "CD"}}', *DOCUMENT)
         self.do("put", "d", "bytes", "AB", "--field", "code")

@@ -3,6 +3,7 @@ import datetime
 import math
 import subprocess
 import sys
+from typing import Annotated
 
 import pytest
 import weft
@@ -67,6 +68,26 @@ def test_a_device_cannot_stop_the_lists_of_a_member(hub):
             assert listing() == {}
     hub.area("a")["sale:2"] = {"cents": "3,49"}
     pytest.raises(weft.WrongType, sales.find).match("'sale:2'")
+
+
+@dataclasses.dataclass
+class Renamed:
+    cents: Annotated[int, weft.Formerly("price")] = 0
+    by_day: dict[str, int] = dataclasses.field(default_factory=dict)
+
+
+@pytest.mark.parametrize("fields", [{"price": "3,49"}, {"by_day": {"a\0b": "x"}}, {"by_day": 5}])
+def test_a_device_stops_no_list_by_any_name_of_a_field(hub, fields):
+    area = hub.area("a")
+    area["sale:1"] = {"cents": 5}
+    with weft.open("d", invitation=hub.add_device("d", write="a"), timeout=PATIENCE_S) as device:
+        device.area("a").wait_until_synced(PATIENCE_S)
+        device.area("a").map("sale:1").update(fields)
+        device.wait_until_uploaded(PATIENCE_S)
+    sales = area.collection(Renamed, "sale:")
+    for listing in (sales.find, lambda: sales.find(weft.where("cents") > 0), lambda: dict(sales.items())):
+        with pytest.warns(weft.Warning, match="'sale:1' field"):
+            assert listing() == {}
 
 
 def test_void_changes_stay_pending_if_a_start_has_to_close_areas(hub):

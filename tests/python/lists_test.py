@@ -85,6 +85,8 @@ def test_a_field_of_another_type_decides_no_condition_and_no_order(r, is_indexed
     for condition in (where("state") < 3, where("state") == 3, where("state").is_one_of([3, 4]),
                       where("place.city") == "Zeche"):
         pytest.raises(weft.WrongType, sites.find, condition).match("'s:x' field")
+        gaps = weft.Gaps()
+        assert "s:x" not in sites.find(condition, gaps=gaps) and list(gaps.unreadable) == ["s:x"]
     pytest.raises(weft.WrongType, sites.find, order_by="state", first=1)
     assert list(sites.find(where("name") == "Zeche", where("state") == 3)) == ["s:003"]
 

@@ -224,6 +224,21 @@ def test_a_list_raises_for_a_record_that_it_would_need(r, name, stored):
     assert list(jobs.find(gaps=weft.Gaps())) == ["job:1", "job:3"]
 
 
+def test_a_list_looks_no_further_than_its_result_and_works_in_a_transaction(r):
+    def results(t):
+        return [one.result for one in t.collection(Job, "job:").values()]
+
+    jobs = r.collection(Job, "job:")
+    r.update({"job:1": {"result": "a"}, "job:2": {"state": "open"}, "job:3": {"result": "c"}})
+    with pytest.warns(weft.Warning):
+        assert r.transact(results) == ["a", "c"]
+    r["job:4"] = {"result": "d", "due": 20250101}
+    pytest.raises(weft.WrongType, r.transact, results).match("'job:4' field 'due'")
+    with pytest.warns(weft.Warning):
+        assert list(jobs.find(first=2)) == ["job:1", "job:3"]
+    pytest.raises(weft.WrongType, jobs.find, where("due") >= date(2025, 1, 1)).match("'job:4' field 'due'")
+
+
 def test_a_new_member_edits_and_finds_its_own_records(other):
     jobs = other.r.collection(Job, "job:")
     jobs["job:1"] = Job("own")

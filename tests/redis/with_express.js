@@ -1,7 +1,8 @@
 // Two servers of Express keep their sessions at two ports of Redis. One visitor goes from one to the other.
 const { once } = require("events");
 const { promisify } = require("util");
-const { RedisStore } = require("connect-redis");
+// It is an ES module, and those are not looked up in NODE_PATH.
+const { RedisStore } = require(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`);
 const express = require("express");
 const session = require("express-session");
 const { createClient } = require("redis");
