@@ -451,7 +451,7 @@ def closure(tree, path, seen=None):
 
 def check_headers_alone(tree, which=slice(None)):
     """Compiles each header by itself; what compiled before, unchanged, is not compiled again."""
-    compiler = os.environ.get("CXX", "g++").split() + ["-std=c++20", "-fsyntax-only", "-Wall", "-Wextra"]
+    compiler = os.environ.get("CXX", "g++").split() + ["-std=c++23", "-fsyntax-only", "-Wall", "-Wextra"]
     compiler += ["-I.", "-Iinclude", "-x", "c++", "-"]
     cache = tree.root / "build" / "tidy"
     cache.mkdir(parents=True, exist_ok=True)
