@@ -1,6 +1,8 @@
 #include "json/extended.hpp"
 
 #include "crdt/json_scanner.hpp"
+#include "json/text.hpp"
+#include "json/values.hpp"
 
 #include <array>
 #include <charconv>
@@ -75,6 +77,32 @@ std::optional<value> extended_value(const json::object& from) {
     if (what == "$oid" || what == "$numberDecimal" || what == "$uuid" || what == "$symbol")
         return value(std::string(*text));
     return std::nullopt;
+}
+
+std::optional<std::string> with_plain_arrays(std::string_view json_text) {
+    if (!json_text.contains("\"$")) return std::nullopt;
+    std::string out;
+    std::size_t copied = 0;
+    std::size_t arrays = 0; // that are open
+    for (std::size_t at = 0; at < json_text.size(); ++at) {
+        const char c = json_text[at];
+        if (c == '"') at = json_closing_quote(json_text, at + 1);
+        if (c == '[') ++arrays;
+        if (c == ']') --arrays;
+        if (c != '{' || arrays == 0 ||
+            !json_text.substr(json_text.find_first_not_of(json_blank, at + 1)).starts_with("\"$"))
+            continue;
+        const std::string_view rest = json_text.substr(at);
+        const std::string_view wrapper = rest.substr(0, json_end().find(rest, 0));
+        const auto parsed = parse_json(wrapper);
+        const auto plain = parsed ? extended_value(parsed->as_object()) : std::nullopt;
+        if (!plain) continue;
+        out.append(json_text.substr(copied, at - copied)).append(to_text(json_of(*plain)));
+        copied = at + wrapper.size();
+        at = copied - 1;
+    }
+    if (copied == 0) return std::nullopt;
+    return out.append(json_text.substr(copied));
 }
 
 std::optional<std::string> with_numbers_of_python(std::string_view json_text) {

@@ -100,9 +100,11 @@ result<std::vector<value>> members_of(const untyped_handle& of, const json::arra
 
 result<std::vector<value>> scalars_of(const untyped_handle& of, const json::array& named) {
     bool scalars = std::none_of(named.begin(), named.end(), [](const json::value& v) {
-        const json::object* fields = v.if_object(); // {"real":"nan"} is a number
-        bool number = fields != nullptr && fields->size() == 1 && fields->contains("real");
-        return v.is_array() || (fields != nullptr && !number);
+        const json::object* fields =
+            v.if_object(); // {"real":"nan"} and {"time":5} are single values
+        const bool is_single = fields != nullptr && fields->size() == 1 &&
+                               (fields->contains("real") || fields->contains("time"));
+        return v.is_array() || (fields != nullptr && !is_single);
     });
     if (!scalars) return bad(of.place() + ": a set cannot hold arrays or objects");
     return members_of(of, named);

@@ -538,8 +538,15 @@ void command_line::describe_import() {
     lines.add_option("--prefix", args.prefix, "a prefix for every key")->type_name("P");
     lines
         .add_option("--key", args.key_field,
-                    "the field that holds the key; by default id, or _id where there is no other")
-        ->type_name("FIELD");
+                    "the fields that hold the key; by default id, or _id where there is no other")
+        ->type_name("FIELD,...")
+        ->join(',');
+    lines
+        .add_option("--repeated", args.repeated,
+                    "what happens to a second record with one key: it is skipped (refuse, the "
+                    "default), or written over the first (merge)")
+        ->type_name("HOW")
+        ->check(CLI::IsMember({"refuse", "merge"}).description(""));
     lines
         .add_option_function<std::string>(
             "--types", [&to = args](const std::string& kind) { to.all_is_text = kind == "text"; },

@@ -112,6 +112,7 @@ FOREIGN = [
     (r"boost/(json|system)", ["transport/*.cpp", "transport/beast_stream.hpp", "json/*", "server/*", "node/*",
                               "c_api/*"]),
     (r"boost/archive", ["transport/http_proxy.cpp"]),
+    (r"boost/unordered", ["server/import/record_key.hpp"]),
     (r"boost/crc", ["base/frame.cpp"]),
     (r"capnp/|kj/|.*\.capnp\.", ["transport/wire.cpp", "transport/wire_writer.cpp", "transport/run_parts.cpp",
                                  "transport/kj_clang.hpp"]),

@@ -47,14 +47,7 @@ std::string options_for(const std::vector<text_column>& columns, bool comma) {
 }
 
 // What the user may not have expected.
-void explain(const import_outcome& outcome, const import_command& args, const key_counter& keys) {
-    if (outcome.keys_repeated > 0)
-        print_error("weft: " + args.file + ": " + counted(outcome.keys_repeated, "key") +
-                    " came twice" +
-                    (keys.times_repeated() > outcome.keys_repeated ? " or more" : "") +
-                    ": lines with the same key became one record, in which the later line has the "
-                    "last word. If these are different things, name a field with --key that tells "
-                    "them apart");
+void explain(const import_outcome& outcome, const import_command& args) {
     for (const std::string& note : outcome.notes) print_error("weft: " + args.file + ": " + note);
     if (outcome.text_columns.empty()) return;
     std::string columns;
@@ -117,6 +110,7 @@ int run(const import_command& args) {
     if (!node) return complain(node.error());
     record_shape wanted;
     if (!args.key_field.empty()) wanted.key_field = args.key_field;
+    wanted.merges_repeated = args.repeated == "merge";
     wanted.all_is_text = args.all_is_text;
     wanted.numbers = args.numbers;
     wanted.comma_numbers = args.comma_numbers;
@@ -138,7 +132,7 @@ int run(const import_command& args) {
             print_raw(to_text(json_of(all, true)));
         else
             print_line(summary_of(all));
-        explain(all, args, source->keys());
+        explain(all, args);
     };
 
     // While the node applies one batch, the next is read and unpacked.
@@ -160,6 +154,7 @@ int run(const import_command& args) {
                        {"key", source->key_field()},
                        {"line", "1"},
                        {"arrays", args.arrays},
+                       {"repeated", args.repeated},
                        {"type", args.type},
                        {"expire_ms", args.expire_ms == 0 ? "" : std::to_string(args.expire_ms)},
                        {"ack", last ? args.ack : "memory"},

@@ -196,7 +196,14 @@ void api::import_records(const http_request& request, const reply_function& repl
         return reply(refusal({errc::invalid_argument, "expire_ms must be 1 or more"}));
     batch.expire_ms = *life_ms;
 
+    const std::string_view repeated = request.find_parameter("repeated").value_or("refuse");
+    batch.merges_repeated = repeated == "merge";
+    if (!batch.merges_repeated && repeated != "refuse")
+        return reply(refusal({errc::invalid_argument, "repeated must be refuse or merge, not '" +
+                                                          std::string(repeated) + "'"}));
+
     record_shape shape;
+    shape.merges_repeated = batch.merges_repeated;
     shape.key_field = batch.key_field;
     if (auto types = request.find_parameter("types")) {
         shape.all_is_text = *types == "text";

@@ -79,14 +79,13 @@ result<record> parse_record(std::string_view text, const import_batch& batch,
         if (auto fits = check_key(batch, name.get_string()); !fits) return fail(fits.error());
         return record{0, std::string(name.get_string()), std::move(exact->as_object()), true};
     }
-    const json::value* name = fields->if_contains(batch.key_field);
-    if (name == nullptr)
-        return fail(errc::invalid_argument, "no field '" + batch.key_field + "' to be the key");
-    auto key = key_in(*name);
-    if (!key) {
-        return fail(errc::invalid_argument,
-                    "the key field '" + batch.key_field + "' holds neither text nor an integer");
+    if (const auto plain = with_plain_arrays(text)) {
+        parsed = parse_json(*plain, keeps, where);
+        if (!parsed) return fail(parsed.error());
+        fields = parsed->if_object();
     }
+    auto key = key_of_record(*fields, batch.key_field);
+    if (!key) return fail(key.error());
     if (auto fits = check_key(batch, *key); !fits) return fail(fits.error());
     return record{0, std::move(*key), std::move(*fields)};
 }
@@ -196,17 +195,19 @@ import_outcome import_lines(replica& into, const import_batch& batch) {
     import_outcome out;
     json::monotonic_resource memory;
     std::vector<record> records;
-    key_counter keys;
+    key_counter keys(batch.merges_repeated);
     std::uint64_t line = batch.first_line;
     for (std::string_view rest = batch.lines; !rest.empty(); ++line) {
         std::string_view text = rest.substr(0, rest.find('\n'));
         rest.remove_prefix(std::min(text.size() + 1, rest.size()));
         if (text.find_first_not_of(" \t\r") == std::string_view::npos) continue;
         auto parsed = parse_record(text, batch, &memory);
+        // A large exported object takes several lines.
+        if (parsed && !parsed->is_object) {
+            if (auto is_new = keys.add(parsed->key, text); !is_new) parsed = fail(is_new.error());
+        }
         if (parsed) {
             parsed->line = line;
-            // A large exported object takes several lines.
-            if (!parsed->is_object) keys.add(parsed->key);
             records.push_back(std::move(*parsed));
         } else {
             out.refuse({line, parsed.error(), {}});
@@ -290,6 +291,7 @@ result<import_outcome> import_text(replica& into, import_batch batch, const reco
     for (auto& one : out.refused) one.line = all->lines[one.line - 1];
     for (auto& one : all->refused) out.refuse({one.line, std::move(one.why), {}});
     std::stable_sort(out.refused.begin(), out.refused.end(), by_line);
+    out.keys_repeated = source->keys().keys_repeated();
     out.text_columns = source->text_columns();
     std::ranges::copy(source->notes(), std::back_inserter(out.notes));
     return out;

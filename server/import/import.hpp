@@ -22,7 +22,8 @@ struct import_batch {
     // What an array becomes. With `value` it is kept as one value, unless a set or a list is in that place
     // already.
     enum class array_form : std::uint8_t { value, set, list } arrays = array_form::value;
-    bool as_documents = false;  // records become remove_wins_maps
+    bool merges_repeated = false; // as in key_counter
+    bool as_documents = false;    // records become remove_wins_maps
     std::int64_t expire_ms = 0; // of each record, from when it is written; 0: no expiry is written
 };
 
@@ -52,7 +53,7 @@ struct import_outcome {
     std::uint64_t applied = 0;         // lines
     std::uint64_t skipped = 0;         // lines
     std::uint64_t fields_left_out = 0; // of lines that were applied
-    // How many keys occur in more than one line. The fields of such lines end up in one map.
+    // How many keys occur in more than one line.
     std::uint64_t keys_repeated = 0;
     // Fields that held another kind of value before, such as null where an object comes now.
     std::uint64_t fields_replaced = 0;

@@ -1,15 +1,20 @@
 #include "server/import/record_key.hpp"
 
+#include "base/bytes.hpp"
+#include "base/plain_text.hpp"
 #include "json/extended.hpp"
 #include "json/text.hpp"
 
 #include <cmath>
 #include <functional>
+#include <ranges>
 #include <utility>
 
 namespace weft {
 namespace json = boost::json;
+namespace {
 
+// Text, or an integer of any size. Nothing for anything else.
 std::optional<std::string> key_in(const json::value& name) {
     if (auto text = verbatim_text(name))
         return text->starts_with('[') ? std::nullopt : std::optional<std::string>(*text);
@@ -30,39 +35,49 @@ std::optional<std::string> key_in(const json::value& name) {
     return std::nullopt;
 }
 
-bool key_counter::add(std::string_view key) {
-    constexpr std::size_t places_max = 1U << 24U;
-    if (taken_ >= places_.size() / 4 * 3 && places_.size() < places_max) grow();
-    std::uint64_t hash = (std::hash<std::string_view>()(key) | 2U) & ~std::uint64_t(1);
-    std::uint64_t& place = place_of(hash);
-    if (place == 0) {
-        // Some places stay free, so that a search ends.
-        if (taken_ < places_.size() / 8 * 7) {
-            place = hash;
-            ++taken_;
-        }
-        return false;
-    }
-    ++times_repeated_;
-    if ((place & 1U) == 0) ++keys_repeated_;
-    place |= 1U;
-    return true;
+} // namespace
+
+std::vector<std::string_view> key_names(std::string_view key_field) {
+    std::vector<std::string_view> out{key_field};
+    if (!key_field.contains(',')) return out;
+    for (const auto part : std::views::split(key_field, ','))
+        out.push_back(trimmed(std::string_view(part.begin(), part.end())));
+    return out;
 }
 
-std::uint64_t& key_counter::place_of(std::uint64_t hash) {
-    std::size_t at = (hash >> 8U) & (places_.size() - 1);
-    while (places_[at] != 0 && (places_[at] | 1U) != (hash | 1U))
-        at = (at + 1) & (places_.size() - 1);
-    return places_[at];
+result<std::string> key_of_record(const json::object& fields, std::string_view key_field) {
+    auto part_in = [&](std::string_view name) -> result<std::string> {
+        const json::value* content = fields.if_contains(name);
+        if (content == nullptr)
+            return fail(errc::invalid_argument,
+                        "no field '" + std::string(name) + "' to be the key");
+        if (auto part = key_in(*content)) return std::move(*part);
+        return fail(errc::invalid_argument,
+                    "the key field '" + std::string(name) + "' holds neither text nor an integer");
+    };
+    if (!key_field.contains(',') || fields.contains(key_field)) return part_in(key_field);
+    const std::vector<std::string_view> names = key_names(key_field);
+    std::string out;
+    for (const std::string_view name : names | std::views::drop(1)) {
+        auto part = part_in(name);
+        if (!part) return part;
+        out.append(*part).push_back(':');
+    }
+    out.pop_back();
+    return out;
 }
 
-void key_counter::grow() {
-    constexpr std::size_t places_min = 1024;
-    auto old = std::exchange(
-        places_, std::vector<std::uint64_t>(places_.empty() ? places_min : places_.size() * 2));
-    for (std::uint64_t one : old) {
-        if (one != 0) place_of(one) = one;
-    }
+result<void> key_counter::add(std::string_view key, std::string_view record) {
+    constexpr std::hash<std::string_view> hash_of;
+    const auto content = static_cast<std::uint32_t>(hash_of(trimmed(record)));
+    const auto [first, is_new] = by_key_.try_emplace(hash_of(key), first_record{content});
+    if (is_new) return {};
+    if (!std::exchange(first->second.is_repeated, true)) ++keys_repeated_;
+    if (merges_ || first->second.hash == content) return {};
+    return fail(errc::invalid_argument,
+                "an earlier record has the key '" + presentable(std::string(key), 100) +
+                    "', too. Name fields that tell them apart, as in --key a,b. If the file is a "
+                    "log of changes, add --repeated merge");
 }
 
 } // namespace weft

@@ -1,36 +1,43 @@
 #pragma once
+#include "base/result.hpp"
+
 #include <boost/json.hpp>
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace weft {
 
-// The key that the key field of a record gives: text, or an integer of any size. Nothing for anything else.
-[[nodiscard]] std::optional<std::string> key_in(const boost::json::value& name);
+// The fields that `key_field` may mean: itself, and then those between its commas, if it has any.
+[[nodiscard]] std::vector<std::string_view> key_names(std::string_view key_field);
 
-// Counts the keys that come more than once. It keeps a hash of each key, which costs 8 to 16 bytes, in at
-// most 128 MiB. Once that is full, new keys are still compared with the stored ones, but not stored.
+// The key of a record: the text or integer in the field `key_field`. Where there is no such field, those in
+// the fields between its commas, joined by colons.
+[[nodiscard]] result<std::string> key_of_record(const boost::json::object& fields,
+                                                std::string_view key_field);
+
+// Finds the keys that come more than once. It keeps two hashes for each key, in 20 to 40 bytes.
 class key_counter {
 public:
-    bool add(std::string_view key); // whether it came before
+    // With `merges`, records with one key are a log of changes.
+    explicit key_counter(bool merges) : merges_(merges) {}
 
+    // invalid_argument if the key came before with another record, which this one would be mixed with.
+    [[nodiscard]] result<void> add(std::string_view key, std::string_view record);
     [[nodiscard]] std::uint64_t keys_repeated() const { return keys_repeated_; } // different ones
-    // How often a key came that had come before.
-    [[nodiscard]] std::uint64_t times_repeated() const { return times_repeated_; }
 
 private:
-    std::uint64_t& place_of(std::uint64_t hash);
-    void grow();
+    struct first_record {
+        std::uint32_t hash = 0;
+        bool is_repeated = false;
+    };
 
-    // 0 where nothing is. The lowest bit says that the key came again.
-    std::vector<std::uint64_t> places_;
-    std::size_t taken_ = 0;
+    bool merges_;
+    boost::unordered_flat_map<std::uint64_t, first_record> by_key_;
     std::uint64_t keys_repeated_ = 0;
-    std::uint64_t times_repeated_ = 0;
 };
 
 } // namespace weft

@@ -13,6 +13,7 @@ struct table_column {
     std::string name;
     // The decimal sign, if the user named this as a column of numbers; '\0' otherwise.
     char decimal = '\0';
+    bool is_key = false; // or a part of it
 };
 
 // How the records of a file are to be read.
@@ -24,7 +25,8 @@ struct record_shape {
         table,  // a header line, and fields between delimiters
     };
     kind what = kind::lines;
-    std::string key_field = "id";
+    std::string key_field = "id"; // as key_of_record takes it
+    bool merges_repeated = false; // as in key_counter
     // Of a table:
     bool all_is_text = false;                    // even fields that read as numbers or as true
     std::vector<std::string> numbers = {};       // columns of numbers, also in quotes or as $12
@@ -82,6 +84,7 @@ public:
     explicit fields_of_text(std::string_view object);
     bool next(); // goes to the first field, and on; false at the end
     [[nodiscard]] bool is_named(std::string_view name) const;
+    [[nodiscard]] bool is_any_of(const std::vector<std::string_view>& names) const;
     [[nodiscard]] std::string_view name() const { return name_; } // as JSON
     [[nodiscard]] std::string_view content() const { return content_; }
 

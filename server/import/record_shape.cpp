@@ -5,6 +5,7 @@
 #include "json/exported_object.hpp"
 #include "json/extended.hpp"
 #include "json/text.hpp"
+#include "server/import/record_key.hpp"
 #include "server/import/record_reader.hpp"
 #include "server/import/table_row.hpp"
 
@@ -210,10 +211,23 @@ result<void> name_columns(const text_window& from, record_shape& out,
                                               std::to_string(name.size()) + " bytes, limit " +
                                               std::to_string(limits::field_bytes_max));
     }
-    names[*column_named(names, out.key_field)] = out.key_field;
+    std::vector<std::string_view> keys = key_names(out.key_field);
+    if (column_named(names, out.key_field)) {
+        keys.resize(1);
+    } else {
+        keys.erase(keys.begin());
+    }
+    for (const std::string_view key : keys) {
+        const auto column = column_named(names, key);
+        if (!column)
+            return refused(from, "has no column '" + std::string(key) + "' for the key: it has " +
+                                     presentable(columns_listed(names), 1'000));
+        names[*column] = key;
+    }
     for (std::size_t at = 0; at < names.size(); ++at) {
         if (names[at].empty()) names[at] = "column " + std::to_string(at + 1);
-        out.columns.push_back({names[at]});
+        out.columns.push_back(
+            {.name = names[at], .is_key = std::ranges::count(keys, names[at]) > 0});
     }
     std::sort(names.begin(), names.end());
     auto twice = std::adjacent_find(names.begin(), names.end());
@@ -240,7 +254,10 @@ result<std::optional<record_shape>> shape_of_table(text_window& from, record_sha
         text = from.rest();
     }
     std::vector<header_row> possible = possible_headers(text, delimiters);
-    const header_row* found = header_with(possible, out.key_field);
+    const header_row* found = nullptr;
+    for (const std::string_view name : key_names(out.key_field)) {
+        if (found == nullptr) found = header_with(possible, name);
+    }
     if (found == nullptr && !has_key_option) {
         found = header_with(possible, "_id");
         if (found != nullptr) out.key_field = "_id";
@@ -293,12 +310,13 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool h
     }
     if (lines.empty()) return out;
     std::string_view first = trimmed(lines.front());
+    // A record of MongoDB, in any layout. The arrays in it are no lists of records.
+    const bool begins_json = first.starts_with('{') || first.starts_with('[');
+    const bool has_only_other_id =
+        !has_key_option && has_field(from.rest(), "_id") && !has_field(from.rest(), out.key_field);
     if (first.starts_with('{') && first.size() > limits::import_line_bytes_max) {
         // Nothing behind it is known yet. A record that is too long is a line of its own, like others.
-        bool by_other_name = !has_key_option &&
-                             content_of(first, "_id") == object_content::a_record &&
-                             has_field(first, "_id") && !has_field(first, out.key_field);
-        if (by_other_name) out.key_field = "_id";
+        if (has_only_other_id) out.key_field = "_id";
         if (content_of(first, out.key_field) != object_content::a_record)
             out.what = record_shape::kind::values;
         return out;
@@ -307,7 +325,6 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool h
     for (std::string_view line : lines) {
         if (auto object = object_in(line)) objects.push_back(std::move(*object));
     }
-    bool begins_json = first.starts_with('{') || first.starts_with('[');
     if (!begins_json && objects.empty()) {
         std::string begins = presentable(std::string(first), 40);
         auto table = shape_of_table(from, out, has_key_option);
@@ -318,12 +335,15 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool h
     bool alone = lines.size() == 1 && !objects.empty();
     if (!objects.empty() && is_exported(objects.front())) return out;
     auto has = [&](const std::string& name) {
-        return std::any_of(objects.begin(), objects.end(),
-                           [&](const json::object& one) { return one.contains(name); });
+        return std::ranges::any_of(key_names(name), [&](std::string_view part) {
+            return std::ranges::any_of(objects,
+                                       [&](const auto& one) { return one.contains(part); });
+        });
     };
     bool in_a_list = first.starts_with('[') && json_end().find(first, 0) != first.size();
     if (objects.empty() || in_a_list ||
         (alone && !has(out.key_field) && holds_records(objects.front()))) {
+        if (has_only_other_id) out.key_field = "_id";
         out.what = record_shape::kind::values;
         return out;
     }

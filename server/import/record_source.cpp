@@ -8,7 +8,7 @@
 namespace weft {
 
 record_source::record_source(std::unique_ptr<text_window> from, record_shape shape)
-    : from_(std::move(from)), shape_(std::move(shape)) {
+    : from_(std::move(from)), shape_(std::move(shape)), keys_(shape_.merges_repeated) {
     using kind = record_shape::kind;
     auto make = shape_.what == kind::values  ? read_values
                 : shape_.what == kind::table ? read_table
@@ -60,32 +60,33 @@ result<record_source::batch> record_source::next(std::uint64_t records_max) {
             out.refused.push_back({one.line, *one.refused});
             continue;
         }
+        if (auto is_new = count_key(one.text); !is_new) {
+            out.refused.push_back({one.line, is_new.error()});
+            continue;
+        }
         out.text += one.text;
         out.text += '\n';
         out.lines.push_back(one.line);
-        count_key(one.text);
     }
     out.packed_bytes_read = from_->from().packed_bytes_read();
     return out;
 }
 
 // Counts the record's key. Lines that the node will refuse, as no record or without a key, are not counted.
-void record_source::count_key(std::string_view record) {
+result<void> record_source::count_key(std::string_view record) {
+    const std::vector<std::string_view> names = key_names(shape_.key_field);
+    boost::json::object of_key;
     fields_of_text fields(record);
-    for (bool first = true; fields.next(); first = false) {
+    for (bool first = true; of_key.size() < names.size() && fields.next(); first = false) {
         // A large object that 'weft export' wrote takes several lines.
-        if (first && fields.is_named("weft")) return;
-        if (!fields.is_named(shape_.key_field)) continue;
-        std::string_view text = fields.content();
-        if (text.size() > 1 && text.front() == '"' && text.find('\\') == text.npos) {
-            keys_.add(text.substr(1, text.size() - 2));
-            return;
+        if (first && fields.is_named("weft")) return {};
+        for (const std::string_view name : names) {
+            if (fields.is_named(name))
+                of_key[name] = parse_json(fields.content()).value_or(nullptr);
         }
-        auto content = parse_json(text);
-        auto key = content ? key_in(*content) : std::nullopt;
-        if (key) keys_.add(*key);
-        return;
     }
+    const auto key = key_of_record(of_key, shape_.key_field);
+    return key ? keys_.add(*key, record) : result<void>();
 }
 
 } // namespace weft

@@ -49,7 +49,7 @@ private:
     record_source(std::unique_ptr<text_window> from, record_shape shape);
     [[nodiscard]] static result<record_source> open(text_source text, const record_shape& wanted,
                                                     bool has_key_option);
-    void count_key(std::string_view record);
+    [[nodiscard]] result<void> count_key(std::string_view record);
 
     std::unique_ptr<text_window> from_;
     record_shape shape_;

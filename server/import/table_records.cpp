@@ -98,10 +98,8 @@ public:
     table_records(text_window& from, const record_shape& how)
         : from_(from), how_(how), row_(how.delimiter), statistics_(how.columns.size()),
           types_(how.columns.size()) {
-        for (const table_column& one : how_.columns) {
-            if (one.name == how_.key_field) key_at_ = names_.size();
+        for (const table_column& one : how_.columns)
             names_.push_back(json_text_of(presentable(one.name, one.name.size())));
-        }
         if (!how_.all_is_text) sample_columns();
     }
 
@@ -198,8 +196,8 @@ private:
             for (std::size_t at = 0; at < std::min(types_.size(), row_.fields().size()); ++at) {
                 const std::string& cell = row_.fields()[at];
                 // A key such as 12E45 is text by itself, and leaves the other keys as they are.
-                bool is_power_key =
-                    at == key_at_ && is_code(cell) && cell.find_first_of("eE") != cell.npos;
+                bool is_power_key = how_.columns[at].is_key && is_code(cell) &&
+                                    cell.find_first_of("eE") != cell.npos;
                 if (!cell.empty() && !is_power_key)
                     types_[at].sample(cell, scalar_at(at).has_value(),
                                       how_.columns[at].decimal != '\0');
@@ -243,7 +241,7 @@ private:
         if (how_.all_is_text || row_.was_quoted(at) || is_code(field)) return std::nullopt;
         // 1.200 may be 1200.
         if (how_.decimal_comma && field.find('.') != std::string::npos) return std::nullopt;
-        return at == key_at_ && !is_whole(field) ? std::nullopt : scalar_in(field);
+        return how_.columns[at].is_key && !is_whole(field) ? std::nullopt : scalar_in(field);
     }
 
     void write_record(std::uint64_t line) {
@@ -255,13 +253,13 @@ private:
             auto scalar = scalar_at(at);
             bool is_text_for_column = scalar && types_[at].is_text();
             if (is_text_for_column) scalar.reset();
-            if (!scalar && at != key_at_) types_[at].note_text(field, line);
-            if (scalar && at != key_at_)
+            if (!scalar && !how_.columns[at].is_key) types_[at].note_text(field, line);
+            if (scalar && !how_.columns[at].is_key)
                 std::from_chars(scalar->data(), scalar->data() + scalar->size(), numbers_[at]);
             text_ += (text_.size() > 1 ? "," : "") + names_[at] + ":" +
                      (scalar ? *scalar : json_text_of(field));
             all_quoted_ = all_quoted_ && row_.was_quoted(at);
-            if (!scalar && !is_text_for_column && !how_.all_is_text && at != key_at_)
+            if (!scalar && !is_text_for_column && !how_.all_is_text && !how_.columns[at].is_key)
                 statistics_[at].note(field, row_.was_quoted(at));
         }
         text_ += '}';
@@ -318,7 +316,6 @@ private:
     std::uint64_t first_single_cell_ = 0;
     std::uint64_t repeated_headers_ = 0;
     std::uint64_t first_repeated_header_ = 0; // its line
-    std::size_t key_at_ = SIZE_MAX;           // which field holds the key
     bool all_quoted_ = true;                  // every non-empty field so far was in quotes
     std::string text_;
 };

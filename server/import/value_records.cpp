@@ -1,6 +1,7 @@
 #include "base/limits.hpp"
 #include "crdt/json_scanner.hpp"
 #include "json/text.hpp"
+#include "server/import/record_key.hpp"
 #include "server/import/record_reader.hpp"
 
 #include <algorithm>
@@ -162,7 +163,7 @@ private:
     void add_name() {
         auto parsed = parse_json(text_);
         const json::object* fields = parsed ? parsed->if_object() : nullptr;
-        if (fields != nullptr && !fields->contains(key_field_))
+        if (fields != nullptr && !fields->contains(key_field_) && !key_field_.contains(','))
             text_ = with_field(text_, key_field_, name_);
     }
 
@@ -202,12 +203,17 @@ bool fields_of_text::is_named(std::string_view name) const {
     return parsed && string_in(*parsed) == name;
 }
 
+bool fields_of_text::is_any_of(const std::vector<std::string_view>& names) const {
+    return std::ranges::any_of(names, [this](std::string_view name) { return is_named(name); });
+}
+
 object_content content_of(std::string_view object, std::string_view key_field) {
     bool list = false;
     bool all_objects = true;
     bool any = false;
+    const std::vector<std::string_view> names = key_names(key_field);
     for (fields_of_text fields(object); fields.next(); any = true) {
-        if (fields.is_named(key_field)) return object_content::a_record;
+        if (fields.is_any_of(names)) return object_content::a_record;
         std::string_view content = fields.content();
         all_objects = all_objects && content.starts_with('{');
         std::size_t second = content.find_first_not_of(json_blank, 1);

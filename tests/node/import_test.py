@@ -147,15 +147,44 @@ class Files(Case):
         self.assertEqual(here, there)
         return said
 
-    def test_a_key_that_comes_twice_is_told(self):
-        text = "city,name,phone\nRome,Ada,111\nRome,Bob,\nOslo,Cid,333\n"
-        outcome = self.bring(text, "--key", "city")
-        self.assertEqual((outcome.returncode, outcome.out), (DONE, "3 lines imported, 0 skipped\n"))
-        self.assertIn("1 key came twice: lines with the same key became one record", outcome.err)
-        self.assertEqual(self.summary(text, "--key", "city")["keys_repeated"], 1)
-        lines = "".join(f'{{"id":{n % 5000},"n":{n}}}\n' for n in range(10_001))  # in several batches
-        self.assertIn("5000 keys came twice or more: ", self.bring(lines).err)
-        self.assertIn("1 key came twice or more: ", self.bring('{"id":7}\n{"id":"7"}\n{"id":7.0}\n').err)
+    def test_several_fields_make_a_key(self):
+        rows = [{"trip": trip, "stop": stop, "at": f"{trip}{stop}"} for trip in ("n", "s") for stop in (1, 2)]
+        table = "Trip,stop,at\n" + "".join(f"{one['trip']},{one['stop']},{one['at']}\n" for one in rows)
+        for text in (table, json.dumps(rows), json.dumps({"rows": rows}, indent=1), "\n".join(map(json.dumps, rows))):
+            for options in (["--key", "trip,stop"], ["--key", "trip", "--key", "stop"]):
+                self.assertEqual(self.bring(text, *options).out, "4 lines imported, 0 skipped\n")
+                self.assertEqual([self.node.value(key) for key in ("n:1", "n:2", "s:1", "s:2")], rows)
+                self.node.do("delete", "n:1")
+        self.told(table, "no column 'time' for the key", options=["--key", "trip,time"])
+        self.bring('"a,b",a,b\nwhole,1,2\n', "--key", "a,b")
+        self.assertEqual(self.node.value("whole"), {"a,b": "whole", "a": 1, "b": 2})
+
+    def test_the_arrays_of_mongodb_hold_plain_values(self):
+        record = {"_id": {"$oid": "a1"}, "to": [{"$oid": "b2"}], "at": [{"$date": {"$numberLong": "5"}}],
+                  "odd": ['{"$oid":"c"}']}
+        plain = {"_id": "a1", "to": ["b2"], "at": [{"time": 5}], "odd": ['{"$oid":"c"}']}
+        for form in ("value", "list", "set"):
+            for text in (json.dumps(record), json.dumps(record, indent=2), json.dumps([record])):
+                self.assertEqual(self.bring(text, "--arrays", form).out, "1 line imported, 0 skipped\n")
+                self.assertEqual(self.node.value("a1"), plain)
+                self.node.do("delete", "a1")
+        self.bring('{"_id":7,"rows":[{"n":{"$numberInt":"2"},"x":1.50,"in":[[{"$numberDecimal":"1.10"}]]}]}')
+        self.assertIn('[{"n":2,"x":1.50,"in":[["1.10"]]}]', self.node.do("export", "7"))
+
+    def test_records_with_one_key_are_mixed_only_in_a_log_of_changes(self):
+        text = "city,name,phone\nRome,Ada,111\nRome,Bob,\nOslo,Cid,333\nOslo,Cid,333\n"
+        self.told(text, "line 3", "'Rome'", "--repeated merge", options=["--key", "city"])
+        self.assertEqual(self.node.value("Rome"), {"city": "Rome", "name": "Ada", "phone": 111})
+        said = self.summary(text, "--key", "city")
+        self.assertEqual((said["applied"], said["skipped"], said["keys_repeated"]), (3, 1, 2))
+        outcome = self.bring(text, "--key", "city", "--repeated", "merge")
+        self.assertEqual((outcome.returncode, outcome.out, outcome.err), (DONE, "4 lines imported, 0 skipped\n", ""))
+        self.assertEqual(self.node.value("Rome"), {"city": "Rome", "name": "Bob", "phone": 111})
+        lines = "".join(f'{{"id":{n % 5000},"n":{n}}}\n' for n in range(5001))  # in several batches
+        self.assertEqual(self.bring(lines).out, "5000 lines imported, 1 skipped\n")
+        self.assertEqual(self.node.value("0"), {"id": 0, "n": 0})
+        said = self.summary('{"id":7}\n{"id":"7","a":1}\n{"id":7.0,"b":1}\n')
+        self.assertEqual((said["applied"], said["skipped"]), (1, 2))
         self.bring(json.dumps({"id": "long", **{f"f{n}": "x" * 1000 for n in range(2000)}}))
         exported = self.node.do("export", "long")
         self.assertGreater(len(exported.split("\n")), 1)
@@ -266,7 +295,7 @@ class Files(Case):
         self.assertEqual(self.node.http("GET", "/v1/conflicts?all=true")[1]["conflicts"], [])
         self.assertEqual(self.bring(old).returncode, DONE)
         self.assertEqual(self.node.value("1"), json.loads(old))
-        self.assertEqual(self.summary(old + new)["fields_replaced"], 5)
+        self.assertEqual(self.summary(old + new, "--repeated", "merge")["fields_replaced"], 5)
         for form in ("value", "set", "list"):
             self.bring('{"id":2,"x":null}')
             self.assertIn("1 field of another kind", self.bring('{"id":2,"x":["a"]}', "--arrays", form).out)
