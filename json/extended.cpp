@@ -71,8 +71,9 @@ std::optional<value> extended_value(const json::object& from) {
     }
     if (text == nullptr) return std::nullopt;
     if (what == "$numberDouble") {
-        double number = std::strtod(text->c_str(), nullptr); // knows Infinity and NaN, too
-        return value(number);
+        char* end = nullptr;
+        const double number = std::strtod(text->c_str(), &end); // knows Infinity and NaN, too
+        return text->empty() || *end != '\0' ? std::nullopt : std::optional(value(number));
     }
     if (what == "$oid" || what == "$numberDecimal" || what == "$uuid" || what == "$symbol")
         return value(std::string(*text));

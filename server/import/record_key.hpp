@@ -19,7 +19,7 @@ namespace weft {
 [[nodiscard]] result<std::string> key_of_record(const boost::json::object& fields,
                                                 std::string_view key_field);
 
-// Finds the keys that come more than once. It keeps two hashes for each key, in 20 to 40 bytes.
+// Finds the keys that come more than once. It keeps two hashes for each key, in up to 60 bytes.
 class key_counter {
 public:
     // With `merges`, records with one key are a log of changes.

@@ -85,6 +85,32 @@ bool has_field(std::string_view object, std::string_view name) {
     return false;
 }
 
+// Whether the text begins with a valid JSON value that has a line break in it.
+bool is_over_several_lines(std::string_view text) {
+    text = trimmed(text, json_blank);
+    const std::string_view first = text.substr(0, json_end().find(text, 0));
+    return first.contains('\n') && parse_json(first);
+}
+
+// Whether the first of the JSON values have `_id`, as in MongoDB, and none has the usual key field. The
+// arrays in such a record are no lists of records.
+bool has_only_other_id(text_window& from, const record_shape& usual) {
+    while (from.rest().size() < limits::import_line_bytes_max && from.more()) {
+    }
+    if (trimmed(from.rest(), json_blank).starts_with('{') && has_field(from.rest(), "_id"))
+        return !has_field(from.rest(), usual.key_field);
+    text_window sample(text_source::of(from.rest(), from.from().name()));
+    const auto records = read_values(sample, usual);
+    bool out = false;
+    for (std::size_t left = sample_lines; left > 0; --left) {
+        const auto one = records->next().value_or(std::nullopt);
+        if (!one) break;
+        if (has_field(one->text, usual.key_field)) return false;
+        out = out || has_field(one->text, "_id");
+    }
+    return out;
+}
+
 // {"index":{"_id":"7"}}
 bool is_action(const json::object& line) {
     const json::object* what = line.size() == 1 ? line.begin()->value().if_object() : nullptr;
@@ -256,7 +282,9 @@ result<std::optional<record_shape>> shape_of_table(text_window& from, record_sha
     std::vector<header_row> possible = possible_headers(text, delimiters);
     const header_row* found = nullptr;
     for (const std::string_view name : key_names(out.key_field)) {
-        if (found == nullptr) found = header_with(possible, name);
+        // Split by another delimiter, the header "a,b" is one column with the name of the whole key.
+        if (found == nullptr || (found->names.size() == 1 && out.key_field.contains(',')))
+            found = header_with(possible, name);
     }
     if (found == nullptr && !has_key_option) {
         found = header_with(possible, "_id");
@@ -310,13 +338,11 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool h
     }
     if (lines.empty()) return out;
     std::string_view first = trimmed(lines.front());
-    // A record of MongoDB, in any layout. The arrays in it are no lists of records.
     const bool begins_json = first.starts_with('{') || first.starts_with('[');
-    const bool has_only_other_id =
-        !has_key_option && has_field(from.rest(), "_id") && !has_field(from.rest(), out.key_field);
     if (first.starts_with('{') && first.size() > limits::import_line_bytes_max) {
         // Nothing behind it is known yet. A record that is too long is a line of its own, like others.
-        if (has_only_other_id) out.key_field = "_id";
+        if (!has_key_option && has_field(first, "_id") && !has_field(first, out.key_field))
+            out.key_field = "_id";
         if (content_of(first, out.key_field) != object_content::a_record)
             out.what = record_shape::kind::values;
         return out;
@@ -341,13 +367,13 @@ result<record_shape> recognise_shape(text_window& from, record_shape out, bool h
         });
     };
     bool in_a_list = first.starts_with('[') && json_end().find(first, 0) != first.size();
-    if (objects.empty() || in_a_list ||
+    if (objects.empty() || in_a_list || is_over_several_lines(from.rest()) ||
         (alone && !has(out.key_field) && holds_records(objects.front()))) {
-        if (has_only_other_id) out.key_field = "_id";
+        if (!has_key_option && has_only_other_id(from, out)) out.key_field = "_id";
         out.what = record_shape::kind::values;
         return out;
     }
-    if (is_action(objects.front()) && !has(out.key_field)) {
+    if (is_action(objects.front()) && !has(out.key_field) && !out.key_field.contains(',')) {
         out.what = record_shape::kind::bulk;
         return out;
     }

@@ -1,6 +1,8 @@
 #include "server/import/record_source.hpp"
 
 #include "base/limits.hpp"
+#include "base/plain_text.hpp"
+#include "crdt/json_scanner.hpp"
 #include "json/text.hpp"
 
 #include <utility>
@@ -72,21 +74,24 @@ result<record_source::batch> record_source::next(std::uint64_t records_max) {
     return out;
 }
 
-// Counts the record's key. Lines that the node will refuse, as no record or without a key, are not counted.
+// Counts the record's key. A line that is cut off, or has no key, is left to the node, which refuses it.
 result<void> record_source::count_key(std::string_view record) {
     const std::vector<std::string_view> names = key_names(shape_.key_field);
     boost::json::object of_key;
     fields_of_text fields(record);
     for (bool first = true; of_key.size() < names.size() && fields.next(); first = false) {
         // A large object that 'weft export' wrote takes several lines.
-        if (first && fields.is_named("weft")) return {};
+        if (first && fields.is_named("weft")) {
+            if (fields_of_text second = fields; second.next() && second.is_named("key")) return {};
+        }
         for (const std::string_view name : names) {
             if (fields.is_named(name))
                 of_key[name] = parse_json(fields.content()).value_or(nullptr);
         }
     }
     const auto key = key_of_record(of_key, shape_.key_field);
-    return key ? keys_.add(*key, record) : result<void>();
+    const bool is_whole = json_end().find(trimmed(record), 0) != std::string_view::npos;
+    return key && is_whole ? keys_.add(*key, record) : result<void>();
 }
 
 } // namespace weft

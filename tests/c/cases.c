@@ -443,7 +443,7 @@ static void records_are_read_written_and_found_by_a_shape(void) {
     FAILS(weft_find(r, "o:", shape, "{\"where\": {\"search\": [\"1\", \"price\"]}}", &found),
           INVALID_ARGUMENT, "needs strings");
     uint32_t writers = 0;
-    OK(weft_field_writers(r, "o:2", "customer", &writers));
+    OK(weft_field_writers(r, "o:2", "name", &writers));
     CHECK(writers == WEFT_BY_MEMBER);
     OK(weft_field_writers(r, "o:2", "none", &writers));
     CHECK(writers == 0);

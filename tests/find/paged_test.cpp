@@ -199,15 +199,24 @@ struct two_members {
         std::size_t count = 0;
         for (const frozen_object row : plain->freeze()->objects(prefixes[1]))
             count += one.asked.test.surely_holds(row) ? 1 : 0;
+        std::optional<std::ptrdiff_t> first_texts;
         for (const sim::host* at : {&plain, &paged}) {
             for (const char* prefix : prefixes) {
                 BOOST_REQUIRE_EQUAL(count_objects(weak_replica(**at), one.in(prefix)).value(),
                                     count);
                 std::string got;
-                find_objects(weak_replica(**at), one.in(prefix), [&](const frozen_object& row) {
-                    got += query::line_of(row);
-                }).value();
+                result_gaps gaps;
+                auto add = [&](const frozen_object& row) { got += query::line_of(row); };
+                find_objects(weak_replica(**at), one.in(prefix), add, &gaps).value();
                 BOOST_REQUIRE_EQUAL(got, wanted);
+                const bool succeeds =
+                    find_objects(weak_replica(**at), one.in(prefix), {}).has_value();
+                BOOST_REQUIRE_EQUAL(succeeds, gaps.unreadable.empty());
+                // An index may rule out a fraction, but no text.
+                const auto texts = std::ranges::count(gaps.unreadable, "a value of kind string",
+                                                      &unreadable_object::holds);
+                BOOST_REQUIRE_EQUAL(texts, first_texts.value_or(texts));
+                first_texts = texts;
             }
         }
     }

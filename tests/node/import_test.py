@@ -159,6 +159,22 @@ class Files(Case):
         self.bring('"a,b",a,b\nwhole,1,2\n', "--key", "a,b")
         self.assertEqual(self.node.value("whole"), {"a,b": "whole", "a": 1, "b": 2})
 
+    def test_a_table_may_consist_of_its_key(self):
+        self.bring("user,group\n1,10\n", "--key", "user,group")
+        self.assertEqual(self.node.value("1:10"), {"user": 1, "group": 10})
+
+    def test_the_records_and_their_key_are_found_in_any_layout(self):
+        for text, keys in [('{"_id":1,"r":[\n{"id":4},\n{"id":5}\n]}', "1"),
+                           ('{"rows":[\n{"id":4},\n{"id":5}\n]}', "4\n5"),
+                           ('{"docs":[{"_id":4},{"_id":5}]}', "4\n5"),
+                           ('[{"_id":"a"},{"_id":"b","id":5}]', "5"),
+                           (json.dumps([{"_id": "a", "long": "x" * 300_000, "id": 4}], indent=1), "4"),
+                           ('{"id":1,"n":"An\n{"id":1,"n":"Ann"}\n', "1")]:
+            self.bring(text)
+            self.assertEqual(self.node.do("keys"), keys, text[:40])
+            for key in keys.split():
+                self.node.do("delete", key)
+
     def test_the_arrays_of_mongodb_hold_plain_values(self):
         record = {"_id": {"$oid": "a1"}, "to": [{"$oid": "b2"}], "at": [{"$date": {"$numberLong": "5"}}],
                   "odd": ['{"$oid":"c"}']}

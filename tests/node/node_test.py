@@ -319,7 +319,7 @@ class Http(Case):
         status, answer = apply({"op": "set", "key": "page", "value": "1"}, {"op": "incr", "key": "page"})
         self.assertEqual((status, answer["error"]["code"]), (409, "wrong_type"))
         lines = '{"id":1,"manager":null}\n{"id":1,"manager":{"name":"Ada"}}\n{"id":1,"manager":"Bob"}\n'
-        status, answer = self.node.http("POST", "/v1/import?prefix=p:", lines)
+        status, answer = self.node.http("POST", "/v1/import?prefix=p:&repeated=merge", lines)
         self.assertEqual((answer["applied"], answer["errors"], answer["fields_replaced"]), (3, [], 2))
         self.assertEqual(self.node.value("p:1"), {"id": 1, "manager": "Bob"})
         self.assertEqual(self.node.http("GET", "/v1/conflicts?all=true")[1]["conflicts"], [])
@@ -623,7 +623,8 @@ class Import(Case):
         good = [b'{"id":"g%d","n":%d}' % (n, n) for n in range(len(bad))]
         lines = [line for pair in zip(bad, good) for line in pair]
         for batch in ("1000", "3", "1"):
-            outcome = self.node.weft("import", self.file("f", b"\n".join(lines)), "--batch", batch)
+            outcome = self.node.weft("import", self.file("f", b"\n".join(lines)), "--batch", batch,
+                                     "--repeated", "merge")
             self.assertEqual(outcome.returncode, DATA)
             # Of four lines all but one field fits.
             counts = f"{len(good) + 4} lines imported, {len(bad) - 4} skipped, 4 fields left out\n"

@@ -1,5 +1,6 @@
 import dataclasses
 import datetime
+import json
 import math
 import subprocess
 import sys
@@ -82,7 +83,7 @@ def test_a_device_stops_no_list_by_any_name_of_a_field(hub, fields):
     area["sale:1"] = {"cents": 5}
     with weft.open("d", invitation=hub.add_device("d", write="a"), timeout=PATIENCE_S) as device:
         device.area("a").wait_until_synced(PATIENCE_S)
-        device.area("a").map("sale:1").update(fields)
+        device.ask("POST", "import", body=json.dumps({"id": 1, **fields}), area="a", prefix="sale:")
         device.wait_until_uploaded(PATIENCE_S)
     sales = area.collection(Renamed, "sale:")
     for listing in (sales.find, lambda: sales.find(weft.where("cents") > 0), lambda: dict(sales.items())):

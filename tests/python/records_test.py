@@ -233,8 +233,8 @@ def test_a_list_looks_no_further_than_its_result_and_works_in_a_transaction(r):
     with pytest.warns(weft.Warning):
         assert r.transact(results) == ["a", "c"]
     r["job:4"] = {"result": "d", "due": 20250101}
-    pytest.raises(weft.WrongType, r.transact, results).match("'job:4' field 'due'")
     with pytest.warns(weft.Warning):
+        pytest.raises(weft.WrongType, r.transact, results).match("'job:4' field 'due'")
         assert list(jobs.find(first=2)) == ["job:1", "job:3"]
     pytest.raises(weft.WrongType, jobs.find, where("due") >= date(2025, 1, 1)).match("'job:4' field 'due'")
 

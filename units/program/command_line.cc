@@ -12,6 +12,7 @@
 #include "node/escaped_arguments.cpp"
 #include "node/expiry_commands.cpp"
 #include "node/finding_commands.cpp"
+#include "node/import_commands.cpp"
 #include "node/primary_commands.cpp"
 #include "node/reset_commands.cpp"
 #include "node/shared_options.cpp"
