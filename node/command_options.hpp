@@ -116,6 +116,8 @@ void position_options(CLI::App& to, std::optional<std::uint64_t>& at, std::uint6
 void expire_option(CLI::App& to, std::int64_t& life_ms);
 // N, --at-least and --at-most of 'incr'.
 void amount_and_bound(CLI::App& incr, incr_command& args);
+// All options of 'import'.
+void import_options(CLI::App& lines, import_command& args);
 // --type of 'import'.
 void type_of_records(CLI::App& lines, std::string& type);
 // --ack and --timeout of a write.

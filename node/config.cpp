@@ -521,6 +521,16 @@ void command_line::describe_writing() {
     }
 }
 
+void command_line::describe_import() {
+    auto [lines, args] =
+        add<import_command>("import", "make a map of every record of a file: JSON, CSV or TSV",
+                            "  weft import cities.jsonl.gz --prefix city: --key id\n"
+                            "  weft import people.csv --numbers salary\n"
+                            "  bzcat dump.bz2 | weft import -\n"
+                            "  weft import redis://127.0.0.1:6379");
+    import_options(lines, args);
+}
+
 void command_line::describe_completion() {
     auto [completion, args] = add<completion_command>("completion", "print completions for bash",
                                                       "  source <(weft completion bash)");

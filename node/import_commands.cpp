@@ -1,17 +1,11 @@
-// The command line of 'weft import'.
+// The options of 'weft import'.
 #include "node/command_options.hpp"
 
 #include <CLI/CLI.hpp>
 
 namespace weft {
 
-void command_line::describe_import() {
-    auto [lines, args] =
-        add<import_command>("import", "make a map of every record of a file: JSON, CSV or TSV",
-                            "  weft import cities.jsonl.gz --prefix city: --key id\n"
-                            "  weft import people.csv --numbers salary\n"
-                            "  bzcat dump.bz2 | weft import -\n"
-                            "  weft import redis://127.0.0.1:6379");
+void import_options(CLI::App& lines, import_command& args) {
     node_and_area(lines, args.dir, args.area);
     lines.get_option("--area")->each([&to = args](const std::string&) { to.names_area = true; });
     lines

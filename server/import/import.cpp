@@ -53,7 +53,7 @@ std::optional<std::string> repeated_name(std::string_view text) {
 }
 
 result<record> parse_record(std::string_view text, const import_batch& batch,
-                            json::storage_ptr where) {
+                            const json::storage_ptr& where) {
     verbatim keeps =
         batch.arrays == import_batch::array_form::set ? verbatim::nothing_else : verbatim::arrays;
     auto parsed = parse_json(text, keeps, where);

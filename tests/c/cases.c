@@ -171,6 +171,7 @@ static void sql_status_and_servers_answer(void) {
     while (!strstr(ask("GET", N("health"), "")->data, "printer")) poll(NULL, 0, 10);
     FAILS(weft_serve(r, NULL, NULL), IO_FAILED, "already");
     CHECK(strstr(weft_field(out, "http")->data, "http://127.0.0.1:"));
+    // NOLINTNEXTLINE(bugprone-command-processor): a fixed command
     CHECK(system("test \"$(\"$WEFT\" get --dir a city:1 --field size)\" = 7") == 0);
 }
 
