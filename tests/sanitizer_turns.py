@@ -11,8 +11,8 @@ import sys
 ASAN = {
     "asan-layers": """base clock crdt resolve election topology transport health find find_packed records records_packed
         replica replica_api replica_areas replica_cluster replica_detours replica_history replica_links replica_presence
-        replica_primary replica_runtime replica_state replica_trees replica_trees_packed replica_undo
-        replica_undo_packed recovery yjs""",
+        replica_primary replica_runtime replica_state recovery yjs""",
+    "asan-trees": "replica_trees replica_trees_packed replica_undo replica_undo_packed",
     "asan-worlds": "sim sim_worlds sim_disks sim_links sim_areas sweep fuzz http server",
     "asan-cluster": """node node_primary node_archive node_drill node_topology node_identity node_conflicts node_network
         node_members node_bundle node_areas node_released node_released_packed node_together node_guarantees

@@ -71,6 +71,7 @@ public:
     struct touched {
         place where;
         std::string who = {};
+        // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): none without a settlement
         conflict_kind settles = {};
         sibling given = {};
     };
