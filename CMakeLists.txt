@@ -116,5 +116,6 @@ else() # weft::server is compiled only if something links it
     set_target_properties(weft_server PROPERTIES ${name} "${value}")
   endforeach()
   target_compile_definitions(weft_server PRIVATE WEFT_VERSION="${PROJECT_VERSION}")
-  target_link_libraries(weft_server PUBLIC weft PRIVATE ${weft_needs})
+  find_package(Iconv REQUIRED)
+  target_link_libraries(weft_server PUBLIC weft PRIVATE ${weft_needs} Iconv::Iconv)
 endif()

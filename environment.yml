@@ -22,6 +22,7 @@ dependencies:
   - fmt
   - expat
   - libutf8proc
+  - libiconv
   - openssl
   - libsqlite
   - libedit

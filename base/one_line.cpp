@@ -15,16 +15,6 @@ bool controls_display(char32_t c) {
 
 } // namespace
 
-utf8_character first_character(std::string_view text) {
-    auto lead = static_cast<unsigned char>(text.front());
-    std::size_t size = character_bytes(text.front());
-    if (!is_utf8(text.substr(0, size))) return {lead, 0};
-    char32_t code = size == 1 ? lead : lead & (0x7FU >> size);
-    for (char next : text.substr(1, size - 1))
-        code = code << 6U | (static_cast<unsigned char>(next) & 0x3FU);
-    return {code, size};
-}
-
 std::string one_line(std::string_view text) {
     std::string out;
     out.reserve(text.size());

@@ -22,6 +22,12 @@ namespace weft {
     return text.substr(0, text.find_last_not_of(blanks) + 1);
 }
 
+// Without the byte-order mark that some editors put before UTF-8.
+[[nodiscard]] constexpr std::string_view without_byte_order_mark(std::string_view text) {
+    constexpr std::string_view mark = "\xEF\xBB\xBF";
+    return text.substr(text.starts_with(mark) ? mark.size() : 0);
+}
+
 // Adds a name to a list for people, such as 'a', 'b'.
 inline void add_quoted(std::string& list, std::string_view name) {
     list.append(list.empty() ? "'" : ", '").append(name).append("'");

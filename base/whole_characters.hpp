@@ -1,6 +1,5 @@
 #pragma once
 #include <cstddef>
-#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -25,24 +24,13 @@ namespace weft {
     return text.substr(0, bytes_max);
 }
 
+struct utf8_character {
+    char32_t code = 0;    // or the first byte, if `size` is 0
+    std::size_t size = 0; // in bytes; 0: the text does not begin with valid UTF-8
+};
+[[nodiscard]] utf8_character first_character(std::string_view text); // `text` is not empty
+
 // Appends the Unicode scalar value `code`.
-inline void append_utf8(std::string& out, std::uint32_t code) {
-    auto add = [&](std::uint32_t byte) { out += static_cast<char>(byte); };
-    if (code < 0x80) {
-        add(code);
-    } else if (code < 0x800) {
-        add(0xC0U | code >> 6U);
-        add(0x80U | (code & 0x3FU));
-    } else if (code < 0x10000) {
-        add(0xE0U | code >> 12U);
-        add(0x80U | (code >> 6U & 0x3FU));
-        add(0x80U | (code & 0x3FU));
-    } else {
-        add(0xF0U | code >> 18U);
-        add(0x80U | (code >> 12U & 0x3FU));
-        add(0x80U | (code >> 6U & 0x3FU));
-        add(0x80U | (code & 0x3FU));
-    }
-}
+void append_utf8(std::string& out, char32_t code);
 
 } // namespace weft

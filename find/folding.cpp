@@ -1,7 +1,7 @@
 #include "find/folding.hpp"
 
 #include "base/check.hpp"
-#include "base/one_line.hpp"
+#include "base/whole_characters.hpp"
 
 #include <utf8proc.h>
 
@@ -75,13 +75,10 @@ std::string fold_character(char32_t code) {
         const std::string_view plain = plain_letters_of(static_cast<char32_t>(part));
         out += plain;
         if (!plain.empty() || is_accent(static_cast<char32_t>(part))) continue;
-        std::array<utf8proc_uint8_t, 4> encoded{};
-        out.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(part, encoded.data()));
+        append_utf8(out, static_cast<char32_t>(part));
     }
     return out;
 }
-
-bool is_continuation_byte(char one) { return (static_cast<unsigned char>(one) & 0xC0U) == 0x80; }
 
 // A folded character that is no longer than the character itself, so that it can take its place.
 struct short_fold {
@@ -140,11 +137,11 @@ char* fold_short(std::string_view& text, char* to) {
         }
         const short_fold* known = of_two_bytes + lead;
         int size = 1;
-        if (lead >= 0xC2 && lead < 0xE0 && end - at >= 2 && is_continuation_byte(at[1])) {
+        if (lead >= 0xC2 && lead < 0xE0 && end - at >= 2 && !begins_character(at[1])) {
             known = of_two_bytes + ((lead & 0x1FU) << 6U | bits(1));
             size = 2;
-        } else if (lead >= 0xE0 && lead < 0xF0 && end - at >= 3 && is_continuation_byte(at[1]) &&
-                   is_continuation_byte(at[2]) && (lead > 0xE0 || bits(1) >= 0x20)) {
+        } else if (lead >= 0xE0 && lead < 0xF0 && end - at >= 3 && !begins_character(at[1]) &&
+                   !begins_character(at[2]) && (lead > 0xE0 || bits(1) >= 0x20)) {
             known = short_folds<0x10000>() + ((lead & 0x0FU) << 12U | bits(1) << 6U | bits(2));
             size = 3;
         } else if (lead >= 0x80) {
@@ -206,7 +203,7 @@ word_role role_of_first(std::string_view text) {
 bool begins_word(std::string_view text, std::size_t at) {
     if (at == 0) return true;
     std::size_t before = at - 1;
-    while (before > 0 && at - before < 4 && is_continuation_byte(text[before])) --before;
+    while (before > 0 && at - before < 4 && !begins_character(text[before])) --before;
     return role_of_first(text.substr(before)) != word_role::letter ||
            role_of_first(text.substr(at)) == word_role::unspaced;
 }
@@ -259,7 +256,7 @@ void order_marks(std::span<char> folded) {
 
 bool ends_with_mark(std::string_view text) {
     std::size_t last = text.size() - 1;
-    while (last > 0 && is_continuation_byte(text[last])) --last;
+    while (last > 0 && !begins_character(text[last])) --last;
     const auto [code, size] = first_character(text.substr(last));
     return size > 0 && property_of(code).combining_class != 0;
 }
@@ -287,7 +284,7 @@ int compare_in_pieces(std::string_view a, std::string_view b, bool is_for_order)
             if (!folded.empty()) return;
             while (!left.empty() && (folded.empty() || (finishes && ends_with_mark(folded)))) {
                 std::size_t size = std::min<std::size_t>(8, left.size());
-                while (size < left.size() && is_continuation_byte(left[size])) ++size;
+                while (size < left.size() && !begins_character(left[size])) ++size;
                 append_folded(folded, left.substr(0, size));
                 left.remove_prefix(size);
             }

@@ -3,6 +3,7 @@
 #include "base/error_names.hpp"
 #include "base/limits.hpp"
 #include "base/path_text.hpp"
+#include "base/plain_text.hpp"
 #include "base/secret_path.hpp"
 #include "base/system/files.hpp"
 #include "base/system/paths.hpp"
@@ -76,7 +77,7 @@ result<std::string> read_access_token(const std::string& file) {
         return fail(errc::invalid_argument, secret_path_text(file) + ": " + std::strerror(reason));
     std::string out;
     in >> out;
-    if (out.starts_with("\xEF\xBB\xBF")) out.erase(0, 3);
+    out = without_byte_order_mark(out);
     if (!hash_of_access_token(out).empty()) return out;
     return fail(
         errc::invalid_argument,

@@ -411,6 +411,7 @@ struct import_command {
     std::string file;        // "-" for standard input
     std::string prefix;
     std::string key_field; // empty: "id", or "_id" where there is no other
+    std::string encoding;  // empty: UTF-8
     std::string repeated;  // "merge" or "refuse", which is the default
     bool all_is_text = false;
     std::vector<std::string> numbers;       // columns of a table, as record_shape has them

@@ -13,6 +13,10 @@ void import_options(CLI::App& lines, import_command& args) {
                     "plain, gzip or Zstd, detected by its content; - is standard input; or a Redis "
                     "as redis://HOST:PORT")
         ->required();
+    lines
+        .add_option("--encoding", args.encoding,
+                    "of the file, such as WINDOWS-1252 or UTF-16; UTF-8 by default")
+        ->type_name("NAME");
     lines.add_option("--prefix", args.prefix, "a prefix for every key")->type_name("P");
     lines
         .add_option("--key", args.key_field,

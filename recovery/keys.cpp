@@ -2,6 +2,7 @@
 
 #include "base/check.hpp"
 #include "base/path_text.hpp"
+#include "base/plain_text.hpp"
 #include "base/secret_path.hpp"
 #include "base/system/files.hpp"
 
@@ -21,13 +22,9 @@ constexpr std::string_view key_file_remedy = "; a key file holds 64 hexadecimal 
 
 // The error says only what is wrong with the text.
 result<store_key> parse_key(std::string_view text) {
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    constexpr std::string_view blank = " \t\r\n";
     if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
         return fail(errc::invalid_argument, "it was saved as UTF-16, and must be ASCII or UTF-8");
-    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
-    text.remove_prefix(std::min(text.find_first_not_of(blank), text.size()));
-    text = text.substr(0, text.find_last_not_of(blank) + 1);
+    text = trimmed(without_byte_order_mark(text));
     store_key out;
     if (text.size() != 2 * out.size())
         return fail(errc::invalid_argument, std::to_string(text.size()) + " characters");

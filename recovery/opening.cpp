@@ -2,7 +2,6 @@
 
 #include "base/limits.hpp"
 #include "base/loopback.hpp"
-#include "base/one_line.hpp"
 #include "base/plain_text.hpp"
 #include "base/secret_path.hpp"
 #include "base/system/files.hpp"

@@ -14,7 +14,7 @@ server_static = static_library('weft_server', page_source, unit['server/http'], 
   link_whole: connections_layer,
   cpp_args: version_argument,
   include_directories: root,
-  dependencies: [needs, precompiled['library']],
+  dependencies: [needs, dependency('iconv'), precompiled['library']],
   pic: true,
   override_options: optimized,
   install: not wheel)

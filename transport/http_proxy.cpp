@@ -1,9 +1,8 @@
 #include "transport/http_proxy.hpp"
 
+#include "base/base64.hpp"
 #include "transport/stream_upgrade.hpp"
 
-#include <boost/archive/iterators/base64_from_binary.hpp>
-#include <boost/archive/iterators/transform_width.hpp>
 #include <boost/url/parse.hpp>
 
 namespace weft {
@@ -35,12 +34,8 @@ result<http_proxy> http_proxy::parse(std::string_view url) {
     }
     http_proxy out{
         {parts->host_address(), parts->has_port() ? parts->port_number() : std::uint16_t{80}}, {}};
-    if (!parts->has_userinfo()) return out;
-    namespace iterators = boost::archive::iterators;
-    using base64 = iterators::base64_from_binary<iterators::transform_width<const char*, 6, 8>>;
-    const std::string plain = parts->user() + ':' + parts->password();
-    out.credentials.assign(base64(plain.data()), base64(plain.data() + plain.size()));
-    out.credentials.append((3 - plain.size() % 3) % 3, '=');
+    if (parts->has_userinfo())
+        out.credentials = encode_base64(as_bytes(parts->user() + ':' + parts->password()));
     return out;
 }
 

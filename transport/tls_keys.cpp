@@ -3,6 +3,7 @@
 #include "base/bytes.hpp"
 #include "base/check.hpp"
 #include "base/path_text.hpp"
+#include "base/plain_text.hpp"
 #include "base/secret_path.hpp"
 #include "base/system/files.hpp"
 #include "base/system/machine.hpp"
@@ -77,8 +78,7 @@ result<std::string> content_of(const std::string& name) {
     if (!file || file.bad())
         return wrong_file(secret_path_text(name),
                           "cannot be read: " + std::generic_category().message(reason));
-    std::string text = out.str();
-    if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3); // of editors that mark UTF-8
+    std::string text(without_byte_order_mark(out.view()));
     if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
         return wrong_file(name, "it is saved as UTF-16; save it as plain text");
     return text;

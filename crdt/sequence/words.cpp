@@ -21,12 +21,7 @@ enum class character_class : std::uint8_t {
 
 // 0 behind the end.
 char32_t code_point_at(std::string_view text, std::size_t at) {
-    if (at >= text.size()) return 0;
-    const std::size_t size = character_bytes(text[at]);
-    char32_t out = static_cast<unsigned char>(text[at]) & (0xFFU >> (size == 1 ? 0 : size + 1));
-    for (char one : text.substr(at + 1, size - 1))
-        out = out << 6U | (static_cast<unsigned char>(one) & 0x3FU);
-    return out;
+    return at < text.size() ? first_character(text.substr(at)).code : 0;
 }
 
 character_class class_of_character(char32_t code) {

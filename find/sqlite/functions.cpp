@@ -1,6 +1,6 @@
 #include "find/sqlite/functions.hpp"
 
-#include "base/one_line.hpp"
+#include "base/whole_characters.hpp"
 #include "find/folding.hpp"
 #include "find/sqlite/query_bounds.hpp"
 #include "find/yjs_fields.hpp"
@@ -41,21 +41,14 @@ char32_t in_case(char32_t letter, letter_case wanted) {
     return static_cast<char32_t>(out);
 }
 
-void append_letter(std::string& to, char32_t letter) {
-    int more = letter < 0x80 ? 0 : letter < 0x800 ? 1 : letter < 0x10000 ? 2 : 3;
-    constexpr std::array<char32_t, 4> first_marks{0, 0xC0, 0xE0, 0xF0};
-    to += static_cast<char>(first_marks.at(std::size_t(more)) | letter >> (6 * more));
-    while (more-- > 0) to += static_cast<char>(0x80U | (letter >> (6 * more) & 0x3FU));
-}
-
 // SQLite itself folds A to Z. Bytes that are not UTF-8 stay.
 std::string in_case(std::string_view text, letter_case wanted) {
     std::string out;
     while (!text.empty()) {
         char c = text[0];
-        std::size_t size = static_cast<unsigned char>(c) < 0x80 ? 1 : first_character(text).size;
+        const auto [code, size] = first_character(text);
         if (size > 1) {
-            append_letter(out, in_case(first_character(text).code, wanted));
+            append_utf8(out, in_case(code, wanted));
         } else if (wanted == letter_case::upper) {
             out += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
         } else {

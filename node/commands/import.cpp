@@ -111,6 +111,7 @@ int run(const import_command& args) {
     record_shape wanted;
     if (!args.key_field.empty()) wanted.key_field = args.key_field;
     wanted.merges_repeated = args.repeated == "merge";
+    wanted.encoding = args.encoding;
     wanted.all_is_text = args.all_is_text;
     wanted.numbers = args.numbers;
     wanted.comma_numbers = args.comma_numbers;

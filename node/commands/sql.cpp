@@ -127,7 +127,7 @@ public:
         if (input.is_for_person()) print_line("A query ends with ';'. .help lists the commands.");
         std::string begun;
         while (auto line = input.read_line(begun.empty() ? "sql> " : "...> ")) {
-            if (line->starts_with("\xEF\xBB\xBF")) line->erase(0, 3);
+            *line = without_byte_order_mark(*line);
             std::string_view trimmed_line = without_blanks(*line);
             int status = done;
             if (begun.empty() && trimmed_line.starts_with('.')) {

@@ -1,3 +1,4 @@
+#include "base/plain_text.hpp"
 #include "base/shell_word.hpp"
 #include "crdt/sequence/text_difference.hpp"
 #include "node/client.hpp"
@@ -72,7 +73,7 @@ result<std::string> new_file(std::string_view content) {
 // The saved text, with the line ends, the byte-order mark and the final newline as they were before. Editors
 // change these on their own.
 std::string as_before(std::string saved, std::string_view before) {
-    if (saved.starts_with("\xEF\xBB\xBF") && !before.starts_with("\xEF\xBB\xBF")) saved.erase(0, 3);
+    if (without_byte_order_mark(before) == before) saved = without_byte_order_mark(saved);
     if (!before.empty() && before.find('\r') == before.npos) std::erase(saved, '\r');
     bool ended = before.empty() || before.ends_with('\n');
     if (!ended && saved.ends_with('\n')) saved.pop_back();

@@ -1,5 +1,6 @@
 #include "recovery/stores/s3_document.hpp"
 
+#include <boost/url/pct_string_view.hpp>
 #include <expat.h>
 
 #include <algorithm>
@@ -102,21 +103,12 @@ private:
     xml_document out_;
 };
 
-// As `encoding-type=url` asks for: %XX, and '+' for a space.
+// As `encoding-type=url` asks for: %XX, and '+' for a space. A name with a broken escape stays as it is.
 std::string without_escapes(std::string_view text) {
-    std::string out;
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        unsigned code = 0;
-        const char* digits = text.data() + at + 1;
-        if (text[at] == '%' && text.size() - at > 2 &&
-            std::from_chars(digits, digits + 2, code, 16).ptr == digits + 2) {
-            out += static_cast<char>(code);
-            at += 2;
-        } else {
-            out += text[at] == '+' ? ' ' : text[at];
-        }
-    }
-    return out;
+    boost::urls::encoding_opts form;
+    form.space_as_plus = true;
+    const auto escaped = boost::urls::make_pct_string_view(text);
+    return escaped ? escaped->decode(form) : std::string(text);
 }
 
 } // namespace

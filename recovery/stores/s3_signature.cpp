@@ -3,6 +3,9 @@
 #include "base/check.hpp"
 #include "base/system/machine.hpp"
 
+#include <boost/url/encode.hpp>
+#include <boost/url/rfc/unreserved_chars.hpp>
+
 #include <array>
 #include <ctime>
 #include <openssl/evp.h>
@@ -29,20 +32,8 @@ sha256_digest hmac_sha256(byte_view key, std::string_view text) {
 }
 
 // Writes each byte as %XX, except letters, digits, "-._~" and the characters in `also`.
-std::string escaped(std::string_view text, std::string_view also) {
-    constexpr std::string_view digits = "0123456789ABCDEF";
-    std::string out;
-    for (char c : text) {
-        bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                     std::string_view("-._~").find(c) != std::string_view::npos;
-        if (plain || also.find(c) != std::string_view::npos) {
-            out += c;
-        } else {
-            auto code = static_cast<unsigned char>(c);
-            out += {'%', digits[code >> 4U], digits[code & 15U]};
-        }
-    }
-    return out;
+std::string escaped(std::string_view text, const char* also = "") {
+    return boost::urls::encode(text, boost::urls::unreserved_chars + also);
 }
 
 std::string utc_time(std::int64_t unix_s) {
@@ -60,7 +51,7 @@ std::string escaped_query(const s3_request& request) {
     std::string out;
     for (const auto& [name, content] : request.query) {
         if (!out.empty()) out += '&';
-        out += escaped(name, {}) + "=" + escaped(content, {});
+        out += escaped(name) + "=" + escaped(content);
     }
     return out;
 }

@@ -5,6 +5,7 @@
 #include "base/frame.hpp"
 #include "base/limits.hpp"
 #include "base/one_line.hpp"
+#include "base/plain_text.hpp"
 #include "replica/state/limits.hpp"
 #include "replica/types/area_status.hpp"
 
@@ -225,8 +226,7 @@ result<invitation> read_invitation(std::string_view text) {
     };
     if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF"))
         return refuse("is saved as UTF-16; save it as plain text");
-    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
-    std::string line(text.substr(0, invitation_bytes_max));
+    std::string line(without_byte_order_mark(text).substr(0, invitation_bytes_max));
     std::erase_if(line, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; });
     if (!line.starts_with(invitation_mark)) {
         return refuse(line.starts_with("weft-invitation-")

@@ -48,7 +48,7 @@ const std::vector<route>& routes() {
          as::write,
          about::records,
          {"prefix", "key", "line", "arrays", "types", "numbers", "comma_numbers", "repeated",
-          "type", "expire_ms", "ack", "timeout_ms", "area"},
+          "encoding", "type", "expire_ms", "ack", "timeout_ms", "area"},
          true},
         {"GET",
          "attachments",

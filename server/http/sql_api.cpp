@@ -1,5 +1,6 @@
 #include "server/http/sql_api.hpp"
 
+#include "base/plain_text.hpp"
 #include "find/sql.hpp"
 #include "find/yjs.hpp"
 #include "json/fields.hpp"
@@ -91,8 +92,7 @@ http_response answer_sql(const replica& area, const http_request& request,
                     .areas = std::string(area_pattern_of(request)),
                     .turns = std::move(turns),
                     .answer_bytes_max = hopeless_answer_bytes};
-    std::string_view body = request.body;
-    if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
+    const std::string_view body = without_byte_order_mark(request.body);
     std::string query(body);
     if (std::size_t first = body.find_first_not_of(" \t\r\n");
         first != body.npos && body[first] == '{') {

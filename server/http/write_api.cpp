@@ -205,6 +205,7 @@ void api::import_records(const http_request& request, const reply_function& repl
     record_shape shape;
     shape.merges_repeated = batch.merges_repeated;
     shape.key_field = batch.key_field;
+    shape.encoding = request.find_parameter("encoding").value_or("");
     if (auto types = request.find_parameter("types")) {
         shape.all_is_text = *types == "text";
         if (!shape.all_is_text && *types != "found")
@@ -215,6 +216,9 @@ void api::import_records(const http_request& request, const reply_function& repl
     if (auto columns = request.find_parameter("comma_numbers"))
         shape.comma_numbers = {std::string(*columns)};
     // A client that numbers the lines sends JSON lines.
+    if (request.find_parameter("line") && !shape.encoding.empty())
+        return reply(refusal({errc::invalid_argument,
+                              "with line, the body must be UTF-8: leave out line or encoding"}));
     result<import_outcome> outcome =
         request.find_parameter("line")
             ? import_lines(area_of(request), batch)

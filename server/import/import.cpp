@@ -269,7 +269,9 @@ result<import_outcome> import_text(replica& into, import_batch batch, const reco
                                    bool has_key_option) {
     constexpr std::uint64_t no_limit = UINT64_MAX;
     std::size_t begin = std::min(batch.lines.find_first_not_of(json_blank), batch.lines.size());
-    bool of_objects = batch.lines.substr(begin).starts_with('{');
+    // Such a body needs no decoding.
+    const bool of_objects = batch.lines.substr(begin).starts_with('{') && wanted.encoding.empty() &&
+                            !batch.lines.substr(0, 2).contains('\0') && is_utf8(batch.lines);
     auto source = record_source::of(batch.lines, "the body", wanted, has_key_option);
     // If no line is a record, import_lines reports the reason for each line.
     bool for_table = !wanted.numbers.empty() || !wanted.comma_numbers.empty();

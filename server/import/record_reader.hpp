@@ -27,6 +27,7 @@ struct record_shape {
     kind what = kind::lines;
     std::string key_field = "id"; // as key_of_record takes it
     bool merges_repeated = false; // as in key_counter
+    std::string encoding = {};    // as in text_decoder
     // Of a table:
     bool all_is_text = false;                    // even fields that read as numbers or as true
     std::vector<std::string> numbers = {};       // columns of numbers, also in quotes or as $12

@@ -99,7 +99,9 @@ bool has_only_other_id(text_window& from, const record_shape& usual) {
     }
     if (trimmed(from.rest(), json_blank).starts_with('{') && has_field(from.rest(), "_id"))
         return !has_field(from.rest(), usual.key_field);
-    text_window sample(text_source::of(from.rest(), from.from().name()));
+    auto text = text_source::of(from.rest(), from.from().name());
+    if (!text) return false;
+    text_window sample(std::move(*text));
     const auto records = read_values(sample, usual);
     bool out = false;
     for (std::size_t left = sample_lines; left > 0; --left) {

@@ -20,21 +20,25 @@ record_source::record_source(std::unique_ptr<text_window> from, record_shape sha
 
 result<record_source> record_source::open(const std::string& file, const record_shape& wanted,
                                           bool has_key_option) {
-    auto text = text_source::open(file);
+    auto text = text_source::open(file, wanted.encoding);
     return text ? open(std::move(*text), wanted, has_key_option) : fail(text.error());
 }
 
-result<record_source> record_source::of(std::string_view text, std::string name,
+result<record_source> record_source::of(std::string_view text, const std::string& name,
                                         const record_shape& wanted, bool has_key_option) {
-    return open(text_source::of(text, std::move(name)), wanted, has_key_option);
+    auto decoded = text_source::of(text, name, wanted.encoding);
+    return decoded ? open(std::move(*decoded), wanted, has_key_option) : fail(decoded.error());
 }
 
 result<record_source> record_source::open(text_source text, const record_shape& wanted,
                                           bool has_key_option) {
     auto from = std::make_unique<text_window>(std::move(text));
     auto shape = recognise_shape(*from, wanted, has_key_option);
-    // A file that cannot be read at all says why, and not that it has no records.
-    if (auto good = from->end(); !good && from->rest().empty()) return fail(good.error());
+    // A file that cannot be read at all says why, and not that it has no records. A file in another encoding
+    // is refused whole if the sample shows that.
+    if (auto good = from->end();
+        !good && (from->rest().empty() || good.error().code == errc::invalid_argument))
+        return fail(good.error());
     if (!shape) return fail(shape.error());
     bool of_columns = !wanted.numbers.empty() || !wanted.comma_numbers.empty();
     if (of_columns && shape->what != record_shape::kind::table)

@@ -17,7 +17,7 @@ public:
     [[nodiscard]] static result<record_source>
     open(const std::string& file, const record_shape& wanted, bool has_key_option);
     // Of a text that outlives this; `name` stands for it in messages.
-    [[nodiscard]] static result<record_source> of(std::string_view text, std::string name,
+    [[nodiscard]] static result<record_source> of(std::string_view text, const std::string& name,
                                                   const record_shape& wanted, bool has_key_option);
 
     struct batch {

@@ -125,14 +125,6 @@ public:
                                   " names " + std::to_string(names_.size());
                 return found_record{{}, line, error{errc::invalid_argument, std::move(why)}};
             }
-            if (!std::all_of(fields.begin(), fields.end(), is_utf8)) {
-                return found_record{
-                    {},
-                    line,
-                    error{errc::invalid_argument,
-                          "a field is no UTF-8; if the file is of an older encoding, "
-                          "iconv -f WINDOWS-1252 -t UTF-8 converts it"}};
-            }
             if (fields.size() == 1 && names_.size() > 1 && single_cells_++ == 0)
                 first_single_cell_ = line;
             write_record(line);
@@ -217,12 +209,11 @@ private:
 
     // A file that was joined to this one may begin with a byte order mark.
     [[nodiscard]] bool repeats_header() const {
-        constexpr std::string_view mark = "\xEF\xBB\xBF";
         const auto& cells = row_.fields();
         if (cells.size() < how_.columns.size()) return false;
         for (std::size_t at = 0; at < how_.columns.size(); ++at) {
-            std::string_view cell = cells[at];
-            if (cell.starts_with(mark)) cell = trimmed(cell.substr(mark.size()), "\"");
+            std::string_view cell = without_byte_order_mark(cells[at]);
+            if (cell.size() < cells[at].size()) cell = trimmed(cell, "\"");
             const std::string& name = how_.columns[at].name;
             if (cell.empty() && name == "column " + std::to_string(at + 1)) continue;
             if (cell.size() != name.size() || lower_case(cell) != lower_case(name)) return false;

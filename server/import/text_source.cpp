@@ -4,7 +4,8 @@
 #include "base/system/files.hpp"
 #include "base/system/process.hpp"
 #include "server/gzip_text.hpp"
-#include "server/import/utf8_text.hpp"
+#include "server/import/foreign_formats.hpp"
+#include "server/import/text_decoder.hpp"
 
 #include <zstd.h>
 
@@ -89,13 +90,12 @@ std::unique_ptr<unpacker> unpacker_for(std::string_view first) {
 
 struct text_source::state {
     std::string name;
-    std::optional<native_file> file;
+    text_decoder decode;
+    std::optional<native_file> file = {};
     std::string_view memory = {}; // read if there is no file
     std::uint64_t packed_bytes = 0;
     std::uint64_t packed_bytes_read = 0;
-    std::unique_ptr<unpacker> unpack;
-    std::optional<utf8_text> decode;
-    std::string first; // unpacked bytes, until they tell what the file holds
+    std::unique_ptr<unpacker> unpack = {};
     bool at_end = false;
 
     result<std::size_t> read_some(std::span<char> to) {
@@ -134,47 +134,45 @@ text_source::text_source(text_source&&) noexcept = default;
 text_source& text_source::operator=(text_source&&) noexcept = default;
 text_source::~text_source() = default;
 
-result<text_source> text_source::open(const std::string& file) {
-    auto owned = std::make_unique<state>();
-    owned->name = file == "-" ? "standard input" : file;
-    auto open =
-        file == "-" ? open_standard_stream(standard_input, owned->name) : open_to_read(file);
+result<text_source> text_source::open(const std::string& file, const std::string& encoding) {
+    const std::string name = file == "-" ? "standard input" : file;
+    auto decode = text_decoder::open(encoding, name);
+    if (!decode) return fail(decode.error());
+    auto open = file == "-" ? open_standard_stream(standard_input, name) : open_to_read(file);
     if (!open)
         return fail(open.error().code,
                     "open " + path_text(file) + ": " + reason_of(open.error(), file));
+    auto owned = std::make_unique<state>(state{name, std::move(*decode)});
     if (auto found = open->status(); found && found->kind == file_kind::regular)
         owned->packed_bytes = found->size;
     owned->file = std::move(*open);
     return text_source(std::move(owned));
 }
 
-text_source text_source::of(std::string_view text, std::string name) {
-    auto owned = std::make_unique<state>();
-    owned->name = std::move(name);
+result<text_source> text_source::of(std::string_view text, const std::string& name,
+                                    const std::string& encoding) {
+    auto decode = text_decoder::open(encoding, name);
+    if (!decode) return fail(decode.error());
+    auto owned = std::make_unique<state>(state{name, std::move(*decode)});
     owned->memory = text;
     owned->unpack = std::make_unique<plain_text>();
     return text_source(std::move(owned));
 }
 
 result<bool> text_source::read(std::string& to) {
-    constexpr std::size_t sniffed_bytes = 512;
     state& s = *state_;
     if (s.at_end) return false;
-    if (s.decode) {
-        std::string unpacked;
-        // What came before the damage is good: it is given first, and the error with the next call.
-        auto more = s.read_on(unpacked);
-        if (auto put = s.decode->put(unpacked, to); !put) return fail(put.error());
-        if (!more) return fail(more.error());
-    } else {
-        result<void> more;
-        while (more && !s.at_end && s.first.size() < sniffed_bytes) more = s.read_on(s.first);
-        s.decode.emplace(s.name);
-        if (auto put = s.decode->put(s.first, to); !put) return fail(put.error());
-        s.first = {};
-        if (!more) return fail(more.error());
+    const bool is_first = s.packed_bytes_read == 0;
+    std::string raw;
+    result<void> more = s.read_on(raw);
+    if (is_first) {
+        while (more && !s.at_end && raw.size() < format_signature_bytes) more = s.read_on(raw);
+        if (auto text = refuse_foreign_format(raw, s.name); !text) return fail(text.error());
     }
-    if (s.at_end) s.decode->end(to);
+    // The text before the damage is good, so it is appended before the error is returned.
+    const auto decoded = s.decode.put(raw, more && s.at_end, to);
+    if (!more) return fail(more.error());
+    if (!decoded) return fail(decoded.error());
     return true;
 }
 

@@ -25,7 +25,8 @@ void text_window::take(std::size_t size) {
 result<void> text_window::end() const {
     if (!failed_) return {};
     error why = *failed_;
-    if (line_ > 1) why.detail += ", after line " + std::to_string(line_ - 1);
+    const auto good = line_ - 1 + static_cast<std::uint64_t>(std::ranges::count(rest(), '\n'));
+    if (good > 0) why.detail += ", after line " + std::to_string(good);
     return fail(std::move(why));
 }
 

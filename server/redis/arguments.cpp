@@ -1,7 +1,7 @@
 #include "server/redis/arguments.hpp"
 
-#include "base/one_line.hpp"
 #include "base/reserved_key.hpp"
+#include "base/whole_characters.hpp"
 #include "server/redis/bounds.hpp"
 
 #include <algorithm>

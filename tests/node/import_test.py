@@ -49,8 +49,50 @@ class Files(Case):
             self.check(text)
             self.check(b"\xef\xbb\xbf" + text.encode())
             for encoding in ("utf-16", "utf-16-le", "utf-16-be"):
-                self.check(text.encode(encoding))
-        self.check("\ufeff".encode("utf-16-be") + LINES.encode("utf-16-be"))
+                self.check(text.encode(encoding), "--encoding", encoding.replace("16-", "16"))
+        for encoding in ("UTF-16", "UTF-16BE"):
+            self.check(("\ufeff" + LINES).encode("utf-16-be"), "--encoding", encoding)
+
+    def test_a_table_is_the_same_in_each_encoding(self):
+        table, people = "id;Größe;Preis\r\nä;süß;5 €\r\n", [{"id": "ä", "Größe": "süß", "Preis": "5 €"}]
+        for encoding in ("utf-8", "utf-16", "windows-1252", "iso-8859-15"):
+            self.check(table.encode(encoding), "--encoding", encoding, people=people)
+            self.check(gzip.compress(table.encode(encoding)), "--encoding", encoding, people=people)
+            for text in (table, json.dumps(people[0], ensure_ascii=False)):
+                status, answer = self.node.http("POST", f"/v1/import?encoding={encoding}", text.encode(encoding))
+                self.assertEqual((status, answer["applied"], self.node.value("ä")), (200, 1, people[0]))
+                self.node.do("delete", "ä")
+        # This encoding holds a letter back until it knows that no accent follows.
+        self.check("id,name\n1,Hoa".encode("cp1258"), "--encoding", "CP1258", people=[{"id": 1, "name": "Hoa"}])
+
+    def test_characters_and_line_ends_may_lie_across_reads(self):
+        for encoding in ("utf-8", "utf-16le", "gb18030"):
+            for shift in range(4):
+                people = [{"id": 1, "text": "x" * shift + "\U0001f600" * 40_000}]
+                self.check(json.dumps(people[0], ensure_ascii=False).encode(encoding), "--encoding", encoding,
+                           people=people)
+        first = {"id": 1, "text": "x" * (65_535 - len('{"id": 1, "text": ""}'))}
+        for end in ("\r", "\r\n"):
+            self.check(json.dumps(first) + end + '{"id":2}' + end, people=[first, {"id": 2}])
+
+    def test_a_file_in_another_encoding_is_refused_with_the_option_that_reads_it(self):
+        for text in ("id,name\n1,Ann\n2,José\n", '{"id":1}\n{"id":2,"name":"José"}\n', "id\n1\n"):
+            for encoding in ("cp1252", "utf-16", "utf-16-le", "utf-16-be"):
+                if text.encode(encoding) == text.encode():
+                    continue
+                self.told(text.encode(encoding), "is not valid UTF-8", "--encoding")
+                status, answer = self.node.http("POST", "/v1/import", text.encode(encoding))
+                self.assertEqual(status, 400)
+                self.assertIn("--encoding", json.dumps(answer))
+        self.told(b"id,name\n1,Ann\n2,Jos\xe9\n", "after line 2")
+        self.told("id,name\n1,é".encode()[:-1], "is not valid UTF-8")
+        self.told(b"id,name\n1,\x81\n", "is not valid cp1252", options=["--encoding", "cp1252"])
+        self.told(LINES, "unknown encoding 'klingon'", options=["--encoding", "klingon"])
+        self.assertEqual(self.node.do("keys"), "")
+        # Far into a file, the records before the invalid byte stay.
+        outcome = self.bring(b"".join(b'{"id":%d}\n' % n for n in range(20_000)) + b'{"id":"\xe9"}\n{"id":"z"}\n')
+        self.assertEqual((outcome.returncode, outcome.out), (DATA, "20000 lines imported, 0 skipped\n"))
+        self.assertRegex(outcome.err, "--encoding.*after line 20000")
 
     def test_any_layout_of_json(self):
         as_lines = ",\n".join(json.dumps(one) for one in PEOPLE)
@@ -113,8 +155,6 @@ class Files(Case):
         self.told('{"id":{"0":1,"1":2},"name":{"0":"a","1":"b"}}', "pandas", 'orient="records"')
 
     def test_a_file_that_cannot_be_read_is_named_once_with_the_command_that_converts_it(self):
-        self.told(LINES.replace("Ł", "é").replace("佐藤", "ü").replace("東京", "ö").encode("cp1252", "ignore"),
-                  "older encoding", "iconv -f WINDOWS-1252 -t UTF-8")
         path = self.place / "people.jsonl"
         path.write_text(LINES)
         with zipfile.ZipFile(self.place / "f.zip", "w") as archive:

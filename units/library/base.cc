@@ -7,6 +7,7 @@
 #include "base/frame.cpp"
 #include "base/known_names.cpp"
 #include "base/one_line.cpp"
+#include "base/whole_characters.cpp"
 #include "base/random.cpp"
 #include "base/result.cpp"
 #include "base/sha256.cpp"

@@ -1,6 +1,6 @@
 // The arguments, the terminal and the signals of the program.
-#include "base/one_line.hpp"
 #include "base/system/process.hpp"
+#include "base/whole_characters.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // The arguments, the console and the signals of the program.
-#include "base/one_line.hpp"
 #include "base/system/process.hpp"
 #include "base/system/windows/calls.hpp"
+#include "base/whole_characters.hpp"
 
 #include <utf8proc.h>
 
